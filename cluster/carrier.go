@@ -28,8 +28,10 @@ type carrier struct {
 	// received has what comes from others; told is the last append of it.
 	received chan raft.RPC
 	told     *atomic.Pointer[told]
-	ctx      context.Context // ends when the carrier is closed
-	cancel   context.CancelFunc
+	// heartbeats has one that was answered, and that Raft has yet to see.
+	heartbeats chan raft.RPC
+	ctx        context.Context // ends when the carrier is closed
+	cancel     context.CancelFunc
 }
 
 type carrierOptions struct {
@@ -41,10 +43,13 @@ type carrierOptions struct {
 	candidate func(id []byte) []byte
 	// stopped is closed before raft ends.
 	stopped <-chan struct{}
+	// term is Raft's current term.
+	term func() uint64
 }
 
 func newCarrier(t *raft.NetworkTransport, o carrierOptions) carrier {
 	c := carrier{NetworkTransport: t, carrierOptions: o, absences: new(absences), received: make(chan raft.RPC), told: new(atomic.Pointer[told])}
+	c.heartbeats = make(chan raft.RPC, 1)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	go c.receive()
 	return c
@@ -63,17 +68,24 @@ func (c carrier) receive() {
 			case *raft.RequestPreVoteRequest:
 				args.ID = c.candidate(args.ID)
 			}
-			select {
-			case c.received <- message:
-			case <-c.ctx.Done():
-			}
+			c.deliver(message)
+		case message := <-c.heartbeats:
+			c.deliver(message)
 		case <-c.ctx.Done():
 			return
 		}
 	}
 }
 
-// Consumer implements raft.Transport. Heartbeats do not come this way.
+// deliver waits until Raft's main loop takes a message.
+func (c carrier) deliver(message raft.RPC) {
+	select {
+	case c.received <- message:
+	case <-c.ctx.Done():
+	}
+}
+
+// Consumer implements raft.Transport.
 func (c carrier) Consumer() <-chan raft.RPC { return c.received }
 
 // Close implements raft.WithClose.

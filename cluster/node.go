@@ -260,7 +260,7 @@ func (n *Node) openRaft() error {
 		Stream:  wary{n.stream, n.hears},
 		MaxPool: 3, Timeout: raftTimeout, Logger: log, MsgpackUseNewTimeFormat: true,
 		MaxRPCsInFlight: appendsUnderway,
-	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped})
+	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm})
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
 	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout

@@ -143,6 +143,9 @@ var mutations = []mutation{
 		{"cluster/node.go", "\treturn n.behind()\n", "\treturn nil\n"},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	// Raft and its store.
+	{name: "heartbeats overtake votes", edits: []edit{
+		{"cluster/heartbeat.go", "(func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(c.heartbeat)", "(own func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(own)"},
+	}, test: "./cluster TestHeartbeatsOvertakeNoVote"},
 	{name: "votes are not written to disk", edits: []edit{
 		{"cluster/store.go", "err := s.do(\"write a vote\", func() error { return s.bolt.Set(key, value) })", "var err error"},
 	}, test: "./cluster TestOneVoteATerm"},
