@@ -110,14 +110,14 @@ func (n *Node) greet(address string) (dialled, hello string) {
 	return dialled, hello
 }
 
-// candidate is the id under which Raft is to judge who asks for a vote. hashicorp/raft refuses whom its latest configuration does not have. A voter that was away
-// while a member was added would then never vote for it, though that may be the only one with the whole log: no leader would be there for ever. Raft
-// itself asks for a log that is new enough, and for nothing else (Ongaro's thesis, section 4.1). So a stranger is judged as one of the voters is; who was
+// candidate is the id under which Raft is to judge who asks for a vote. hashicorp/raft refuses whom its latest configuration does not have as a voter. A voter that was away
+// while a member was added or promoted would then never vote for it, though that may be the only one with the whole log: no leader would be there for ever. Raft
+// itself asks for a log that is new enough, and for nothing else (Ongaro's thesis, section 4.1). So such a candidate is judged as one of the voters is; who was
 // removed is not heard at all.
 func (n *Node) candidate(id []byte) []byte {
 	var voter []byte
 	for _, m := range n.latest() {
-		if m.ID == raft.ServerID(id) {
+		if m.ID == raft.ServerID(id) && m.Suffrage == raft.Voter {
 			return id
 		}
 		if m.Suffrage == raft.Voter {

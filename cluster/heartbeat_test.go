@@ -39,29 +39,42 @@ type stalling struct {
 }
 
 func (s stalling) SetUint64(key []byte, value uint64) error {
-	if value == s.term {
+	if s.resume != nil && value == s.term {
 		<-s.resume
 	}
 	return s.InmemStore.SetUint64(key, value)
+}
+
+// loneVoter starts Raft on a carrier, through which the test speaks for the other member. It never stands for election.
+func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
+	t.Helper()
+	var node Node
+	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
+	carrier := newCarrier(wire, carrierOptions{candidate: node.candidate, term: node.currentTerm})
+	snapshots := raft.NewInmemSnapshotStore()
+	c := raft.DefaultConfig()
+	c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour
+	servers := []raft.Server{{ID: "voter", Address: "voter"}, other}
+	founded := raft.BootstrapCluster(c, disk, disk, snapshots, carrier, raft.Configuration{Servers: servers})
+	r, err := raft.NewRaft(c, nowhere{}, disk, disk, snapshots, carrier)
+	if err := errors.Join(founded, err); err != nil {
+		t.Fatal(err)
+	}
+	node.directory.Store(r)
+	t.Cleanup(func() {
+		if err := r.Shutdown().Error(); err != nil {
+			t.Error(err)
+		}
+	})
+	return r, wire
 }
 
 // A heartbeat of term 6 arrives while the vote of term 5 waits for the disk. If it overtook the vote, the node would end in term 5 and
 // take entries from that term's leader. Heartbeats of the node's own term don't wait.
 func TestHeartbeatsOvertakeNoVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var node Node
-		wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
-		carrier := newCarrier(wire, carrierOptions{candidate: node.candidate, term: node.currentTerm})
-		disk, snapshots := stalling{raft.NewInmemStore(), 5, make(chan struct{})}, raft.NewInmemSnapshotStore()
-		c := raft.DefaultConfig()
-		c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour
-		servers := []raft.Server{{ID: "voter", Address: "voter"}, {ID: "other", Address: "other"}}
-		founded := raft.BootstrapCluster(c, disk, disk, snapshots, carrier, raft.Configuration{Servers: servers})
-		r, err := raft.NewRaft(c, nowhere{}, disk, disk, snapshots, carrier)
-		if err := errors.Join(founded, err); err != nil {
-			t.Fatal(err)
-		}
-		node.directory.Store(r)
+		disk := stalling{raft.NewInmemStore(), 5, make(chan struct{})}
+		r, wire := loneVoter(t, disk, raft.Server{ID: "other", Address: "other"})
 		other := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("other"), Addr: []byte("other")}
 		beat := func(term uint64) bool {
 			var reply raft.AppendEntriesResponse
@@ -94,9 +107,6 @@ func TestHeartbeatsOvertakeNoVote(t *testing.T) {
 		synctest.Wait()
 		if ago := time.Since(r.LastContact()); ago != 0 {
 			t.Errorf("Raft last heard of its leader %s before the last heartbeat", ago)
-		}
-		if err := r.Shutdown().Error(); err != nil {
-			t.Error(err)
 		}
 	})
 }
