@@ -12,17 +12,20 @@ import (
 	"io"
 	"io/fs"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/text"
 )
 
 // devSites are the nodes of a development cluster, in the order of their ports.
@@ -48,6 +51,8 @@ type dev struct {
 	basePort int
 	program  string
 	out      io.Writer
+	// configs are those of the nodes, in the order of devSites.
+	configs []config.Config
 
 	mu sync.Mutex // guards out
 }
@@ -56,7 +61,7 @@ func devCommand(streams Streams) *cli.Command {
 	return verb{
 		name: "dev", usage: "run a cluster of three nodes on this machine, to try licet",
 		about: "The nodes bordeaux, lyon and paris run until you press Ctrl-C. Their data, certificates and keys stay in the\n" +
-			"directory.",
+			"directory, and so does what you change in their configurations.",
 		flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the cluster's data", Value: "licet-dev"},
 			&cli.IntFlag{Name: "base-port", Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202", Value: 7001},
@@ -182,31 +187,6 @@ func (d *dev) fill(ctx context.Context, dir string) error {
 	)
 }
 
-// writeConfigs writes the nodes' configurations anew at each start, because the ports may differ.
-func (d *dev) writeConfigs(ctx context.Context, dir string) error {
-	var peers, seeds []config.HostPort
-	for i := range devSites {
-		peers, seeds = append(peers, d.node(i)), append(seeds, d.gossip(i))
-	}
-	for i, site := range devSites {
-		c := config.Defaults()
-		c.Node = config.Node{Voter: true, ID: site, Site: site, DataDir: filepath.Join(dir, site), Listen: d.node(i), Advertise: d.node(i)}
-		c.HTTP = config.HTTP{Listen: d.http(i), Advertise: "http://" + d.http(i).String()}
-		c.Gossip = config.Gossip{Listen: d.gossip(i), Advertise: d.gossip(i), KeyFile: filepath.Join(dir, "gossip.key")}
-		c.TLS = config.TLS{CA: filepath.Join(dir, "ca.pem"), Cert: filepath.Join(dir, site+".pem"), Key: filepath.Join(dir, site+"-key.pem")}
-		c.Cluster = config.Cluster{Expect: len(devSites), Peers: peers, GossipSeeds: seeds, VendorKeys: []string{filepath.Join(dir, "vendor.pub")}}
-		c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
-		// Directories of earlier versions have none.
-		if file := filepath.Join(dir, "metrics.token"); exists(file) {
-			c.Auth.MetricsTokenFile = file
-		}
-		if err := save(ctx, filepath.Join(dir, site+".yaml"), []byte(c.YAML()), secretMode); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func exists(file string) bool {
 	_, err := os.Stat(file)
 	return err == nil
@@ -216,7 +196,8 @@ func exists(file string) bool {
 func (d *dev) checkPorts(ctx context.Context) error {
 	var errs []error
 	for i, site := range devSites {
-		for _, address := range []config.HostPort{d.http(i), d.node(i), d.gossip(i)} {
+		c := d.configs[i]
+		for _, address := range []config.HostPort{c.HTTP.Listen, c.Node.Listen, c.Gossip.Listen} {
 			l, err := new(net.ListenConfig).Listen(ctx, "tcp", address.String())
 			if err != nil {
 				errs = append(errs, fmt.Errorf("%s needs %s: %w", site, address, err))
@@ -290,26 +271,38 @@ func (d *dev) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, devReadyTimeout)
 	defer cancel()
 	for i, site := range devSites {
-		for !ready(ctx, "http://"+d.http(i).String()+"/readyz") {
+		for err := d.ready(ctx, i); err != nil; err = d.ready(ctx, i) {
 			select {
 			case <-time.After(devPoll):
 			case <-ctx.Done():
-				return fmt.Errorf("%s does not serve after %s; see %s:\n%s", site, devReadyTimeout, d.path(site+".log"), tail(d.path(site+".log"), 5))
+				return fmt.Errorf("%s does not serve after %s (%w); see %s:\n%s", site, devReadyTimeout, err, d.path(site+".log"), tail(d.path(site+".log"), 5))
 			}
 		}
 	}
 	return nil
 }
 
-func ready(ctx context.Context, url string) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false
+// ready says why a node does not serve, or does not know yet that the others are well: the first commands that people try would show that.
+func (d *dev) ready(ctx context.Context, i int) error {
+	read := func(file string) []byte {
+		content, _ := os.ReadFile(file) // the node says what is wrong with its files
+		return content
 	}
-	answer, err := http.DefaultClient.Do(request)
+	node := d.configs[i]
+	c, err := client.New(client.Options{
+		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(read(node.Auth.OperatorTokenFile)),
+		CA: slices.Concat(read(node.TLS.CA), read(node.HTTP.Cert)), Certificate: read(node.TLS.Cert), Key: read(node.TLS.Key),
+	})
 	if err != nil {
-		return false
+		return err
 	}
-	defer answer.Body.Close()
-	return answer.StatusCode == http.StatusOK
+	defer c.Close()
+	if _, err := c.Ready(ctx); err != nil {
+		return err
+	}
+	a, err := c.Members(ctx)
+	if err == nil && slices.ContainsFunc(a.Value.Members, func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }) {
+		err = errors.New("not all nodes are well")
+	}
+	return err
 }

@@ -21,7 +21,7 @@ func (d *dev) explain() error {
 	var nodes []node
 	var urls []string
 	for i, site := range devSites {
-		url := "http://" + d.http(i).String()
+		url := d.configs[i].HTTP.Advertise
 		nodes, urls = append(nodes, node{site, url, d.path(site + ".log")}), append(urls, url)
 	}
 	text, err := template.New("dev").Parse(devText)
