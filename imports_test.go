@@ -43,6 +43,11 @@ type rule struct {
 // nothing is a list that allows nothing, where nil would allow anything.
 var nothing = []string{}
 
+var example = rule{
+	ours: []string{"api/apiv1", "client", "examples/...", "fsm/signed", "names", "text"}, others: nothing,
+	why: "an example shows what a third party can do",
+}
+
 // rules has a row for each package; a package without one fails the test, so that
 // its directions are decided and not found.
 var rules = map[string]rule{
@@ -137,6 +142,7 @@ var rules = map[string]rule{
 		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "fsm/...", "issuer", "metrics", "names", "node", "notify", "report", "text", "trail", "transport"},
 		why:  "the program wires the packages together, and no test of theirs",
 	},
+	"examples": example, "examples/intranet": example, "examples/dashboard": example,
 	"e2e": {
 		ours: []string{"api/apiv1", "client", "e2e/history", "fsm/signed"},
 		why:  "a black-box test that knew the server's inside would not be one",

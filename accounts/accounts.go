@@ -21,6 +21,8 @@ var Columns = []string{"name", "area", "account state"}
 type Account struct {
 	// Name is as it was typed, without spaces around it.
 	Name, Area string
+	// ExternalID is the directory's permanent id of the person; empty if the list has none.
+	ExternalID string
 	// Blocked: the list says that the account is not active.
 	Blocked bool
 	// Line is where the file has it, counted from 1: in a workbook, the row.
@@ -112,14 +114,14 @@ func ReadAny(file []byte) (*List, error) {
 // of the first file. Lines must rise, from 2.
 func Write(list []Account) []byte {
 	var out strings.Builder
-	out.WriteString(text.Row(Columns) + "\n")
+	out.WriteString(text.Row(Columns) + ",externalId\n")
 	line := 2
 	for _, a := range list {
 		if a.Line > line {
 			out.WriteString(strings.Repeat("\n", a.Line-line))
 			line = a.Line
 		}
-		out.WriteString(text.Row(a.Record()) + "\n")
+		out.WriteString(text.Row(append(a.Record(), a.ExternalID)) + "\n")
 		line++
 	}
 	return []byte(out.String())
@@ -127,5 +129,5 @@ func Write(list []Account) []byte {
 
 // check says what is wrong with an account in itself.
 func (a Account) check() error {
-	return errors.Join(fsm.CheckAccountName("name", names.Person(a.Name)), signed.CheckName("area", a.Area))
+	return errors.Join(fsm.CheckAccountName("name", names.Person(a.Name)), signed.CheckName("area", a.Area), fsm.CheckExternalID("external id", a.ExternalID))
 }

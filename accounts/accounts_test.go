@@ -74,7 +74,7 @@ func TestWorkbooks(t *testing.T) {
 		parts map[string]string
 		says  string
 	}{
-		"one list":        {map[string]string{"xl/worksheets/sheet1.xml": sheet, "xl/sharedStrings.xml": strings}, "[{4711 primary false 7}]"},
+		"one list":        {map[string]string{"xl/worksheets/sheet1.xml": sheet, "xl/sharedStrings.xml": strings}, "[{4711 primary  false 7}]"},
 		"two lists":       {map[string]string{"xl/worksheets/sheet1.xml": sheet, "xl/worksheets/sheet2.xml": sheet, "xl/sharedStrings.xml": strings}, "more than one sheet of the workbook has a list: save the one that is meant as CSV UTF-8"},
 		"no list":         {nil, "no sheet of the workbook has a header with the columns name and area in its first 50 rows"},
 		"no shared texts": {map[string]string{"xl/worksheets/sheet1.xml": sheet}, `the workbook is damaged (the cell "B7" has no text): open it in Excel, and save it anew, or as CSV UTF-8`},
@@ -100,7 +100,7 @@ func TestWorkbooks(t *testing.T) {
 
 // TestWrite: what is written is read again, from the same lines.
 func TestWrite(t *testing.T) {
-	list := []Account{{"ann", "primary", false, 3}, {"Chloé, 2", "extranet", true, 4}, {"dan", "primary", false, 1000}}
+	list := []Account{{"ann", "primary", "7, a", false, 3}, {"Chloé, 2", "extranet", "", true, 4}, {"dan", "primary", "", false, 1000}}
 	got, err := Read(Write(list))
 	if err != nil || fmt.Sprint(got.Accounts) != fmt.Sprint(list) {
 		t.Fatalf("%v, %v", got, err)

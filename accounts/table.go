@@ -18,7 +18,7 @@ type row struct {
 
 // cell is empty where the row is too short: spreadsheets leave out what is empty at its end.
 func (r row) cell(at int) string {
-	if at >= len(r.cells) {
+	if at < 0 || at >= len(r.cells) {
 		return ""
 	}
 	return trim(r.cells[at])
@@ -38,6 +38,8 @@ func (r row) filled(from int) bool {
 type table struct {
 	header     row
 	name, area int
+	// id is the first column of permanent ids; -1: there is none.
+	id int
 	// rival is a column of logins beside one called Name, which may then have people's full names; -1: there is none.
 	rival  int
 	states []stateColumn
@@ -83,6 +85,7 @@ func under(header row) (*table, error) {
 		return nil, faultf(header.line, "two columns of the header are called %q: remove the one that is not meant, or call it otherwise", twice)
 	}
 	t.area = areas[0]
+	t.id = slices.IndexFunc(header.cells, func(cell string) bool { return len(cell) <= maxHeader && permanentIDs[key(cell)] })
 	return t, t.choose(called, people)
 }
 
@@ -143,7 +146,7 @@ func (t *table) list() (*List, error) {
 }
 
 func (t *table) account(r row) (Account, error) {
-	a := Account{Name: r.cell(t.name), Area: r.cell(t.area), Line: r.line}
+	a := Account{Name: r.cell(t.name), Area: r.cell(t.area), ExternalID: r.cell(t.id), Line: r.line}
 	switch {
 	case t.width > 0 && r.filled(t.width):
 		return a, fmt.Errorf("it has %d columns, and the header %d: put quotes around what has a separator in it", len(r.cells), t.width)

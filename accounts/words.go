@@ -38,6 +38,8 @@ var (
 
 	// logins are what directories call that by which people log in.
 	logins = wordsOf(`account accountname login loginname logon logonname userlogonname user username userprincipalname upn samaccountname uid mail email emailaddress primaryemail`)
+	// permanentIDs are what they call that which stays when a name changes. A plain id may be a row's number.
+	permanentIDs = wordsOf(`externalid objectid objectguid entryuuid`)
 )
 
 // plain is a word as the tables have it.

@@ -28,7 +28,7 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 		return nil, refusal(refused)
 	}
 	var page apiv1.AccountList
-	page.Accounts, page.Next = pageOf(found, limit, accountOf, func(x apiv1.Account) string { return x.Name })
+	page.Accounts, page.Next = pageOf(found, limit, s.withLogin(v), func(x apiv1.Account) string { return x.Name })
 	return ok(page), nil
 }
 
@@ -58,7 +58,7 @@ func (s *service) getAccount(c *call) (*answer, error) {
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	return ok(accountOf(a)), nil
+	return ok(s.withLogin(v)(a)), nil
 }
 
 func (s *service) createAccount(c *call) (*answer, error) {
@@ -131,6 +131,15 @@ func (s *service) decideAccount(c *call, body *fsmpb.Body) (apiv1.AccountChanged
 		Account: accountOf(fsm.AccountFromProto(x.GetAccount())), Deleted: x.GetDeleted(),
 		Totals: apiv1.AreaTotals{Maximum: x.GetAllocation(), Active: x.GetActive(), Blocked: x.GetBlocked()},
 	}, nil
+}
+
+// withLogin shows accounts of a view, and whether they may log in (rule A8).
+func (s *service) withLogin(v *fsm.View) func(*fsm.Account) apiv1.Account {
+	return func(a *fsm.Account) apiv1.Account {
+		out := accountOf(a)
+		out.Login, out.LastLogin = s.loginOf(v, a.Serial, a), momentOf(a.LoginMs)
+		return out
+	}
 }
 
 func accountOf(a *fsm.Account) apiv1.Account {

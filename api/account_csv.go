@@ -25,7 +25,7 @@ func readAccounts(file []byte) ([]*fsmpb.ListedAccount, error) {
 	}
 	list := make([]*fsmpb.ListedAccount, len(read.Accounts))
 	for i, a := range read.Accounts {
-		list[i] = &fsmpb.ListedAccount{Name: names.Person(a.Name), Area: a.Area, Blocked: a.Blocked, Line: uint32(a.Line)} //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
+		list[i] = &fsmpb.ListedAccount{Name: names.Person(a.Name), Area: a.Area, Blocked: a.Blocked, ExternalId: a.ExternalID, Line: uint32(a.Line)} //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
 	}
 	return list, nil
 }

@@ -89,7 +89,7 @@ func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, err
 	out := apiv1.Synced{
 		Results: make([]string, len(x.GetResults())),
 		Active:  fsm.QuantitiesFromProto(x.GetActive()).Map(), Blocked: fsm.QuantitiesFromProto(x.GetBlocked()).Map(),
-		Missing: append([]string{}, x.GetMissing()...), MissingTotal: x.GetMissingTotal(),
+		Missing: append([]string{}, x.GetMissing()...), MissingTotal: x.GetMissingTotal(), Renamed: x.GetRenamed(),
 	}
 	for i, b := range x.GetResults() {
 		out.Results[i] = strings.ToLower(strings.TrimPrefix(fsmpb.SyncResult(b).String(), "SYNC_RESULT_"))
@@ -196,6 +196,7 @@ func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
 			check = fsm.CheckAccountName
 		}
 		a := &fsmpb.ListedAccount{Name: inner.checked("name", check), Area: inner.checked("area", signed.CheckName)}
+		a.ExternalId = inner.optional("external_id", fsm.CheckLine)
 		if staged && inner.has("state") {
 			a.Blocked = inner.word("state", string(apiv1.AccountStateActive), string(apiv1.AccountStateBlocked)) == string(apiv1.AccountStateBlocked)
 		}

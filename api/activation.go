@@ -14,7 +14,31 @@ func (s *service) activate(c *call) (*answer, error) {
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+}
+
+func (s *service) addReported(c *call) (*answer, error) {
+	n, err := serial(c)
+	if err != nil {
+		return nil, err
+	}
+	command := &fsmpb.AddReported{Serial: n, Area: c.form.checked("area", signed.CheckName)}
+	if err := c.form.done(); err != nil {
+		return nil, err
+	}
+	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
+}
+
+func (s *service) forgetReport(c *call) (*answer, error) {
+	n, err := serial(c)
+	if err != nil {
+		return nil, err
+	}
+	return s.decideReport(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: n}}})
+}
+
+func (s *service) decideReport(c *call, body *fsmpb.Body) (*answer, error) {
+	o, err := s.decide(c, body)
 	if err != nil {
 		return nil, err
 	}

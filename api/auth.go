@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/names"
 )
 
@@ -81,12 +82,34 @@ func (s *service) proven(c *call) (fsm.Principal, error) {
 	if id, secret, ok := fsm.ParseToken(token); ok {
 		return s.byToken(c, id, secret)
 	}
+	if strings.Contains(token, signed.LicenseKeyKind) {
+		return s.byLicenseKey(token)
+	}
 	p, err := s.byFile(token)
 	// A JSON Web Token has two dots (RFC 7515, section 7.1).
 	if err != nil && s.Issued != nil && strings.Count(token, ".") == 2 {
 		return s.byIssuer(c, token)
 	}
 	return p, err
+}
+
+// byLicenseKey takes a key of any revision, so that an application can fetch the one in force by itself (rule I4).
+func (s *service) byLicenseKey(text string) (fsm.Principal, error) {
+	v := s.Node.View()
+	if v.ClusterID() == "" {
+		return fsm.Principal{}, notInitialised()
+	}
+	var key *signed.LicenseKey
+	document, err := signed.Received(text, signed.LicenseKeyKind)
+	if err == nil {
+		key, err = signed.VerifyLicenseKey(document, v.SigningKeys())
+	}
+	if err != nil {
+		p := unauthorized(challengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
+		p.next = "Copy the whole key again, or ask whoever looks after the licenses for a new one."
+		return fsm.Principal{}, p
+	}
+	return fsm.LicenseeOf(key.Serial), nil
 }
 
 // byIssuer has the token of an issuer verified, which may have to be asked.
@@ -190,8 +213,8 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 // authorise refuses who may not use a route, or not for what its path names.
 func (s *service) authorise(c *call, rt *route) error {
 	p := c.principal
-	if !p.Role.Has(rt.right) {
-		return forbidden(p, "it lacks the right "+string(rt.right))
+	if reason := p.Lacks(rt.right); reason != "" {
+		return forbidden(p, reason)
 	}
 	if !p.Scoped() || rt.kind != read || rt.names == "" {
 		// Writes are judged by their commands, of which paths are a part.

@@ -55,7 +55,7 @@ func (s *service) putContract(c *call) (*answer, error) {
 	}
 	command := &fsmpb.PutContract{Document: document, Binding: binding, Waits: true, ReplacesRevoked: true}
 	if signed.IsFullContract(document) {
-		command.Rules = fsm.Rules
+		command.Rules = fsm.RulesOfTerms
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: command}})
 	if err != nil {

@@ -20,9 +20,23 @@ func (s *service) listRequests(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.principal.Scoped() {
+		if own, refused := v.Instance(c.principal.Scope.Instance); refused == nil {
+			contract = cmp.Or(contract, own.Contract)
+		}
+	}
+	if err := c.readsRequests(v, contract); err != nil {
+		return nil, err
+	}
 	var page apiv1.LicenseRequestList
 	page.Requests, page.Next = pageOf(v.LicenseRequests(contract, after, limit+1), limit, licenseRequestOf, func(x apiv1.LicenseRequest) uint64 { return x.ID })
 	return ok(page), nil
+}
+
+// readsRequests keeps an instance to the requests of its own contract.
+func (c *call) readsRequests(v *fsm.View, contract string) error {
+	c.reach = &fsm.Reach{Right: fsm.MayReadRequests, Contract: contract}
+	return c.reached(v)
 }
 
 // licenseRequestID reads the request in the path.
@@ -46,6 +60,9 @@ func (s *service) getRequest(c *call) (*answer, error) {
 	r, refused := v.LicenseRequest(id)
 	if refused != nil {
 		return nil, refusal(refused)
+	}
+	if err := c.readsRequests(v, r.Contract); err != nil {
+		return nil, err
 	}
 	return ok(licenseRequestOf(r)), nil
 }

@@ -2823,7 +2823,8 @@ paths:
       summary: Activates an instance with its license key (rules I4, I5, I6).
       description: >-
         An instance that keeps its own accounts reports its active counts in `active`. Areas that you leave out keep their last count. The answer says
-        how many accounts must go in each area.
+        how many accounts must go in each area. Counts above the allocation are recorded; `area_over_allocation` comes only from a cluster that was
+        upgraded less than a day ago. You can use the license key itself as your bearer token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2868,6 +2869,201 @@ paths:
         "410": {$ref: "#/components/responses/Gone"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/instances/{serial}/logins:
+    post:
+      operationId: logIn
+      tags: [accounts]
+      summary: Answers whether somebody may log in (rule A8).
+      description: >-
+        The answer considers the account, the instance and the contract. A no is an answer with status 200. The first yes of a day notes that day in
+        the account.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [instance_not_found]
+        "409": [instance_reports]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Serial"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/LoginQuestion"}
+      responses:
+        "200":
+          description: Yes, or why not.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Login"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/instances/{serial}/permit:
+    get:
+      operationId: getPermit
+      tags: [accounts]
+      summary: Returns the signed permit with which an application works offline (rule I7).
+      description: >-
+        It holds for `offline_hours`, and never beyond the contract's end. If your token is the license key, the permit is for no accounts.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [instance_not_found]
+        "410": [instance_removed]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Serial"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: The permit.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Permit"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/instances/{serial}/additions:
+    post:
+      operationId: addReported
+      tags: [activations]
+      summary: Asks whether an instance that keeps its own accounts may add one (rule I6).
+      description: >-
+        A yes counts the account at once. Create it within a minute, then report your counts. Until then, a lower report does not free the seat.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [area_not_found, instance_not_found]
+        "409": [contract_ended, contract_not_started, report_missing, seat_limit_reached]
+        "410": [instance_removed]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Serial"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Addition"}
+      responses:
+        "200":
+          description: Yes. The instance, with the account counted.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Instance"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/instances/{serial}/report:
+    delete:
+      operationId: forgetReport
+      tags: [activations]
+      summary: Undoes the reports of an instance (rule I5).
+      description: >-
+        The instance stays activated, and can have its accounts in the cluster.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [instance_not_found]
+        "409": [report_missing]
+        "410": [instance_removed]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Serial"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: The instance.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Instance"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -4935,7 +5131,7 @@ components:
     token:
       type: http
       scheme: bearer
-      description: An API token, or one from the node's configuration or an OpenID Connect issuer.
+      description: An API token, or one from the node's configuration or an OpenID Connect issuer. A license key opens a few routes of its instance (docs/roles.md).
 
   parameters:
     Consistency:
@@ -5878,6 +6074,7 @@ components:
         user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
         max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many leases the role client can have at a time; 0 is no limit. Absent: 10,000."}
         max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many tickets the role client can have at a time; 0 is no limit. Absent: 1,000."}
+        read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
       example: {name: render-farm, role: client, pools: [design], expires: "2027-01-01T00:00:00Z"}
     TokenBootstrap:
       type: object
@@ -5912,6 +6109,7 @@ components:
         max_tickets: {type: integer, format: uint64, minimum: 1, description: "How many tickets a client can have with it at a time, including those with an offer; absent: no limit.", x-go-type-skip-optional-pointer: true}
         leases: {type: integer, format: uint64, minimum: 0, description: Leases taken with it that have not ended. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
         tickets: {type: integer, format: uint64, minimum: 0, description: Tickets taken with it that are not gone. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
+        read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
       example: {id: 7, name: render-farm, role: client, pools: [design], created: "2026-09-01T09:00:00Z", expires: "2027-01-01T00:00:00Z", state: active}
     TokenList:
       type: object
@@ -6021,7 +6219,8 @@ components:
         warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
         operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.", x-go-type-skip-optional-pointer: true}
-      example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, operator_address: ops@acme.example}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7)., x-go-type-skip-optional-pointer: true}
+      example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
     SettingsChange:
       description: Settings that you leave out stay as they are.
       type: object
@@ -6036,6 +6235,7 @@ components:
         warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100}
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100}
         operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices."}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784}
       example: {request_ttl_seconds: 7200}
 
     AuditRow:
@@ -6492,6 +6692,58 @@ components:
         key: {type: string}
         proof: {type: string, description: "What leads from the vendor to the key, for `licet verify` and programs; absent if the contract is for any cluster.", x-go-type-skip-optional-pointer: true}
       example: {serial: 1, revision: 2, key: "licet-key-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
+    Addition:
+      type: object
+      additionalProperties: false
+      required: [area]
+      properties:
+        area: {$ref: "#/components/schemas/Name"}
+      example: {area: primary}
+    LoginQuestion:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, minLength: 1, maxLength: 254, description: The name as the person typed it.}
+      example: {name: ann@acme.example}
+    Login:
+      description: Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+      type: object
+      additionalProperties: false
+      required: [allowed]
+      properties:
+        allowed: {type: boolean}
+        reason: {type: string, description: "Why not: instance_removed, contract_ended, contract_not_started, not_activated, account_not_found, blocked, waiting_for_seat or not_in_directory.", x-go-type-skip-optional-pointer: true}
+        message: {type: string, description: "Why not, in words for the person.", x-go-type-skip-optional-pointer: true}
+        account: {type: string, description: "The account's name as it is stored. The permit is for this name alone.", x-go-type-skip-optional-pointer: true}
+        permit: {$ref: "#/components/schemas/SignedPermit"}
+      example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free seat. Please ask your administrator.}
+    SignedPermit:
+      description: A permit and what leads to its key. docs/formats.md explains the documents.
+      type: object
+      additionalProperties: false
+      required: [document]
+      properties:
+        document: {type: string}
+        proof: {type: string, description: "Leads from the vendor's key to the document, if the contract is for this cluster (rule C6).", x-go-type-skip-optional-pointer: true}
+        successors: {type: string, description: "Lead from the cluster's earlier keys to its current one, with spaces between them.", x-go-type-skip-optional-pointer: true}
+    Permit:
+      type: object
+      additionalProperties: false
+      required: [permit, activate, messages]
+      properties:
+        permit: {$ref: "#/components/schemas/SignedPermit"}
+        accounts:
+          description: The active accounts. The permit has the sum of their names, in this order.
+          type: array
+          items: {$ref: "#/components/schemas/AccountName"}
+          x-go-type-skip-optional-pointer: true
+        activate: {type: boolean, description: The instance has not presented the license key in force yet.}
+        messages:
+          description: What to show the application's administrator.
+          type: array
+          items: {type: string}
+      example: {permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}, accounts: [ann], activate: false, messages: ["primary: 29 of 30 left."]}
     Activation:
       type: object
       additionalProperties: false
@@ -6987,6 +7239,9 @@ components:
           items: {$ref: "#/components/schemas/ScimEmail"}
           x-go-type-skip-optional-pointer: true
         meta: {$ref: "#/components/schemas/ScimMeta"}
+        "urn:licet:scim:Login":
+          allOf: [{$ref: "#/components/schemas/Login"}]
+          x-go-name: Login
       example:
         schemas: ["urn:ietf:params:scim:schemas:core:2.0:User"]
         id: mf0t4-YW5u
@@ -7110,6 +7365,8 @@ components:
         reason: {type: string, enum: [admin, limit, directory], description: "Why it is blocked: by an administrator, because no seat was free, or because a sync did not list it.", x-go-type: string, x-go-type-skip-optional-pointer: true}
         created: {type: string, format: date-time}
         changed: {type: string, format: date-time, description: "When it was last blocked, unblocked or moved."}
+        login: {$ref: "#/components/schemas/Login"}
+        last_login: {type: string, format: date-time, description: "The start of the day (UTC) of its last login, if there was one. Like `login`, it is absent in answers to changes."}
       example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
     AccountList:
       type: object
@@ -7183,6 +7440,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/AccountName"}
         area: {$ref: "#/components/schemas/Name"}
+        external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name.", x-go-type-skip-optional-pointer: true}
     StagedAccount:
       type: object
       additionalProperties: false
@@ -7192,6 +7450,7 @@ components:
         area: {$ref: "#/components/schemas/Name"}
         state: {$ref: "#/components/schemas/AccountState"}
         line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, description: "Its line in your file, for error messages.", x-go-type: uint32, x-go-type-skip-optional-pointer: true}
+        external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name.", x-go-type-skip-optional-pointer: true}
     SyncList:
       type: object
       additionalProperties: false
@@ -7270,6 +7529,11 @@ components:
           type: array
           items: {$ref: "#/components/schemas/AccountName"}
         missing_total: {type: integer, format: uint64, minimum: 0}
+        renamed:
+          description: The places in the list, from 0, of accounts that had another name before. Their results say what else happened.
+          type: array
+          items: {type: integer, format: uint32, minimum: 0}
+          x-go-type-skip-optional-pointer: true
       example: {results: [unchanged, created_blocked], active: {primary: 15}, blocked: {primary: 1}, missing: [], missing_total: 0}
     ResponsibleChange:
       type: object
@@ -7370,7 +7634,7 @@ components:
         kinds:
           description: The kinds of notices that it gets; all if you name none.
           type: array
-          maxItems: 9
+          maxItems: 11
           items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
           x-go-type-skip-optional-pointer: true
       example: {url: "https://hooks.acme.example/licet", kinds: [node_lost]}
@@ -7562,6 +7826,7 @@ components:
         - queue_full
         - rate_limited
         - release_not_covered
+        - report_missing
         - request_closed
         - request_limit_reached
         - request_not_found

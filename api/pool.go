@@ -87,7 +87,7 @@ func (s *service) replacePool(c *call) (*answer, error) {
 		return nil, err
 	}
 	if now, refused := s.Node.View().Pool(name); refused == nil && now.Contract != command.Pool.Contract {
-		command.Rules = fsm.Rules
+		command.Rules = fsm.RulesOfTerms
 	}
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 }

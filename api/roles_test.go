@@ -38,7 +38,8 @@ var access = map[string]string{
 	"listTokens": "oa", "getToken": "oa", "createToken": "o", "bootstrapTokens": "o", "revokeToken": "o",
 	"listContracts": "oav", "getContract": "oav", "getContractTotals": "oav", "getContractUsage": "oav", "getResponsible": "oav", "putContract": "v", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
-	"listRequests": "oav", "getRequest": "oav", "openRequest": "o", "closeRequest": "ov",
+	"logIn": "osi", "getPermit": "osai", "addReported": "osi", "forgetReport": "osi",
+	"listRequests": "oaiv", "getRequest": "oaiv", "openRequest": "oi", "closeRequest": "ov",
 	"listInstances": "osa", "getInstance": "osai", "getInstanceKey": "osai", "getInstanceTotals": "osai", "createInstance": "os", "resizeInstance": "os", "removeInstance": "os",
 	"listAccounts": "osai", "getAccount": "osai", "exportAccounts": "osai", "createAccount": "osi", "changeAccount": "osi", "deleteAccount": "osi",
 	"importAccounts": "osi", "importStaged": "osi", "stageAccounts": "osi", "dropStaged": "osi", "syncAccounts": "osi", "syncStaged": "osi", "activate": "osi",
@@ -76,8 +77,9 @@ func newRolesFixture(f *fixture, op operation, proof fsm.Proof) *rolesFixture {
 	if strings.Contains(op.path, "/instances/{serial}/") && !strings.HasSuffix(op.path, "/key") && f.node.view().Instances("acme", 1, 1) != nil {
 		serial = 2
 	}
+	f.putContract("strange", 1, map[string]uint64{"primary": 2})
 	for n := len(f.node.view().Instances("", 0, 10)); n < stranger; n++ {
-		f.create("acme", fmt.Sprint("more-", n), 1).want(201)
+		f.create("strange", fmt.Sprint("more-", n), 1).want(201)
 	}
 	for n := 1; n < stranger; n++ {
 		f.do(request{method: "PATCH", path: fmt.Sprint("/v1/instances/", n), body: `{"site":"lyon"}`}).want(200)

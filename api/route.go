@@ -109,7 +109,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/instances/{serial}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getInstance},
 	{method: "PATCH", path: "/v1/instances/{serial}", kind: write, body: requiredBody, right: fsm.MayManageInstances, names: "serial", handle: (*service).resizeInstance},
 	{method: "DELETE", path: "/v1/instances/{serial}", kind: write, right: fsm.MayManageInstances, names: "serial", handle: (*service).removeInstance},
-	{method: "GET", path: "/v1/instances/{serial}/key", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getInstanceKey},
+	{method: "GET", path: "/v1/instances/{serial}/key", kind: read, right: fsm.MayReadKey, names: "serial", handle: (*service).getInstanceKey},
 	{method: "GET", path: "/v1/pools", kind: read, params: []string{"contract", "after", "limit"}, right: fsm.MayList, handle: (*service).listPools},
 	{method: "POST", path: "/v1/pools", kind: write, body: requiredBody, right: fsm.MayManagePools, handle: (*service).createPool},
 	{method: "GET", path: "/v1/pools/{pool}", kind: read, right: fsm.MayReadPool, names: "pool", handle: (*service).getPool},
@@ -182,6 +182,10 @@ var routes = []route{
 	{method: "PATCH", path: scimArea + "/Users/{user}", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).changeScimUser},
 	{method: "DELETE", path: scimArea + "/Users/{user}", kind: write, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).deleteScimUser},
 	{method: "POST", path: "/v1/activations", kind: write, body: requiredBody, right: fsm.MayActivate, handle: (*service).activate},
+	{method: "POST", path: "/v1/instances/{serial}/logins", kind: read, body: requiredBody, right: fsm.MayLogIn, names: "serial", handle: (*service).logIn},
+	{method: "GET", path: "/v1/instances/{serial}/permit", kind: read, right: fsm.MayReadPermit, names: "serial", handle: (*service).getPermit},
+	{method: "POST", path: "/v1/instances/{serial}/additions", kind: write, body: requiredBody, right: fsm.MayActivate, names: "serial", handle: (*service).addReported},
+	{method: "DELETE", path: "/v1/instances/{serial}/report", kind: write, right: fsm.MayActivate, names: "serial", handle: (*service).forgetReport},
 }
 
 // routed serves a table of routes. Paths and methods that it does not have are

@@ -38,7 +38,7 @@ var samples = map[string]request{
 	"getBackup":          {method: "GET", path: "/v1/backup?signing_key=false"},
 	"restoreBackup":      {method: "POST", path: "/v1/restore?into=new&from=old", body: "a backup"},
 	"getSettings":        {method: "GET", path: "/v1/settings"},
-	"updateSettings":     {method: "PATCH", path: "/v1/settings", body: `{"request_ttl_seconds":7200,"request_limit":5000,"request_bytes":1048576,"usage_hours":24,"usage_limit":1000,"warn_percent":70,"alarm_percent":90,"operator_address":"ops@acme.example"}`},
+	"updateSettings":     {method: "PATCH", path: "/v1/settings", body: `{"request_ttl_seconds":7200,"request_limit":5000,"request_bytes":1048576,"usage_hours":24,"usage_limit":1000,"warn_percent":70,"alarm_percent":90,"offline_hours":72,"operator_address":"ops@acme.example"}`},
 	"getKeys":            {method: "GET", path: "/v1/keys"},
 	"listAudit":          {method: "GET", path: "/v1/audit?after=0&limit=10&actor=operator&kind=create_instance&outcome=ok"},
 	"getAuditRow":        {method: "GET", path: "/v1/audit/1"},
@@ -79,6 +79,11 @@ var samples = map[string]request{
 
 	// The stream ends with its time.
 	"followEvents": {method: "GET", path: "/v1/events?after=0&pool=design&user=ann@acme.example&ticket=1&actor=operator&kind=checkout&outcome=ok", header: http.Header{"Licet-Timeout-Ms": {"100"}}},
+
+	"logIn":        {method: "POST", path: "/v1/instances/2/logins", body: `{"name":"bob"}`},
+	"getPermit":    {method: "GET", path: "/v1/instances/2/permit"},
+	"addReported":  {method: "POST", path: "/v1/instances/1/additions", body: `{"area":"primary"}`},
+	"forgetReport": {method: "DELETE", path: "/v1/instances/1/report"},
 
 	"listTokens":      {method: "GET", path: "/v1/tokens?after=0&limit=10"},
 	"createToken":     {method: "POST", path: "/v1/tokens", body: `{"name":"farm","role":"client","pools":["design"],"user":"ann@acme.example","expires":"2027-01-01T00:00:00Z"}`},
@@ -248,7 +253,11 @@ func (op operation) fixture(t testing.TB) (*fixture, map[string]request) {
 	if slices.Contains([]string{"accounts", "directories", "requests"}, op.Tags[0]) {
 		return newAccountFixture(t)
 	}
-	return newSampleFixture(t)
+	f, all := newSampleFixture(t)
+	if op.Tags[0] == "activations" && op.OperationID != "activate" {
+		f.do(all["activate"]).want(200)
+	}
+	return f, all
 }
 
 // eachSample runs a test for every operation against a server of its own.

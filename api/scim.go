@@ -52,7 +52,7 @@ func (s *service) listScimUsers(c *call) (*answer, error) {
 		}
 		page.TotalResults++
 		if page.TotalResults >= start && len(page.Resources) < count {
-			page.Resources = append(page.Resources, shape.user(a))
+			page.Resources = append(page.Resources, shape.user(a, s.loginOf(d.view, d.serial, a)))
 		}
 	})
 	page.ItemsPerPage = len(page.Resources)
@@ -68,11 +68,11 @@ func (s *service) listScimGroups(c *call) (*answer, error) {
 }
 
 func (s *service) getScimUser(c *call) (*answer, error) {
-	_, a, err := s.scimAccount(c)
+	d, a, err := s.scimAccount(c)
 	if err != nil {
 		return nil, err
 	}
-	return ok(c.scimShape().user(a)), nil
+	return ok(c.scimShape().user(a, s.loginOf(d.view, d.serial, a))), nil
 }
 
 func (s *service) createScimUser(c *call) (*answer, error) {
@@ -100,10 +100,10 @@ func (s *service) createScimUser(c *call) (*answer, error) {
 	}
 	a = s.describe(c, a, asked.profile)
 	if c.dryRun {
-		return ok(c.scimShape().user(a)), nil
+		return ok(c.scimShape().user(a, s.loginOf(d.view, d.serial, a))), nil
 	}
 	c.header.Set("Location", scimLocation(a))
-	return &answer{http.StatusCreated, c.scimShape().user(a)}, nil
+	return &answer{http.StatusCreated, c.scimShape().user(a, s.loginOf(d.view, d.serial, a))}, nil
 }
 
 func (s *service) replaceScimUser(c *call) (*answer, error) { return s.changeScim(c, readScimUser) }
@@ -151,7 +151,7 @@ func (s *service) changeScim(c *call, read func(object, *fsmpb.Profile) (*scimCh
 	if c.dryRun && asked.name != "" {
 		a = edited(a, func(a *fsm.Account) { a.Name = asked.name })
 	}
-	return ok(c.scimShape().user(a)), nil
+	return ok(c.scimShape().user(a, s.loginOf(d.view, d.serial, a))), nil
 }
 
 // seatScim makes an account active or not, if a directory says which.

@@ -10,6 +10,9 @@ const (
 	errorSchema = "urn:ietf:params:scim:api:messages:2.0:Error"
 )
 
+// loginSchema extends a user by whether he or she may log in (rule A8).
+const loginSchema = "urn:licet:scim:Login"
+
 func (s *service) getScimConfig(c *call) (*answer, error) {
 	no := object{"supported": false}
 	return s.described(c, object{
@@ -36,16 +39,20 @@ func (s *service) getScimType(c *call) (*answer, error) {
 func userType(c *call) object {
 	return object{
 		"schemas": []string{metaSchemas + "ResourceType"}, "id": "User", "name": "User", "endpoint": "/Users", "schema": userSchema,
-		"description": "An account of the area.",
-		"meta":        object{"resourceType": "ResourceType", "location": scimRoot(c) + "/ResourceTypes/User"},
+		"description":      "An account of the area.",
+		"schemaExtensions": []object{{"schema": loginSchema, "required": false}},
+		"meta":             object{"resourceType": "ResourceType", "location": scimRoot(c) + "/ResourceTypes/User"},
 	}
 }
 
 func (s *service) listScimSchemas(c *call) (*answer, error) {
-	return s.described(c, listed(schemaOfUsers(c)))
+	return s.described(c, listed(schemaOfUsers(c), schemaOfLogins(c)))
 }
 
 func (s *service) getScimSchema(c *call) (*answer, error) {
+	if lowered(c.PathValue("schema")) == lowered(loginSchema) {
+		return s.described(c, schemaOfLogins(c))
+	}
 	return s.describedAs(c, "schema", c.PathValue("schema"), schemaOfUsers(c))
 }
 
@@ -85,14 +92,28 @@ func schemaOfUsers(c *call) object {
 	}
 }
 
+func schemaOfLogins(c *call) object {
+	attributes := []object{
+		keptAttribute("allowed", "boolean", "The account is active, its instance is activated and its contract is in force."),
+		keptAttribute("reason", "string", "Why not, as a code."), keptAttribute("message", "string", "Why not, in words for the person."),
+	}
+	for _, x := range attributes {
+		x["mutability"] = "readOnly"
+	}
+	return object{
+		"schemas": []string{metaSchemas + "Schema"}, "id": loginSchema, "name": "Login", "description": "Whether the user may log in.", "attributes": attributes,
+		"meta": object{"resourceType": "Schema", "location": scimRoot(c) + "/Schemas/" + loginSchema},
+	}
+}
+
 // scimRoot is the address that the directory was given.
 func scimRoot(c *call) string {
 	return scimPath + "instances/" + c.PathValue("serial") + "/" + c.PathValue("area")
 }
 
-// listed is a list of one resource.
-func listed(one object) object {
-	return object{"schemas": []string{listSchema}, "totalResults": 1, "startIndex": 1, "itemsPerPage": 1, "Resources": []object{one}}
+// listed is a whole list of resources.
+func listed(all ...object) object {
+	return object{"schemas": []string{listSchema}, "totalResults": len(all), "startIndex": 1, "itemsPerPage": len(all), "Resources": all}
 }
 
 // describedAs answers the one resource of its kind, if that is the one that is asked for.

@@ -317,8 +317,8 @@ func TestScimPages(t *testing.T) {
 func TestScimAttributes(t *testing.T) {
 	f, _ := newAccountFixture(t)
 	for query, want := range map[string]string{
-		"": "active id meta schemas userName", "attributes=userName": "id schemas userName", "attributes=active,%20emails,meta.created": "active id meta schemas",
-		"excludedAttributes=meta,id,urn:ietf:params:scim:schemas:core:2.0:User:ACTIVE": "id schemas userName", "attributes=members": "id schemas", "excludedAttributes=members": "active id meta schemas userName",
+		"": "active id meta schemas urn:licet:scim:Login userName", "attributes=userName": "id schemas userName", "attributes=active,%20emails,meta.created": "active id meta schemas",
+		"excludedAttributes=meta,id,urn:ietf:params:scim:schemas:core:2.0:User:ACTIVE": "id schemas urn:licet:scim:Login userName", "attributes=members": "id schemas", "excludedAttributes=members": "active id meta schemas urn:licet:scim:Login userName",
 	} {
 		var got []string
 		for name := range into[map[string]any](f.scim("GET", "/Users/"+scimID("bob")+"?"+query, "").want(200)) {
@@ -451,7 +451,7 @@ func TestScimDiscovery(t *testing.T) {
 	type list struct{ Resources []resource }
 	types := into[list](f.scim("GET", "/ResourceTypes", "").want(200)).Resources
 	schemas := into[list](f.scim("GET", "/Schemas", "").want(200)).Resources
-	if len(types) != 1 || len(schemas) != 1 || types[0].Schema != schemas[0].ID {
+	if len(types) != 1 || len(schemas) != 2 || types[0].Schema != schemas[0].ID {
 		t.Fatalf("%+v, %+v", types, schemas)
 	}
 	for _, path := range []string{"/ResourceTypes/user", "/Schemas/" + schemas[0].ID} {
@@ -469,7 +469,7 @@ func TestScimDiscovery(t *testing.T) {
 		}
 	}
 	// Besides those of every resource.
-	if len(schemas[0].Attributes) != len(user)-len([]string{"schemas", "id", "externalId", "meta"}) {
+	if len(schemas[0].Attributes) != len(user)-len([]string{"schemas", "id", "externalId", "meta", schemas[1].ID}) {
 		t.Errorf("%v", user)
 	}
 }

@@ -40,7 +40,7 @@ func (c *call) scimShape() scimShape {
 }
 
 // user shows an account.
-func (x scimShape) user(a *fsm.Account) apiv1.ScimUser {
+func (x scimShape) user(a *fsm.Account, login *apiv1.Login) apiv1.ScimUser {
 	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
 	if x.has("username") {
 		u.UserName = a.Name
@@ -48,6 +48,10 @@ func (x scimShape) user(a *fsm.Account) apiv1.ScimUser {
 	if x.has("active") {
 		active := a.Active()
 		u.Active = &active
+	}
+	if x.others {
+		// Not in active: providers would take the end of a contract for a sign that everybody has left.
+		u.Schemas, u.Login = append(u.Schemas, loginSchema), login
 	}
 	if x.has("meta") {
 		u.Meta = &apiv1.ScimMeta{

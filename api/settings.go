@@ -19,7 +19,7 @@ func settingsOf(x fsm.Settings) apiv1.Settings {
 	return apiv1.Settings{
 		RequestTTLSeconds: x.RequestTTL, RequestLimit: x.RequestLimit, RequestBytes: x.RequestBytes,
 		UsageHours: x.UsageHours, UsageLimit: x.UsageLimit,
-		WarnPercent: x.WarnPercent, AlarmPercent: x.AlarmPercent, OperatorAddress: x.OperatorAddress,
+		WarnPercent: x.WarnPercent, AlarmPercent: x.AlarmPercent, OperatorAddress: x.OperatorAddress, OfflineHours: x.OfflineHours,
 	}
 }
 
@@ -33,6 +33,7 @@ func (s *service) updateSettings(c *call) (*answer, error) {
 		UsageLimit:        c.form.number("usage_limit", fsm.MinUsageLimit, fsm.MaxUsageLimit),
 		WarnPercent:       c.form.number("warn_percent", fsm.MinPercent, fsm.MaxPercent),
 		AlarmPercent:      c.form.number("alarm_percent", fsm.MinPercent, fsm.MaxPercent),
+		OfflineHours:      c.form.number("offline_hours", fsm.MinOfflineHours, fsm.MaxOfflineHours),
 	}
 	if address, ok := c.form.take("operator_address"); ok {
 		// An empty one takes it off.

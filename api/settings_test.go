@@ -21,6 +21,7 @@ func TestEverySetting(t *testing.T) {
 		"usage_limit":         {fsm.MinUsageLimit, fsm.MaxUsageLimit},
 		"warn_percent":        {fsm.MinPercent, fsm.MaxPercent},
 		"alarm_percent":       {fsm.MinPercent, fsm.MaxPercent},
+		"offline_hours":       {fsm.MinOfflineHours, fsm.MaxOfflineHours},
 	}
 	set := func(name string, n uint64) request {
 		return request{method: "PATCH", path: "/v1/settings", body: fmt.Sprintf(`{"%s":%d}`, name, n)}

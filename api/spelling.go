@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -141,6 +142,8 @@ func (x speller) writeAccounts(body *fsmpb.Body) {
 	case *fsmpb.Body_CreateAccount:
 		k.CreateAccount.Name = x.account(k.CreateAccount.Serial, k.CreateAccount.Name)
 		k.CreateAccount.Area = x.areas("", k.CreateAccount.Serial)(k.CreateAccount.Area)
+	case *fsmpb.Body_AddReported:
+		k.AddReported.Area = x.areas("", k.AddReported.Serial)(k.AddReported.Area)
 	case *fsmpb.Body_BlockAccount:
 		k.BlockAccount.Name = x.account(k.BlockAccount.Serial, k.BlockAccount.Name)
 	case *fsmpb.Body_UnblockAccount:
@@ -216,6 +219,12 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 	if cmd := body.GetRenameAccount(); cmd != nil && names.Key(cmd.Name) == names.Key(cmd.NewName) {
 		spellRename(v, cmd)
 		return
+	}
+	if v.Rules() < fsm.RulesOfApplications {
+		// Older versions, which may take over again, can't read them, and a nightly sync must go on meanwhile.
+		for _, a := range slices.Concat(body.GetImportAccounts().GetAccounts(), body.GetSyncAccounts().GetAccounts(), body.GetStageAccounts().GetAccounts()) {
+			a.ExternalId = ""
+		}
 	}
 	forState(v).write(body)
 }

@@ -33,7 +33,7 @@ func TestExample(t *testing.T) {
 	}
 	f.activate(bordeaux.Key, 12).want(409).refused(apiv1.CodeKeyStale)
 	// I6
-	f.activate(smaller.Key, 13).want(409).refused(apiv1.CodeAreaOverAllocation)
+	f.send("POST", "/v1/instances/1/additions", apiv1.Addition{Area: "primary"}).refused(apiv1.CodeSeatLimitReached)
 	if x := into[apiv1.Instance](f.activate(smaller.Key, 10).want(200)); x.State != apiv1.InstanceStateActive || *x.ActivatedRevision != 2 {
 		t.Errorf("after two accounts went: %+v", x)
 	}

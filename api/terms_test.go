@@ -38,7 +38,7 @@ func TestContractsWithMoreTerms(t *testing.T) {
 			t.Errorf("%s: %+v", path, x)
 		}
 	}
-	if rules := f.node.View().Rules(); rules != fsm.Rules {
+	if rules := f.node.View().Rules(); rules != fsm.RulesOfTerms {
 		t.Errorf("the cluster decides by rules %d", rules)
 	}
 	f.pool(`{"name":"desk","contract":"trial","size":2,"products":{"cad":{}}}`)

@@ -77,6 +77,7 @@ func (s *service) createToken(c *call) (*answer, error) {
 		Scope: &fsmpb.TokenScope{
 			Site: c.form.optional("site", signed.CheckName), Instance: c.form.number("instance", 1, maxSerial),
 			Pools: c.form.texts("pools", fsm.MaxTokenPools, signed.CheckName), User: c.form.optional("user", typed(fsm.CheckLine)),
+			ReadOnly: c.form.flag("read_only"),
 		},
 	}
 	command.MaxLeases = c.form.limitOf(fsm.Role(command.Role), "max_leases", fsm.DefaultMaxLeases)
@@ -167,7 +168,7 @@ func checkRole(field, role string) error {
 func (s *service) tokenOf(x *fsm.Token) apiv1.Token {
 	out := apiv1.Token{
 		ID: x.ID, Name: x.Name, Role: apiv1.AccessRole(x.Role), Created: time.UnixMilli(x.CreatedMs).UTC(), State: apiv1.TokenStateActive,
-		Site: x.Scope.Site, Instance: x.Scope.Instance, Pools: x.Scope.Pools, User: x.Scope.User,
+		Site: x.Scope.Site, Instance: x.Scope.Instance, Pools: x.Scope.Pools, User: x.Scope.User, ReadOnly: x.Scope.ReadOnly,
 		MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets,
 	}
 	if x.ExpiryMs != 0 {

@@ -33,7 +33,7 @@ func (s *service) changeVendorKeys(c *call) (*answer, error) {
 	}
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
-		command.Rules = fsm.Rules
+		command.Rules = fsm.RulesOfTerms
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: command}})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -73,6 +74,20 @@ func (c *Client) Accounts(ctx context.Context, serial uint64, page AccountPage, 
 		r.query.Set("after", page.After)
 	}
 	return call[apiv1.AccountList](ctx, c, r, err)
+}
+
+// LogIn asks whether somebody may log in, and has the day noted (rule A8). A no is an answer, not an error. Applications use a Roster.
+func (c *Client) LogIn(ctx context.Context, serial uint64, name string, options ...ReadOption) (*Answer[apiv1.Login], error) {
+	path, err := instancePath(serial, "/logins")
+	if err != nil {
+		return nil, err
+	}
+	r := get(path, options)
+	r.method = "POST"
+	if r.body, err = json.Marshal(apiv1.LoginQuestion{Name: name}); err != nil {
+		return nil, refused(err)
+	}
+	return call[apiv1.Login](ctx, c, r, nil)
 }
 
 // InstanceTotals returns the totals of an instance by area (rule A5).
@@ -223,7 +238,7 @@ func forReal(ctx context.Context) context.Context {
 func partLength(list []apiv1.StagedAccount) int {
 	bytes := 0
 	for n, a := range list {
-		bytes += len(a.Name) + len(a.Area) + 64
+		bytes += len(a.Name) + len(a.Area) + len(a.ExternalID) + 64
 		if n == partAccounts || bytes > partBytes && n > 0 {
 			return n
 		}

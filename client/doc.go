@@ -19,6 +19,7 @@
 //	store(made.Value.Serial, made.Value.Key)
 //
 // Hold takes a seat and keeps it until it is closed: see Seat.
+// Applications with accounts use a Roster or a Headcount.
 //
 // Errors of all methods are *Error. Lists come in pages; those of the methods whose names begin
 // with All are iterators that follow them.

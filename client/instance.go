@@ -69,6 +69,32 @@ func (c *Client) Activate(ctx context.Context, key string, active apiv1.Quantiti
 	return call[apiv1.Instance](ctx, c, r, err)
 }
 
+// AddReported counts one more account of an instance that keeps its own, if a seat is free (rule I6). Applications use a Headcount.
+func (c *Client) AddReported(ctx context.Context, serial uint64, area string) (*Answer[apiv1.Instance], error) {
+	path, err := instancePath(serial, "/additions")
+	if err != nil {
+		return nil, err
+	}
+	r, err := write(ctx, "POST", path, apiv1.Addition{Area: area})
+	return call[apiv1.Instance](ctx, c, r, err)
+}
+
+// ForgetReport undoes the reports of an instance, so that it can have its accounts in the cluster (rule I5).
+func (c *Client) ForgetReport(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
+	path, err := instancePath(serial, "/report")
+	if err != nil {
+		return nil, err
+	}
+	r, err := write(ctx, "DELETE", path, nil)
+	return call[apiv1.Instance](ctx, c, r, err)
+}
+
+// Permit returns the permit of an instance, unverified (rule I7). A Roster or Headcount verifies, stores and renews it.
+func (c *Client) Permit(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Permit], error) {
+	path, err := instancePath(serial, "/permit")
+	return call[apiv1.Permit](ctx, c, get(path, options), err)
+}
+
 // Instance returns an instance.
 func (c *Client) Instance(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Instance], error) {
 	path, err := instancePath(serial, "")

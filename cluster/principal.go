@@ -60,6 +60,8 @@ func (n *Node) believed(who fsm.Principal) (fsm.Principal, *Error) {
 			return who, forbiddenTo(who, "its token was revoked, or has ended")
 		}
 		return token.Principal(), nil
+	case fsm.ByLicenseKey:
+		return fsm.LicenseeOf(who.Scope.Instance), nil
 	case fsm.ByCertificate, fsm.ByIssuer:
 		if err := who.Check(); err != nil {
 			return who, forbiddenTo(who, err.Error())

@@ -288,6 +288,18 @@ func TestLDAP(t *testing.T) {
 		account(3, "blocked", "admin")
 	})
 
+	t.Run("a changed name", func(t *testing.T) {
+		d.change(func(conn *ldap.Conn) error {
+			married := ldap.NewModifyRequest(personDN(30), nil)
+			married.Replace("mail", []string{person(people + 1)})
+			return conn.Modify(married)
+		})
+		if code, out, errs := sync(d.secure(), "--area", "primary", "--block-missing", "20"); code != 0 || !strings.Contains(out, "renamed") {
+			t.Errorf("%d\n%.500s\n%s", code, out, errs)
+		}
+		account(people+1, "active", "")
+	})
+
 	t.Run("errors", func(t *testing.T) {
 		for name, tt := range map[string]struct {
 			url  string

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // goldenAccounts are the entries about accounts: every kind, refusals that leave something
@@ -86,5 +87,38 @@ func goldenMissing() []goldenEntry {
 		{"sync_accounts", time.Minute, missing(1, "kim")},
 		{"sync_accounts", 0, missing(5, "kim")},
 		{"sync_accounts", 0, missing(5, "bob")},
+	}
+}
+
+// goldenApplications are what the second revision of the rules brought. They are part of goldenLog; never change them.
+func goldenApplications(t tb) []goldenEntry {
+	const reports, keeps = 4, 5
+	contract := testContract("apps", 1, primaryUsers(10))
+	contract.Expiry = testEpoch.AddDate(6, 0, 0)
+	report := func(serial, active uint64) *fsmpb.Body {
+		key, err := (&signed.LicenseKey{Cluster: testCluster, Serial: serial, Contract: "apps", Revision: 1, Expiry: contract.Expiry, Allocation: primaryUsers(2)}).Sign(clusterKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return activateBody(key, true, primary(active))
+	}
+	over := &fsmpb.PostNotices{Areas: []*fsmpb.AreaSubject{{Serial: reports, Area: "primary"}}, Contracts: []string{"themis"}}
+	return []goldenEntry{
+		{"adopt_rules", 0, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: 2}}}},
+		{"put_settings", 0, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{OfflineHours: 72}}}}},
+		{"put_contract", 0, contractBody(mustSign(t, contract, testKey(6)))},
+		{"create_instance", 0, createBody("apps", "reports", primary(2))},
+		{"create_instance", 0, createBody("apps", "keeps", primary(2))},
+		{"activate_instance", 0, report(keeps, 0)},
+		{"activate_instance", 0, report(keeps, 3)},
+		{"forget_report", 0, &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: keeps}}}},
+		{"activate_instance", 0, report(reports, 1)},
+		{"add_reported", 0, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: &fsmpb.AddReported{Serial: reports, Area: "primary"}}}},
+		{"resize_instance", 0, resizeBody(reports, primary(1))},
+		{"post_notices", 0, &fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: over}}},
+		{"sync_accounts", 0, syncBody(keeps, listedIn("primary", "ann:7"))},
+		{"note_login", 0, &fsmpb.Body{Kind: &fsmpb.Body_NoteLogin{NoteLogin: &fsmpb.NoteLogin{Serial: keeps, Name: "ann"}}}},
+		{"sync_accounts", 0, syncBody(keeps, listedIn("primary", "anna:7"))},
+		{"create_token", 0, tokenBody("portal", OfInstance, &fsmpb.TokenScope{Instance: keeps, ReadOnly: true})},
 	}
 }

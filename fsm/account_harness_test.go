@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -92,7 +93,8 @@ func responsibleBody(contract, address string) *fsmpb.Body {
 func listedIn(area string, names ...string) []*fsmpb.ListedAccount {
 	list := make([]*fsmpb.ListedAccount, len(names))
 	for n, name := range names {
-		list[n] = &fsmpb.ListedAccount{Name: name, Area: area}
+		name, id, _ := strings.Cut(name, ":")
+		list[n] = &fsmpb.ListedAccount{Name: name, Area: area, ExternalId: id}
 	}
 	return list
 }

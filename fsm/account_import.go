@@ -31,6 +31,7 @@ func (s *State) importAccounts(o *fsmpb.Outcome, cmd *fsmpb.ImportAccounts) {
 			done.Active++
 		}
 	}
+	s.keepIDs(i, list)
 	s.commitStaging(i.Serial, cmd.Staged)
 }
 

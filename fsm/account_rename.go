@@ -61,6 +61,7 @@ func described(a, other *Account) *Account {
 func merged(into, from *Account) *Account {
 	next := edit(into)
 	next.CreatedMs, next.Profile = min(into.CreatedMs, from.CreatedMs), described(from, into).Profile
+	next.LoginMs = max(into.LoginMs, from.LoginMs)
 	switch {
 	case into.Active():
 	case from.Active():

@@ -38,15 +38,18 @@ func (s *State) syncAccounts(o *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 		return
 	}
 	run := &syncRun{s: s, i: i, list: list, results: make([]byte, len(list))}
+	run.recognise()
 	if o.Refusal = run.miss(cmd.BlockMissing, cmd.Areas); o.Refusal != nil {
 		return
 	}
+	renamed := run.rename()
 	run.all()
+	s.keepIDs(i, list)
 	s.commitStaging(i.Serial, cmd.Staged)
 	u, _ := s.counted.Get(i.Serial)
 	o.Result = &fsmpb.Outcome_Synced{Synced: &fsmpb.SyncDone{
 		Serial: i.Serial, Results: run.results, Active: u.active.proto(), Blocked: u.blocked.proto(),
-		Missing: run.missingNames(), MissingTotal: uint64(len(run.missing)),
+		Missing: run.missingNames(), MissingTotal: uint64(len(run.missing)), Renamed: renamed,
 	}}
 }
 
@@ -102,6 +105,7 @@ type syncRun struct {
 	moving, fresh []int
 	// missing are active accounts that are to be blocked because nobody lists them.
 	missing []*Account
+	renamed []renaming
 	// short are the areas in which somebody got no seat, left those that somebody left, each once.
 	short, left []string
 }
@@ -120,6 +124,9 @@ func (r *syncRun) miss(most uint32, more []string) *fsmpb.Refusal {
 	named, areas := make(map[string]bool, len(r.list)), map[string]bool{}
 	for _, a := range r.list {
 		named[accountKey(r.i.Serial, a.Name)], areas[a.Area] = true, true
+	}
+	for _, x := range r.renamed {
+		named[x.account.key()] = true
 	}
 	for _, area := range more {
 		areas[area] = true

@@ -293,7 +293,11 @@ func TestEndsAreToldAhead(t *testing.T) {
 	day(199)
 	told(t, "day 199", r.post(), end(1))
 	day(200)
-	told(t, "the end", r.post())
+	told(t, "the end", r.post(), "contract_ended it@example.com acme 0 0")
+	told(t, "the end again", r.post())
+	contract.Revision, contract.Expiry = 4, testEpoch.AddDate(2, 0, 0)
+	r.must(contractBody(mustSign(t, contract, vendorKey)))
+	told(t, "a renewal", r.post())
 	if n := r.s.told.len(); n != 0 {
 		t.Errorf("%d rows are left of what was told", n)
 	}
@@ -453,5 +457,16 @@ func TestOldBackupsSendNothing(t *testing.T) {
 			t.Errorf("after %d hours it is %s", hours, d.StateName())
 		}
 		checkState(t, s)
+	}
+}
+
+// A6: only the operators' notices name commands.
+func TestNoticesNameNoCommands(t *testing.T) {
+	for _, kind := range NoticeKinds() {
+		for _, n := range []Notice{{Kind: kind}, {Kind: kind, Active: 2, State: RequestAnswered}} {
+			if text := fmt.Sprint(n.Text()); strings.Contains(text, "licet") != (kind == NodeLost) {
+				t.Errorf("%s: %s", kind, text)
+			}
+		}
 	}
 }

@@ -27,6 +27,9 @@ type Instance struct {
 	Site string
 	// Note is one line for people.
 	Note string
+	// promised are the counts that additions came to, the last one at promisedMs (rule I6).
+	promised   Quantities
+	promisedMs int64
 	hashed
 }
 
@@ -40,6 +43,9 @@ func (i *Instance) record(into *fsmpb.InstanceRecord, allocation, active []*fsmp
 		CreatedMs: i.CreatedMs, ActivatedMs: i.ActivatedMs, ActivatedRevision: i.ActivatedRevision,
 		Reports: i.Reports, Active: active, Site: i.Site, Note: i.Note,
 	}
+	if len(i.promised) > 0 {
+		into.Promised, into.PromisedMs = i.promised.proto(), i.promisedMs
+	}
 	return into
 }
 
@@ -48,6 +54,7 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 		Serial: r.GetSerial(), Contract: r.GetContract(), Name: r.GetName(), Allocation: QuantitiesFromProto(r.GetAllocation()), KeyBase: r.GetKeyBase(),
 		CreatedMs: r.GetCreatedMs(), ActivatedMs: r.GetActivatedMs(), ActivatedRevision: r.GetActivatedRevision(),
 		Reports: r.GetReports(), Active: QuantitiesFromProto(r.GetActive()), Site: r.GetSite(), Note: r.GetNote(),
+		promised: QuantitiesFromProto(r.GetPromised()), promisedMs: r.GetPromisedMs(),
 	}
 }
 
@@ -289,8 +296,9 @@ func (s *State) activateInstance(o *fsmpb.Outcome, cmd *fsmpb.ActivateInstance) 
 	next := edit(i)
 	next.ActivatedMs, next.ActivatedRevision = s.clock.WallMs, key.Revision
 	if cmd.Reports {
-		next.Reports, next.Active = true, i.Active.with(active)
-		s.reported(next, i.Active)
+		if o.Refusal = s.takeReport(next, active); o.Refusal != nil {
+			return
+		}
 	}
 	s.instances.set(&s.digest, next.Serial, next)
 	o.Result = s.instanceResult(next)
@@ -305,8 +313,8 @@ func (s *State) admitted(i *Instance, key *signed.LicenseKey, active Quantities)
 	if current := i.keyRevision(c); key.Revision != current {
 		return refuse(KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
-	if !i.Reports {
-		// The first report of what was there before is taken as it is.
+	if !i.Reports || s.meta.Rules >= RulesOfApplications {
+		// Earlier rules take only the first report as it is.
 		return nil
 	}
 	for _, x := range active.above(i.Allocation) {

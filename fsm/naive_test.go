@@ -408,13 +408,6 @@ func (n *naive) activate(o op) string {
 		return fmt.Sprintf("contract_not_started contract=%s start=%s", c.ID, c.Start.Format(time.RFC3339))
 	case o.revision != i.revision:
 		return fmt.Sprintf("key_stale current=%d revision=%d serial=%d", i.revision, o.revision, i.serial)
-	case !i.reports:
-		return ""
-	}
-	for _, area := range slices.Sorted(maps.Keys(o.areas)) {
-		if now, before, most := o.areas[area], i.active[area], i.areas[area]; now > most && now > before {
-			return fmt.Sprintf("area_over_allocation active=%d allocation=%d area=%s before=%d excess=%d serial=%d", now, most, area, before, now-most, i.serial)
-		}
 	}
 	return ""
 }

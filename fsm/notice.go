@@ -14,7 +14,7 @@ type NoticeKind string
 
 // The kinds of notices.
 const (
-	// AreaLimit and AreaOver: a limit stops somebody in an area of an instance (rule A6). They are called as the code by which the first one was stopped.
+	// AreaLimit: a limit stops somebody in an area of an instance (rule A6). AreaOver: an area has more active accounts than seats.
 	AreaLimit = NoticeKind(SeatLimitReached)
 	AreaOver  = NoticeKind(AreaFull)
 	// AreaFilling and PoolFilling: so much of an area, or of a pool, is in use as the settings warn of.
@@ -23,6 +23,9 @@ const (
 	// ContractExpires and PoolExpires: the end is so many days ahead.
 	ContractExpires NoticeKind = "contract_expires"
 	PoolExpires     NoticeKind = "pool_expires"
+	// GraceBegun and ContractOver: a contract is past its expiry, and past its grace (rule C5).
+	GraceBegun   NoticeKind = "contract_in_grace"
+	ContractOver            = NoticeKind(ContractEnded)
 	// RequestDone: the vendor has answered or rejected a license request (rule A7).
 	RequestDone NoticeKind = "request_answered"
 	// NodeLost: the leader has not heard from a node for a while.
@@ -35,7 +38,7 @@ const (
 
 // NoticeKinds are all that webhooks can choose from, in order.
 func NoticeKinds() []NoticeKind {
-	return []NoticeKind{AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, RequestDone, NodeLost, SeatsOffered}
+	return []NoticeKind{AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, RequestDone, NodeLost, SeatsOffered, GraceBegun, ContractOver}
 }
 
 // Notice is something that people are told, immutable (rule A6). Which fields it has, its kind says; the others are empty.

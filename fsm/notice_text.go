@@ -3,6 +3,8 @@ package fsm
 import (
 	"fmt"
 	"time"
+
+	"github.com/licet/licet/fsm/signed"
 )
 
 // NoticeText is what a notice says, for people.
@@ -11,7 +13,7 @@ type NoticeText struct {
 	Subject, Detail, Next string
 }
 
-// Text says what happened and what to do next. Wording may differ between builds.
+// Text says what happened and what to do next. Only the operators' notices name commands: the others go to people without a terminal. Wording may differ between builds.
 func (n *Notice) Text() NoticeText {
 	switch n.Kind {
 	case AreaLimit, AreaOver, AreaFilling:
@@ -23,6 +25,18 @@ func (n *Notice) Text() NoticeText {
 			fmt.Sprintf("Contract %s expires in %s", n.Contract, inDays(n.Days)),
 			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, date(n.EndMs), inDays(n.Days)),
 			"Ask the vendor for a revision with a later expiry. Without one, the contract's instances and pools stop working then, or after its days of grace.",
+		}
+	case GraceBegun:
+		return NoticeText{
+			fmt.Sprintf("Contract %s has expired: grace until %s", n.Contract, date(n.EndMs)),
+			fmt.Sprintf("Contract %s has expired. Everything still works, in grace until %s.", n.Contract, moment(n.EndMs)),
+			"Ask the vendor to renew it. After the grace, nobody can log in or get a seat.",
+		}
+	case ContractOver:
+		return NoticeText{
+			fmt.Sprintf("Contract %s has ended", n.Contract),
+			fmt.Sprintf("Contract %s ended on %s. Nobody can log in or get a seat.", n.Contract, moment(n.EndMs)),
+			"Ask the vendor to renew it. Accounts and pools are kept, and work again with the renewal.",
 		}
 	case RequestDone:
 		return n.requestText()
@@ -37,12 +51,12 @@ func (n *Notice) Text() NoticeText {
 			"Test of the notifications", "Somebody asked licet for a test, and this notice has arrived.", "You need to do nothing.",
 		}
 	}
-	return NoticeText{"Notice of licet", fmt.Sprintf("There is a notice of the kind %s.", n.Kind), "`licet notice list` shows it."}
+	return NoticeText{"Notice of licet", fmt.Sprintf("There is a notice of the kind %s.", n.Kind), "Ask whoever runs the license server."}
 }
 
 func (n *Notice) areaText() NoticeText {
 	where := fmt.Sprintf("area %s of instance %s", n.Area, n.Instance)
-	next := fmt.Sprintf("Block or delete accounts that nobody needs, enlarge the instance with `licet instance resize %d`, or ask the vendor for more with `licet request open`.", n.Serial)
+	next := "Block or delete accounts that nobody needs, have the instance given more of the contract's seats, or ask the vendor for more."
 	numbers := fmt.Sprintf("%d of %d seats are in use", n.Active, n.Allocation)
 	if n.Blocked > 0 {
 		numbers += fmt.Sprintf(" (accounts that are blocked: %d)", n.Blocked)
@@ -54,6 +68,13 @@ func (n *Notice) areaText() NoticeText {
 			fmt.Sprintf("In %s, contract %s, %s: %d %% or more.", where, n.Contract, numbers, n.Percent), next,
 		}
 	case AreaOver:
+		if n.Active > n.Allocation {
+			excess := signed.PermitArea{Allocation: n.Allocation, Active: n.Active}
+			return NoticeText{
+				fmt.Sprintf("Instance %s, area %s: %s", n.Instance, n.Area, excess),
+				fmt.Sprintf("In %s, contract %s, %s. Until then nobody can be added there.", where, n.Contract, excess), next,
+			}
+		}
 		return NoticeText{
 			fmt.Sprintf("Instance %s has more users than seats (%s)", n.Instance, n.Area),
 			fmt.Sprintf("More users want to be active in %s, contract %s, than it has seats: %d were active before, %d are allocated.", where, n.Contract, n.Active, n.Allocation), next,
@@ -71,7 +92,7 @@ func (n *Notice) poolText() NoticeText {
 		return NoticeText{
 			fmt.Sprintf("Pool %s ends in %s", n.Pool, inDays(n.Days)),
 			fmt.Sprintf("Pool %s of contract %s is valid until %s, for %s more.", n.Pool, n.Contract, moment(n.EndMs), inDays(n.Days)),
-			fmt.Sprintf("If it is to go on, change its date with `licet pool change --name %s --valid-until DATE`.", n.Pool),
+			"If it is to go on, ask whoever runs the license server for a later date.",
 		}
 	case SeatsOffered:
 		return NoticeText{
@@ -83,7 +104,7 @@ func (n *Notice) poolText() NoticeText {
 	return NoticeText{
 		fmt.Sprintf("Pool %s has used %d %% of its seats", n.Pool, n.Percent),
 		fmt.Sprintf("In this hour %d of the %d seats of pool %s, contract %s, were in use at once: %d %% or more.", n.Used, n.Size, n.Pool, n.Contract, n.Percent),
-		fmt.Sprintf("`licet pool show %s` says who has them. Enlarge the pool with `licet pool change --name %s --size N`, or ask the vendor for more.", n.Pool, n.Pool),
+		"Ask people to close programs that they don't use, have the pool enlarged, or ask the vendor for more.",
 	}
 }
 
@@ -92,7 +113,7 @@ func (n *Notice) requestText() NoticeText {
 	if n.State == RequestAnswered {
 		return NoticeText{
 			fmt.Sprintf("License request %d was granted", n.Request), what + " was answered with a new revision of the contract.",
-			fmt.Sprintf("`licet contract show %s` says what there is now; `licet instance resize` gives it to an instance.", n.Contract),
+			"Ask whoever runs the license server to give the new seats to the instance or pool that needs them.",
 		}
 	}
 	said := "."
@@ -101,7 +122,7 @@ func (n *Notice) requestText() NoticeText {
 	}
 	return NoticeText{
 		fmt.Sprintf("License request %d was rejected", n.Request), what + " was rejected" + said,
-		"Talk to the vendor, or open another request with `licet request open`.",
+		"Talk to the vendor, or open another request.",
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -27,6 +28,8 @@ const (
 	ByCertificate Proof = "certificate"
 	// ByIssuer is a token that an issuer of OpenID Connect signed.
 	ByIssuer Proof = "oidc"
+	// ByLicenseKey is a license key that the cluster signed, of any revision.
+	ByLicenseKey Proof = "license-key"
 )
 
 // Principal is who asks, as a node found out. The zero value may do nothing.
@@ -38,6 +41,22 @@ type Principal struct {
 	Scope Scope
 	// Users are further spellings of Scope.User (rule N1), in lower case.
 	Users []string
+}
+
+// LicenseeOf is whoever shows the license key of an instance.
+func LicenseeOf(serial uint64) Principal {
+	return Principal{Kind: ByLicenseKey, ID: "instance-" + strconv.FormatUint(serial, 10), Role: Licensee, Scope: Scope{Instance: serial}}
+}
+
+// Lacks says why the principal does not have a right even within its scope; empty if it has.
+func (p Principal) Lacks(r Right) string {
+	switch {
+	case !p.Role.Has(r):
+		return lacks(r)
+	case p.Scope.ReadOnly && !slices.Contains(readOnly, r):
+		return "its token is read-only"
+	}
+	return ""
 }
 
 // tokenActor begins the actor of an API token; its number follows.
@@ -121,6 +140,8 @@ type target struct {
 	serial uint64
 	pool   string
 	site   string
+	// contract is one whose license requests are meant.
+	contract string
 	// fresh: it makes what it names. relabels: it changes the site.
 	fresh, relabels bool
 	// lease and ticket lead to a pool.
@@ -158,7 +179,7 @@ func (v *View) Judge(p Principal, body *fsmpb.Body) (Verdict, string) {
 // MayReach says whether a principal may read an instance, pool, lease or ticket. Leases and tickets that have ended
 // are everybody's, so that whoever had one learns of its end; nothing else that is not there is anybody's.
 func (v *View) MayReach(p Principal, r Reach) bool {
-	verdict, _ := v.judge(p, target{right: r.Right, serial: r.Instance, pool: r.Pool, lease: r.Lease, ticket: r.Ticket, user: r.User, held: r.Lease != 0 || r.Ticket != 0})
+	verdict, _ := v.judge(p, target{right: r.Right, serial: r.Instance, contract: r.Contract, pool: r.Pool, lease: r.Lease, ticket: r.Ticket, user: r.User, held: r.Lease != 0 || r.Ticket != 0})
 	return verdict == Granted
 }
 
@@ -166,6 +187,7 @@ func (v *View) MayReach(p Principal, r Reach) bool {
 type Reach struct {
 	Right         Right
 	Instance      uint64
+	Contract      string
 	Pool          string
 	Lease, Ticket uint64
 	User          string
@@ -173,28 +195,36 @@ type Reach struct {
 
 // Scoped reports whether the role reaches a part of things only.
 func (p Principal) Scoped() bool {
-	return p.Role == SiteOperator || p.Role == OfInstance || p.Role == OfClient
+	return p.Role == SiteOperator || p.Role == OfInstance || p.Role == Licensee || p.Role == OfClient
 }
 
 func lacks(r Right) string { return "it lacks the right " + string(r) }
 
 func (v *View) judge(p Principal, t target) (Verdict, string) {
-	if !p.Role.Has(t.right) {
-		return Denied, lacks(t.right)
+	if reason := p.Lacks(t.right); reason != "" {
+		return Denied, reason
 	}
 	if !p.Scoped() || t.right == MaySelf {
 		return Granted, ""
 	}
 	switch p.Role {
-	case OfInstance:
-		if t.serial != p.Scope.Instance {
-			return Denied, "it is not its instance"
-		}
-		return Granted, ""
+	case OfInstance, Licensee:
+		return v.judgeInstance(p, t)
 	case OfClient:
 		return v.judgeClient(p, t)
 	}
 	return v.judgeSite(p, t)
+}
+
+func (v *View) judgeInstance(p Principal, t target) (Verdict, string) {
+	if t.contract != "" {
+		if i, ok := v.instances.get(p.Scope.Instance); !ok || i.Contract != t.contract {
+			return Denied, "it is not the contract of its instance"
+		}
+	} else if t.serial != p.Scope.Instance {
+		return Denied, "it is not its instance"
+	}
+	return Granted, ""
 }
 
 func (v *View) judgeClient(p Principal, t target) (Verdict, string) {
@@ -277,9 +307,20 @@ func targetOf(body *fsmpb.Body, v *View) target {
 	case *fsmpb.Body_CreateToken, *fsmpb.Body_RevokeToken:
 		return target{right: MayMakeTokens}
 	case *fsmpb.Body_OpenLicenseRequest:
-		return target{right: MayOpenRequests}
+		return target{right: MayOpenRequests, contract: k.OpenLicenseRequest.GetContract()}
 	case *fsmpb.Body_CloseLicenseRequest:
 		return target{right: MayCloseRequests}
+	}
+	return instanceTarget(body, v)
+}
+
+// instanceTarget is targetOf for what has to do with instances.
+func instanceTarget(body *fsmpb.Body, v *View) target {
+	switch k := body.GetKind().(type) {
+	case *fsmpb.Body_AddReported:
+		return target{right: MayActivate, serial: k.AddReported.GetSerial()}
+	case *fsmpb.Body_ForgetReport:
+		return target{right: MayActivate, serial: k.ForgetReport.GetSerial()}
 	case *fsmpb.Body_CreateInstance:
 		return target{right: MayManageInstances, fresh: true, site: k.CreateInstance.GetSite()}
 	case *fsmpb.Body_ResizeInstance:

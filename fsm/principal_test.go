@@ -16,11 +16,11 @@ var letters = map[string]Role{"o": Operator, "s": SiteOperator, "a": Auditor, "i
 
 // mayPropose says which roles may have a command decided about what is theirs. It is written by hand, beside the table of rights.
 var mayPropose = map[string]string{
-	"initialise": "", "adopt_rules": "", "expire": "", "note_token_uses": "",
+	"initialise": "", "adopt_rules": "", "expire": "", "note_token_uses": "", "note_login": "",
 	"put_settings": "o", "put_contract": "v", "set_responsible": "o", "create_token": "o", "revoke_token": "o",
 	"change_vendor_keys": "v", "add_signing_key": "o", "retire_signing_key": "o", "export_signing_key": "o",
 	"stage_restoration": "", "complete_restoration": "",
-	"open_license_request": "o", "close_license_request": "ov",
+	"add_reported": "osi", "forget_report": "osi", "open_license_request": "oi", "close_license_request": "ov",
 	"put_webhook": "o", "delete_webhook": "o", "resend_delivery": "o", "test_notice": "o", "post_notices": "", "note_delivery": "",
 	"create_instance": "os", "resize_instance": "os", "remove_instance": "os",
 	"create_account": "osi", "block_account": "osi", "unblock_account": "osi", "move_account": "osi", "rename_account": "osi", "delete_account": "osi", "put_profile": "osi",
@@ -69,6 +69,8 @@ func about(m protoreflect.Message, number uint64, name string) {
 		switch f.Name() {
 		case "serial", "lease", "ticket":
 			m.Set(f, protoreflect.ValueOfUint64(number))
+		case "contract":
+			m.Set(f, protoreflect.ValueOfString(map[string]string{"ours": "acme", "other": "other"}[name]))
 		case "user":
 			m.Set(f, protoreflect.ValueOfString("ann@acme.example"))
 		case "site":

@@ -105,6 +105,7 @@ const (
 	// InstanceReports and InstanceKeepsAccounts: an instance either reports counts or has its accounts here.
 	InstanceReports       Code = "instance_reports"
 	InstanceKeepsAccounts Code = "instance_keeps_accounts"
+	ReportMissing         Code = "report_missing"
 	AreaNotFound          Code = "area_not_found"
 	SeatLimitReached      Code = "seat_limit_reached"
 	AccountNotFound       Code = "account_not_found"
@@ -225,10 +226,11 @@ var meanings = map[Code]meaning{
 	NotTicketHolder: {403, "The handle does not belong to ticket {ticket}, or the ticket has a newer one.", "Use the ticket's latest handle: asking again from the same client replaces it."},
 	NotOffered:      {409, "Ticket {ticket} still waits, {ahead} ahead of it.", "Wait until seats are offered."},
 
-	InstanceReports:       {409, "Instance {serial} keeps its own accounts and reports them.", "Change its accounts where they are, or use an instance that has never reported."},
+	InstanceReports:       {409, "Instance {serial} keeps its own accounts and reports them.", "Change its accounts where they are. If the report was a mistake, `licet instance forget-report {serial}` undoes it."},
 	InstanceKeepsAccounts: {409, "Instance {serial} has {accounts} accounts here, so it can't report its own.", "Activate it without a report, or delete its accounts first."},
+	ReportMissing:         {409, "Instance {serial} has not reported accounts of its own.", "If it keeps its own accounts, report their numbers first. Otherwise create and block its accounts here."},
 	AreaNotFound:          {404, "Instance {serial} has no allocation for area {area}.", "Use one of its areas, or allocate the area with `licet instance resize {serial}`."},
-	SeatLimitReached:      {409, "Instance {serial}, area {area}: no seat is free ({active} active of {allocation} allocated, {blocked} blocked).", "Block or delete accounts, enlarge the instance, or ask for more with `licet request open`."},
+	SeatLimitReached:      {409, "Instance {serial}, area {area}: no seat is free ({active} active of {allocation} allocated, {blocked} blocked).", "Block or delete accounts, enlarge the instance, or ask the vendor for more (`licet request open`)."},
 	AccountNotFound:       {404, "Instance {serial} has no account {account}.", "`licet account list {serial}` shows its accounts."},
 	AccountExists:         {409, "Instance {serial} already has an account {account}.", "Choose another name: other capitals make none. If both are one person's, `licet account rename` makes them one with --merge."},
 	AccountTwice:          {409, "Line {line} names an account that stands before it in the list.", "List each account once, however its name is typed."},

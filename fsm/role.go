@@ -31,6 +31,8 @@ const (
 	Root Role = "root"
 	// Scraper reads metrics: the other token of a node's configuration.
 	Scraper Role = "metrics"
+	// Licensee shows the license key of an instance. Keys travel by mail, so this role reaches no names.
+	Licensee Role = "license-key"
 )
 
 // Roles are those that API tokens, certificates and other identities can have.
@@ -61,13 +63,18 @@ const (
 	MayCloseRequests Right = "close-requests"
 	// MayList lists instances, pools and leases: scoped.
 	MayList Right = "list"
-	// MayReadInstance reads an instance, its key and its accounts: scoped.
+	// MayReadInstance reads an instance and its accounts: scoped.
 	MayReadInstance Right = "read-instance"
+	// MayReadKey reads an instance's license key, MayReadPermit its permit: scoped.
+	MayReadKey    Right = "read-key"
+	MayReadPermit Right = "read-permit"
+	// MayLogIn asks whether an account may log in, which notes the day: scoped.
+	MayLogIn Right = "log-in"
 	// MayManageInstances makes, resizes and removes instances: scoped.
 	MayManageInstances Right = "manage-instances"
 	// MayKeepAccounts changes an instance's accounts: scoped.
 	MayKeepAccounts Right = "keep-accounts"
-	// MayActivate presents an instance's key: scoped.
+	// MayActivate presents an instance's key, and reports its counts: scoped.
 	MayActivate Right = "activate"
 	// MayReadPool reads a pool: scoped.
 	MayReadPool Right = "read-pool"
@@ -87,20 +94,24 @@ const (
 var rights = map[Role][]Right{
 	Operator: {
 		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
-		MayReadInstance, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
+		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	SiteOperator: {
-		MaySelf, MayList, MayReadInstance, MayManageInstances, MayKeepAccounts, MayActivate,
+		MaySelf, MayList, MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate,
 		MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	Auditor: {
-		MaySelf, MayMeasure, MayRead, MayReadContracts, MayReadRequests, MayList, MayReadInstance, MayReadPool, MayReadUse, MayReadSeats,
+		MaySelf, MayMeasure, MayRead, MayReadContracts, MayReadRequests, MayList, MayReadInstance, MayReadKey, MayReadPermit, MayReadPool, MayReadUse, MayReadSeats,
 	},
-	OfInstance: {MaySelf, MayReadInstance, MayKeepAccounts, MayActivate},
+	OfInstance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnly...),
+	Licensee:   {MayReadKey, MayReadPermit, MayActivate, MayOpenRequests, MayReadRequests},
 	OfClient:   {MaySelf, MayReadPool, MayReadSeats, MayHaveSeats, MayEndSeats},
 	Vendor:     {MaySelf, MayReadContracts, MayLoadContracts, MayReadRequests, MayCloseRequests},
 	Scraper:    {MayMeasure},
 }
+
+// readOnly are the rights of an instance's token that changes nothing. It can't read the license key, which would let it report.
+var readOnly = []Right{MaySelf, MayReadInstance, MayReadPermit, MayLogIn, MayReadRequests}
 
 // Has reports whether the role has a right, within its scope.
 func (r Role) Has(x Right) bool { return r == Root || slices.Contains(rights[r], x) }
@@ -115,21 +126,23 @@ type Scope struct {
 	Pools []string
 	// User is the only one that a client asks for; empty: any.
 	User string
+	// ReadOnly keeps an instance's token from changing anything.
+	ReadOnly bool
 }
 
 // Proto is the scope as commands and snapshots have it; nil if it is empty.
 func (x Scope) Proto() *fsmpb.TokenScope {
-	if x.Site == "" && x.Instance == 0 && len(x.Pools) == 0 && x.User == "" {
+	if x.Site == "" && x.Instance == 0 && len(x.Pools) == 0 && x.User == "" && !x.ReadOnly {
 		return nil
 	}
-	return &fsmpb.TokenScope{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User}
+	return &fsmpb.TokenScope{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, ReadOnly: x.ReadOnly}
 }
 
 // ScopeFromProto is the reverse of Proto.
 func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 	pools := slices.Clone(p.GetPools())
 	slices.Sort(pools)
-	return Scope{Site: p.GetSite(), Instance: p.GetInstance(), Pools: pools, User: p.GetUser()}
+	return Scope{Site: p.GetSite(), Instance: p.GetInstance(), Pools: pools, User: p.GetUser(), ReadOnly: p.GetReadOnly()}
 }
 
 // CheckRole refuses a role that nobody can be given, and a scope that is not one of the role's.
@@ -150,6 +163,9 @@ func CheckRole(r Role, x Scope) error {
 	needs("instance", x.Instance != 0, r == OfInstance, r == OfInstance)
 	needs("pools", len(x.Pools) > 0, r == OfClient, r == OfClient)
 	needs("user", x.User != "", r == OfClient, false)
+	if x.ReadOnly && r != OfInstance {
+		errs = append(errs, errors.New("read_only: it is for the role instance alone"))
+	}
 	errs = append(errs, checkSite(x.Site))
 	if n := len(x.Pools); n > MaxTokenPools {
 		errs = append(errs, fmt.Errorf("pools: %d are more than %d", n, MaxTokenPools))

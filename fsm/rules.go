@@ -3,10 +3,16 @@ package fsm
 import "github.com/licet/licet/fsm/fsmpb"
 
 // Rules is the newest revision of the rules that this build decides by. Where builds would decide the same command differently, the revision that the
-// cluster has adopted says how, so that all nodes come to the same state while versions differ, and older ones can still take over again:
-//
-//   - 1: each request waits for itself (Q5), a pool can move to another contract (P1), full contracts and limited vendor keys are accepted (C1, C2), peaks are kept for bills.
-const Rules = 1
+// cluster has adopted says how, so that all nodes come to the same state while versions differ, and older ones can still take over again.
+const Rules = RulesOfApplications
+
+// The revisions of the rules.
+const (
+	// RulesOfTerms: each request waits for itself (Q5), a pool can move to another contract (P1), full contracts and limited vendor keys are accepted (C1, C2), peaks are kept for bills.
+	RulesOfTerms = 1
+	// RulesOfApplications: reports above the allocation are recorded (I5), lists have permanent ids (A3), and excess, grace and the end are announced (A6).
+	RulesOfApplications = 2
+)
 
 // Rules is the revision of the rules that the cluster has adopted.
 func (v *View) Rules() uint32 { return v.meta.Rules }

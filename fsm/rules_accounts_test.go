@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ func init() {
 	writes["import-staged"] = (*world).bodyImportStaged
 	writes["license-request"] = (*world).bodyLicenseRequest
 	writes["responsible"] = (*world).bodyResponsible
+	writes["add"] = (*world).bodyAdd
+	writes["forget-report"] = (*world).bodyForgetReport
 }
 
 // accountWords are the words of scripts about accounts that propose no single command.
@@ -27,7 +30,7 @@ var accountWords = map[string]func(w *world, ts *testscript.TestScript, args []s
 	"accounts": (*world).cmdAccounts,
 	"totals":   (*world).cmdTotals, "account-state": (*world).cmdAccountState, "results": (*world).cmdResults, "rejected": (*world).cmdRejected,
 	"notices": (*world).cmdNotices, "notice": (*world).cmdNotice, "tell": (*world).cmdTell, "license-request-state": (*world).cmdLicenseRequestState,
-	"notified": (*world).cmdNotified, "rows": (*world).cmdRows, "staged": (*world).cmdStaged,
+	"notified": (*world).cmdNotified, "rows": (*world).cmdRows, "staged": (*world).cmdStaged, "login": (*world).cmdLogin,
 }
 
 func (w *world) bodyAccount(ts *testscript.TestScript, args []string) *fsmpb.Body {
@@ -257,4 +260,21 @@ func (w *world) cmdRows(ts *testscript.TestScript, args []string) {
 func (w *world) cmdStaged(ts *testscript.TestScript, args []string) {
 	rules.Need(ts, args, 1, "staged N")
 	rules.Expect(ts, "staged lists", uint64(w.s.stagings.Len()), rules.Number(ts, args[0]))
+}
+
+func (w *world) bodyAdd(ts *testscript.TestScript, args []string) *fsmpb.Body {
+	rules.Need(ts, args, 2, "add INSTANCE AREA")
+	return &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: &fsmpb.AddReported{Serial: w.serialOf(ts, args[0]), Area: args[1]}}}
+}
+
+func (w *world) bodyForgetReport(ts *testscript.TestScript, args []string) *fsmpb.Body {
+	rules.Need(ts, args, 1, "forget-report INSTANCE")
+	return &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: w.serialOf(ts, args[0])}}}
+}
+
+func (w *world) cmdLogin(ts *testscript.TestScript, args []string) {
+	rules.Need(ts, args, 3, "login INSTANCE NAME allowed|REASON")
+	v, serial := w.s.View(), w.serialOf(ts, args[0])
+	a, _ := v.Account(serial, args[1])
+	rules.Expect(ts, args[1], cmp.Or(string(v.Denies(serial, a, w.now.UnixMilli())), "allowed"), args[2])
 }

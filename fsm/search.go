@@ -23,7 +23,7 @@ func (x *Search) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	t.clock = t.clock.tick(nowMs, 0)
 	found := new(fsmpb.PostNotices)
 	x.contract = walk(t.contracts, x.contract, func(id string, _ *Contract) {
-		if t.contractEnd(id).news() {
+		if t.contractEnd(id).news() || t.contractPast(id, GraceBegun).news() || t.contractPast(id, ContractOver).news() {
 			found.Contracts = append(found.Contracts, id)
 		}
 	})
@@ -37,7 +37,7 @@ func (x *Search) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	})
 	x.serial = walk(t.instances, x.serial, func(serial uint64, i *Instance) {
 		for _, area := range i.Allocation {
-			if t.areaFilling(serial, area.Name).news() {
+			if t.areaFilling(serial, area.Name).news() || t.areaOver(serial, area.Name).news() {
 				found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
 			}
 		}
@@ -71,7 +71,7 @@ func (t *tables) findGone(found *fsmpb.PostNotices, told *Told) {
 		if _, ok := t.tickets.get(told.Serial); !ok {
 			found.Tickets = append(found.Tickets, told.Serial)
 		}
-	case AreaFilling:
+	case AreaFilling, AreaOver:
 		if i, ok := t.instances.get(told.Serial); !ok || !i.Allocation.has(told.Area) {
 			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: told.Serial, Area: told.Area})
 		}

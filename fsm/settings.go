@@ -24,11 +24,13 @@ type Settings struct {
 	WarnPercent, AlarmPercent uint64
 	// OperatorAddress is who is told what concerns no contract, such as a lost node; empty: nobody.
 	OperatorAddress string
+	// OfflineHours is for how long an application with accounts works without the cluster (rule I7).
+	OfflineHours uint64
 }
 
 // DefaultSettings are in force until an operator changes them. A full memory of
 // requests takes about 150 MB on each node, and never more than RequestBytes.
-var DefaultSettings = Settings{RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95}
+var DefaultSettings = Settings{RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95, OfflineHours: 7 * 24}
 
 // Bounds of Settings.
 const (
@@ -38,6 +40,7 @@ const (
 	MinUsageHours, MaxUsageHours     = 1, 10 * 366 * 24
 	MinUsageLimit, MaxUsageLimit     = 1_000, 10_000_000
 	MinPercent, MaxPercent           = 20, 100
+	MinOfflineHours, MaxOfflineHours = 1, 366 * 24
 )
 
 // setting is one setting of the table below.
@@ -55,6 +58,7 @@ var settingsTable = []setting{
 	{"usage_limit", MinUsageLimit, MaxUsageLimit, func(x *Settings) *uint64 { return &x.UsageLimit }},
 	{"warn_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.WarnPercent }},
 	{"alarm_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.AlarmPercent }},
+	{"offline_hours", MinOfflineHours, MaxOfflineHours, func(x *Settings) *uint64 { return &x.OfflineHours }},
 }
 
 // Validate says which setting is out of its bounds.
@@ -79,6 +83,9 @@ func (x Settings) proto() *fsmpb.Settings {
 	if x.AlarmPercent != DefaultSettings.AlarmPercent {
 		p.AlarmPercent = x.AlarmPercent
 	}
+	if x.OfflineHours != DefaultSettings.OfflineHours {
+		p.OfflineHours = x.OfflineHours
+	}
 	if x.OperatorAddress != "" {
 		p.OperatorAddress = &x.OperatorAddress
 	}
@@ -93,6 +100,7 @@ func SettingsFromProto(p *fsmpb.Settings) Settings {
 		WarnPercent:     cmp.Or(p.GetWarnPercent(), DefaultSettings.WarnPercent),
 		AlarmPercent:    cmp.Or(p.GetAlarmPercent(), DefaultSettings.AlarmPercent),
 		OperatorAddress: p.GetOperatorAddress(),
+		OfflineHours:    cmp.Or(p.GetOfflineHours(), DefaultSettings.OfflineHours),
 	}
 }
 
@@ -101,6 +109,7 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 	next, named := s.meta.Settings, SettingsFromProto(cmd.GetSettings())
 	// What is left out reads as the default.
 	named.WarnPercent, named.AlarmPercent = cmd.GetSettings().GetWarnPercent(), cmd.GetSettings().GetAlarmPercent()
+	named.OfflineHours = cmd.GetSettings().GetOfflineHours()
 	for _, x := range settingsTable {
 		if n := *x.value(&named); n != 0 {
 			*x.value(&next) = n

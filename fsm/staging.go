@@ -77,7 +77,7 @@ func checkListed(list []*fsmpb.ListedAccount) error {
 		return fmt.Errorf("accounts: %d are not in 1 to %d", len(list), MaxListed)
 	}
 	for n, a := range list {
-		if err := errors.Join(CheckAccountName("name", a.Name), signed.CheckName("area", a.Area)); err != nil {
+		if err := errors.Join(CheckAccountName("name", a.Name), signed.CheckName("area", a.Area), CheckExternalID("external id", a.ExternalId)); err != nil {
 			return fmt.Errorf("line %d: %w", lineOf(n, a), err)
 		}
 	}

@@ -128,7 +128,7 @@ func (s *State) refused(r *fsmpb.Refusal) *fsmpb.Outcome {
 // leaderOnly reports kinds that nodes propose on their own and that are harmless to repeat.
 func leaderOnly(body *fsmpb.Body) bool {
 	switch body.Kind.(type) {
-	case *fsmpb.Body_Initialise, *fsmpb.Body_AdoptRules, *fsmpb.Body_Expire, *fsmpb.Body_NoteTokenUses, *fsmpb.Body_PostNotices, *fsmpb.Body_NoteDelivery:
+	case *fsmpb.Body_Initialise, *fsmpb.Body_AdoptRules, *fsmpb.Body_Expire, *fsmpb.Body_NoteTokenUses, *fsmpb.Body_NoteLogin, *fsmpb.Body_PostNotices, *fsmpb.Body_NoteDelivery:
 		return true
 	}
 	return false
@@ -171,6 +171,12 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 		s.removeInstance(o, k.RemoveInstance)
 	case *fsmpb.Body_ActivateInstance:
 		s.activateInstance(o, k.ActivateInstance)
+	case *fsmpb.Body_AddReported:
+		s.addReported(o, k.AddReported)
+	case *fsmpb.Body_ForgetReport:
+		s.forgetReport(o, k.ForgetReport)
+	case *fsmpb.Body_NoteLogin:
+		s.noteLogin(k.NoteLogin)
 	case *fsmpb.Body_CreateAccount:
 		s.createAccount(o, k.CreateAccount)
 	case *fsmpb.Body_BlockAccount:

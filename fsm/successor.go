@@ -73,3 +73,11 @@ func (m *meta) successors(key ed25519.PublicKey) (documents []string, leads bool
 	}
 	return nil, false
 }
+
+// Successors are all documents in which a signing key names the next one.
+func (v *View) Successors() (documents []string) {
+	for _, next := range v.meta.Successors {
+		documents = append(documents, next.document)
+	}
+	return documents
+}

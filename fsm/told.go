@@ -18,6 +18,8 @@ const (
 	leastWarned = 5
 	// reliefPercent is how far below the lower threshold use must be for a warning to be over.
 	reliefPercent = 10
+	// newsMs is for how long the end of a contract is worth a notice.
+	newsMs = 30 * dayMs
 )
 
 // aheadDays are how many days before an end it is told, the earliest first.
@@ -32,7 +34,7 @@ type Told struct {
 	Area   string
 	// ToldMs is when it was told, EndMs the end that was told of.
 	ToldMs, EndMs int64
-	// Step is how many days ahead that was, or the threshold of use that was reached, in percent.
+	// Step is how many days ahead that was, the threshold of use that was reached in percent, or the allocation that was passed.
 	Step uint64
 	hashed
 }
@@ -79,12 +81,15 @@ func (t *tables) before(subject *Told) (x *Told, known bool) {
 func (s *State) tellAll(cmd *fsmpb.PostNotices) {
 	for _, id := range cmd.Contracts {
 		s.tell(s.contractEnd(id))
+		s.tell(s.contractPast(id, GraceBegun))
+		s.tell(s.contractPast(id, ContractOver))
 	}
 	for _, name := range cmd.Pools {
 		s.tell(s.poolEnd(name))
 		s.tell(s.poolFilling(name))
 	}
 	for _, x := range cmd.Areas {
+		s.tell(s.areaOver(x.Serial, x.Area))
 		s.tell(s.areaFilling(x.Serial, x.Area))
 	}
 	for _, id := range cmd.Requests {
@@ -141,6 +146,25 @@ func (t *tables) contractEnd(id string) finding {
 		endMs = c.Expires().UnixMilli()
 	}
 	return t.endAhead(subject, endMs, Notice{Kind: ContractExpires, Contract: id, Address: t.responsible(id)})
+}
+
+// contractPast tells that a contract's grace has begun, or that it has ended, once for each end.
+func (t *tables) contractPast(id string, kind NoticeKind) finding {
+	c, ok := t.contracts.get(id)
+	if !ok || t.meta.Rules < RulesOfApplications {
+		return finding{}
+	}
+	endMs := c.Ends().UnixMilli()
+	fromMs, untilMs := c.Expires().UnixMilli(), endMs
+	if kind == ContractOver {
+		fromMs, untilMs = endMs, endMs+newsMs
+	}
+	told, known := t.before(&Told{Kind: kind, Name: id})
+	f := finding{told: told, over: known && told.EndMs != endMs}
+	if told.EndMs != endMs && fromMs <= t.clock.WallMs && t.clock.WallMs < untilMs {
+		f.notice, f.next = &Notice{Kind: kind, Contract: id, Address: t.responsible(id), EndMs: endMs}, &Told{Kind: kind, Name: id, EndMs: endMs}
+	}
+	return f
 }
 
 // poolEnd tells of pools that end before their contract (rule P3).
@@ -218,10 +242,31 @@ func (t *tables) areaFilling(serial uint64, area string) finding {
 	}
 	u, _ := t.counted.Get(serial)
 	active, allocation := u.active.Get(area), i.Allocation.Get(area)
+	if active > allocation && t.meta.Rules >= RulesOfApplications {
+		return finding{} // areaOver says more
+	}
 	return t.filling(subject, active, allocation, Notice{
 		Kind: AreaFilling, Contract: i.Contract, Address: t.responsible(i.Contract), Serial: serial, Instance: i.Name, Area: area,
 		Allocation: allocation, Active: active, Blocked: u.blocked.Get(area),
 	})
+}
+
+// areaOver tells that accounts must go (rule I5): once until they have, and again if the allocation is lowered further.
+func (t *tables) areaOver(serial uint64, area string) finding {
+	told, known := t.before(&Told{Kind: AreaOver, Serial: serial, Area: area})
+	i, ok := t.instances.get(serial)
+	u, _ := t.counted.Get(serial)
+	if !ok || u.active.Get(area) <= i.Allocation.Get(area) || t.meta.Rules < RulesOfApplications {
+		return finding{told: told, over: known}
+	}
+	allocation := i.Allocation.Get(area)
+	if known && allocation >= told.Step {
+		return finding{}
+	}
+	return finding{next: &Told{Kind: AreaOver, Serial: serial, Area: area, Step: allocation}, notice: &Notice{
+		Kind: AreaOver, Contract: i.Contract, Address: t.responsible(i.Contract), Serial: serial, Instance: i.Name, Area: area,
+		Allocation: allocation, Active: u.active.Get(area), Blocked: u.blocked.Get(area),
+	}}
 }
 
 // nodeLost tells the operators of a node that the leader has lost since a time, 0 if it has not.

@@ -263,7 +263,7 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 // come by license keys, borrow tokens, hashes of API tokens and personal data.
 func holdsDocument(kind protowire.Number) bool {
 	switch kind {
-	case 4, 8, 31, 46, 60: // put_contract, activate_instance, put_profile, return_borrow, create_token
+	case 4, 8, 31, 36, 46, 60: // put_contract, activate_instance, put_profile, note_login, return_borrow, create_token
 		return true
 	}
 	return false

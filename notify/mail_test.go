@@ -160,7 +160,7 @@ func TestMail(t *testing.T) {
 		}
 		for _, part := range []string{
 			"From: <licet@acme.example>", "To: <boss@acme.example>", "Message-ID: <notice-01J-7@acme.example>", "Licet-Delivery: notice-01J-7", "Auto-Submitted: auto-generated",
-			"15 of 15 seats are in use", "blocked: 2", "licet instance resize 1", "Notice 3 (seat_limit_reached)", "caf=C3=A9",
+			"15 of 15 seats are in use", "blocked: 2", "Block or delete accounts", "Notice 3 (seat_limit_reached)", "caf=C3=A9",
 		} {
 			if !strings.Contains(strings.ReplaceAll(mails[0], "=\r\n", ""), part) {
 				t.Errorf("%s: %q is not in\n%s", security, part, mails[0])

@@ -156,6 +156,7 @@ const (
 	CodeQueueFull              Code = "queue_full"
 	CodeRateLimited            Code = "rate_limited"
 	CodeReleaseNotCovered      Code = "release_not_covered"
+	CodeReportMissing          Code = "report_missing"
 	CodeRequestClosed          Code = "request_closed"
 	CodeRequestLimitReached    Code = "request_limit_reached"
 	CodeRequestNotFound        Code = "request_not_found"
@@ -363,6 +364,8 @@ func (e Code) Valid() bool {
 	case CodeRateLimited:
 		return true
 	case CodeReleaseNotCovered:
+		return true
+	case CodeReportMissing:
 		return true
 	case CodeRequestClosed:
 		return true
@@ -818,6 +821,14 @@ type Account struct {
 	Changed time.Time `json:"changed"`
 	Created time.Time `json:"created"`
 
+	// LastLogin The start of the day (UTC) of its last login, if there was one. Like `login`, it is absent in answers to changes.
+	LastLogin *time.Time `json:"last_login,omitempty"`
+
+	// Login Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+	//
+	// Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
+	Login *Login `json:"login,omitempty"`
+
 	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
 	Name AccountName `json:"name"`
 
@@ -900,6 +911,12 @@ type Activation struct {
 
 	// Key The instance's license key.
 	Key string `json:"key"`
+}
+
+// Addition Example: {"area":"primary"}
+type Addition struct {
+	// Area The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
+	Area Name `json:"area"`
 }
 
 // AreaTotals The accounts of one area.
@@ -1694,8 +1711,35 @@ type ListedAccount struct {
 	// Area The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Area Name `json:"area"`
 
+	// ExternalID The directory's permanent id of the person, by which a sync recognises a changed name.
+	ExternalID string `json:"external_id,omitempty"`
+
 	// Name The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or _. Any spelling finds it (rule N1).
 	Name AccountName `json:"name"`
+}
+
+// Login Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+//
+// Example: {"allowed":false,"message":"Your account is waiting for a free seat. Please ask your administrator.","reason":"waiting_for_seat"}
+type Login struct {
+	// Account The account's name as it is stored. The permit is for this name alone.
+	Account string `json:"account,omitempty"`
+	Allowed bool   `json:"allowed"`
+
+	// Message Why not, in words for the person.
+	Message string `json:"message,omitempty"`
+
+	// Permit A permit and what leads to its key. docs/formats.md explains the documents.
+	Permit *SignedPermit `json:"permit,omitempty"`
+
+	// Reason Why not: instance_removed, contract_ended, contract_not_started, not_activated, account_not_found, blocked, waiting_for_seat or not_in_directory.
+	Reason string `json:"reason,omitempty"`
+}
+
+// LoginQuestion Example: {"name":"ann@acme.example"}
+type LoginQuestion struct {
+	// Name The name as the person typed it.
+	Name string `json:"name"`
 }
 
 // Member A member, as the node that you ask sees it.
@@ -1960,6 +2004,21 @@ type PeakUsage struct {
 
 	// Peak The most seats in use at the same time.
 	Peak uint64 `json:"peak"`
+}
+
+// Permit Example: {"accounts":["ann"],"activate":false,"messages":["primary: 29 of 30 left."],"permit":{"document":"licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl"}}
+type Permit struct {
+	// Accounts The active accounts. The permit has the sum of their names, in this order.
+	Accounts []AccountName `json:"accounts,omitempty"`
+
+	// Activate The instance has not presented the license key in force yet.
+	Activate bool `json:"activate"`
+
+	// Messages What to show the application's administrator.
+	Messages []string `json:"messages"`
+
+	// Permit A permit and what leads to its key. docs/formats.md explains the documents.
+	Permit SignedPermit `json:"permit"`
 }
 
 // Pool Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
@@ -2437,6 +2496,7 @@ type ScimUser struct {
 	Meta    *ScimMeta `json:"meta,omitempty"`
 	Name    *ScimName `json:"name,omitempty"`
 	Schemas []string  `json:"schemas"`
+	Login   *Login    `json:"urn:licet:scim:Login,omitempty"`
 
 	// UserName The account's name.
 	UserName string `json:"userName,omitempty"`
@@ -2465,6 +2525,9 @@ type Settings struct {
 	// AlarmPercent The percentage at which it gets a second warning.
 	AlarmPercent uint64 `json:"alarm_percent"`
 
+	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
+	OfflineHours uint64 `json:"offline_hours,omitempty"`
+
 	// OperatorAddress Address for notices that concern no contract, such as a lost node; absent: nobody gets them.
 	OperatorAddress string `json:"operator_address,omitempty"`
 
@@ -2492,6 +2555,7 @@ type Settings struct {
 // Example: {"request_ttl_seconds":7200}
 type SettingsChange struct {
 	AlarmPercent *uint64 `json:"alarm_percent,omitempty"`
+	OfflineHours *uint64 `json:"offline_hours,omitempty"`
 
 	// OperatorAddress An e-mail address; empty: nobody gets these notices.
 	OperatorAddress   *string `json:"operator_address,omitempty"`
@@ -2501,6 +2565,17 @@ type SettingsChange struct {
 	UsageHours        *uint64 `json:"usage_hours,omitempty"`
 	UsageLimit        *uint64 `json:"usage_limit,omitempty"`
 	WarnPercent       *uint64 `json:"warn_percent,omitempty"`
+}
+
+// SignedPermit A permit and what leads to its key. docs/formats.md explains the documents.
+type SignedPermit struct {
+	Document string `json:"document"`
+
+	// Proof Leads from the vendor's key to the document, if the contract is for this cluster (rule C6).
+	Proof string `json:"proof,omitempty"`
+
+	// Successors Lead from the cluster's earlier keys to its current one, with spaces between them.
+	Successors string `json:"successors,omitempty"`
 }
 
 // SigningKey defines model for SigningKey.
@@ -2570,6 +2645,9 @@ type StagedAccount struct {
 	// Area The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Area Name `json:"area"`
 
+	// ExternalID The directory's permanent id of the person, by which a sync recognises a changed name.
+	ExternalID string `json:"external_id,omitempty"`
+
 	// Line Its line in your file, for error messages.
 	Line uint32 `json:"line,omitempty"`
 
@@ -2634,6 +2712,9 @@ type Synced struct {
 	// Missing Accounts that were blocked because the list lacks them: the first 1,000 by name.
 	Missing      []AccountName `json:"missing"`
 	MissingTotal uint64        `json:"missing_total"`
+
+	// Renamed The places in the list, from 0, of accounts that had another name before. Their results say what else happened.
+	Renamed []uint32 `json:"renamed,omitempty"`
 
 	// Results In the order of the list.
 	Results []SyncResult `json:"results"`
@@ -2722,6 +2803,9 @@ type Token struct {
 	// Pools For the role client, sorted.
 	Pools []Name `json:"pools,omitempty"`
 
+	// ReadOnly For the role instance: it changes nothing, and can't read the license key.
+	ReadOnly bool `json:"read_only,omitempty"`
+
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
 
@@ -2772,6 +2856,9 @@ type TokenCreation struct {
 
 	// Pools For the role client, sorted.
 	Pools []Name `json:"pools,omitempty"`
+
+	// ReadOnly For the role instance: it changes nothing, and can't read the license key.
+	ReadOnly bool `json:"read_only,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
@@ -3916,6 +4003,18 @@ type ChangeAccountParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// AddReportedParams defines parameters for AddReported.
+type AddReportedParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ExportAccountsParams defines parameters for ExportAccounts.
 type ExportAccountsParams struct {
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
@@ -3959,6 +4058,42 @@ type GetInstanceKeyParams struct {
 
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// LogInParams defines parameters for LogIn.
+type LogInParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetPermitParams defines parameters for GetPermit.
+type GetPermitParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ForgetReportParams defines parameters for ForgetReport.
+type ForgetReportParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
@@ -4669,8 +4804,14 @@ type CreateAccountJSONRequestBody = AccountCreation
 // ChangeAccountJSONRequestBody defines body for ChangeAccount for application/json ContentType.
 type ChangeAccountJSONRequestBody = AccountChange
 
+// AddReportedJSONRequestBody defines body for AddReported for application/json ContentType.
+type AddReportedJSONRequestBody = Addition
+
 // ImportStagedJSONRequestBody defines body for ImportStaged for application/json ContentType.
 type ImportStagedJSONRequestBody = StagedList
+
+// LogInJSONRequestBody defines body for LogIn for application/json ContentType.
+type LogInJSONRequestBody = LoginQuestion
 
 // StageAccountsJSONRequestBody defines body for StageAccounts for application/json ContentType.
 type StageAccountsJSONRequestBody = AccountPart

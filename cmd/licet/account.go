@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -144,7 +145,23 @@ func showAccount(p *page, a apiv1.Account, deleted bool) {
 	if deleted {
 		state = "deleted"
 	}
-	p.fields("instance", number(a.Serial), "account", a.Name, "area", a.Area, "state", state, "created", when(a.Created), "changed", when(a.Changed))
+	fields := []string{"instance", number(a.Serial), "account", a.Name, "area", a.Area, "state", state, "created", when(a.Created), "changed", when(a.Changed)}
+	if a.Login != nil {
+		may := "allowed"
+		if !a.Login.Allowed {
+			may = "refused (" + a.Login.Reason + ")"
+		}
+		fields = append(fields, "login", may, "last login", lastLogin(a))
+	}
+	p.fields(fields...)
+}
+
+// lastLogin is the day of an account's last login; empty if none was noted.
+func lastLogin(a apiv1.Account) string {
+	if a.LastLogin == nil {
+		return ""
+	}
+	return a.LastLogin.Format(time.DateOnly)
 }
 
 func stateOf(a apiv1.Account) string {
@@ -193,9 +210,9 @@ func accountList(s *session) error {
 	return printAnswer(s, all, func(p *page, list apiv1.AccountList) {
 		var rows [][]string
 		for _, a := range list.Accounts {
-			rows = append(rows, []string{a.Name, a.Area, stateOf(a), when(a.Changed)})
+			rows = append(rows, []string{a.Name, a.Area, stateOf(a), when(a.Changed), lastLogin(a)})
 		}
-		p.table([]string{"NAME", "AREA", "STATE", "CHANGED"}, rows)
+		p.table([]string{"NAME", "AREA", "STATE", "CHANGED", "LAST LOGIN"}, rows)
 	})
 }
 

@@ -67,7 +67,7 @@ func malformedFile(name string, err error) error {
 func stagedOf(list []accounts.Account) []apiv1.StagedAccount {
 	out := make([]apiv1.StagedAccount, len(list))
 	for i, a := range list {
-		out[i] = apiv1.StagedAccount{Name: a.Name, Area: a.Area, Line: uint32(a.Line)} //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
+		out[i] = apiv1.StagedAccount{Name: a.Name, Area: a.Area, ExternalID: a.ExternalID, Line: uint32(a.Line)} //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
 		if a.Blocked {
 			blocked := apiv1.AccountStateBlocked
 			out[i].State = &blocked
@@ -80,7 +80,7 @@ func stagedOf(list []accounts.Account) []apiv1.StagedAccount {
 func listedOf(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	out := make([]apiv1.ListedAccount, len(list))
 	for i, a := range list {
-		out[i] = apiv1.ListedAccount{Name: a.Name, Area: a.Area}
+		out[i] = apiv1.ListedAccount{Name: a.Name, Area: a.Area, ExternalID: a.ExternalID}
 	}
 	return out
 }

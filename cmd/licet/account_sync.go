@@ -52,17 +52,30 @@ func accountSync(s *session) error {
 	}
 	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{client.BlockMissing(uint32(missing)), client.EmptiedAreas(emptied...)} //nolint:gosec // G115: it was held to its bounds when it was read
-		if listBytes(list) <= maxWholeFile {
-			return c.SyncAccounts(ctx, serial, listedOf(list), options...)
+		a, err := s.sendSync(ctx, c, serial, list, options)
+		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
+			return a, err
 		}
-		return staged(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
-			return c.SyncStaged(ctx, serial, l, options...)
-		})
+		s.note("the node is of an earlier version, which does not recognise changed names")
+		for i := range list {
+			list[i].ExternalID = ""
+		}
+		return s.sendSync(ctx, c, serial, list, options)
 	})
 	if err != nil {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Synced) { showSync(p, list, x, a.DryRun) })
+}
+
+// sendSync sends a list at once, or in parts if it is long.
+func (s *session) sendSync(ctx context.Context, c *client.Client, serial uint64, list []apiv1.StagedAccount, options []client.SyncOption) (*client.Answer[apiv1.Synced], error) {
+	if listBytes(list) <= maxWholeFile {
+		return c.SyncAccounts(ctx, serial, listedOf(list), options...)
+	}
+	return staged(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
+		return c.SyncStaged(ctx, serial, l, options...)
+	})
 }
 
 // staged sends a long list in parts, telling how far it is, and uses it. After a dry run or a refusal it leaves nothing of it behind.
@@ -139,7 +152,7 @@ func (s *session) present() (list []apiv1.StagedAccount, emptied []string, err e
 // listBytes is about how long a list is as a request.
 func listBytes(list []apiv1.StagedAccount) (n int) {
 	for _, a := range list {
-		n += len(a.Name) + len(a.Area) + len(`{"name":"","area":""},`)
+		n += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)
 	}
 	return n
 }
@@ -148,11 +161,14 @@ func listBytes(list []apiv1.StagedAccount) (n int) {
 func showSync(p *page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) {
 	head, named := "WITHOUT A SEAT", []string{"created_blocked", "still_blocked", "not_moved"}
 	if dryRun {
-		head, named = "WOULD CHANGE", []string{"created_active", "created_blocked", "activated", "moved"}
+		head, named = "WOULD CHANGE", []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
 	}
 	counts := map[string]int{}
 	var rows [][]string
 	for i, result := range x.Results {
+		if _, renamed := slices.BinarySearch(x.Renamed, uint32(i)); renamed && result == "unchanged" {
+			result = "renamed"
+		}
 		counts[result]++
 		if i < len(list) && slices.Contains(named, result) {
 			rows = append(rows, []string{list[i].Name, list[i].Area, result})

@@ -106,7 +106,7 @@ func asFailure(err error) (*failure, []byte) {
 		switch {
 		case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
 			f.next = "Run the same command again with --request-id " + e.RequestID + moreFlags(err) + ": the cluster carries it out only once."
-		case e.Code == apiv1.CodeUnauthorized:
+		case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
 			f.next = "Name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
 		}
 		return f, e.JSON()

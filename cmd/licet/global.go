@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/text"
 )
 
@@ -137,6 +138,9 @@ func (s *session) clientOptions() (o client.Options, err error) {
 		}
 	}
 	o.Token, err = s.token()
+	if err == nil && o.Token == "" && o.Certificate == nil && strings.HasPrefix(s.licenseKey, signed.LicenseKeyKind) {
+		o.Token = s.licenseKey
+	}
 	return o, err
 }
 

@@ -41,11 +41,15 @@ func instanceCommand(streams Streams) *cli.Command {
 				"A new allocation makes a new license key, and the old key becomes stale.",
 		}.command(streams),
 		verb{
-			name: "remove", usage: "remove an instance for good", args: []string{"SERIAL"}, flags: writeFlags(), run: instanceRemove,
+			name: "remove", usage: "remove an instance for good", args: []string{"SERIAL"}, flags: writeFlags(), run: instanceWrite((*client.Client).RemoveInstance),
 			about: "The license key stops working, and the accounts are free for other instances at once.",
 		}.command(streams),
 		verb{name: "key", usage: "show the current license key of an instance", args: []string{"SERIAL"}, flags: readFlags(out(), proofFlag()), run: instanceKey}.command(streams),
 		activateVerb().command(streams),
+		verb{
+			name: "forget-report", usage: "undo a report that was sent by mistake", args: []string{"SERIAL"}, flags: writeFlags(), run: instanceWrite((*client.Client).ForgetReport),
+			about: "Afterwards the instance can have its accounts in the cluster. To correct a number, report again instead.",
+		}.command(streams),
 	)
 }
 
@@ -56,7 +60,7 @@ func activateVerb() verb {
 			&cli.StringFlag{Name: "key", Usage: "the license key, or a `FILE` with it; - reads standard input"},
 			&cli.StringSliceFlag{Name: "active", Usage: "`AREA=NUMBER` of active accounts; repeat the flag, or separate areas with commas"}),
 		about: "If an instance has more active accounts than it may have, the answer says how many must go.\n" +
-			"Areas that you do not report keep the last reported number.",
+			"Areas that you do not report keep the last reported number. You need no token: the license key is enough.",
 	}
 }
 
@@ -177,18 +181,21 @@ func (s *session) printInstance(a *client.Answer[apiv1.Instance], err error) err
 	})
 }
 
-func instanceRemove(s *session) error {
-	serial, err := s.serial()
-	if err != nil {
-		return err
+// instanceWrite runs a write that needs nothing but the serial number.
+func instanceWrite(send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error)) func(*session) error {
+	return func(s *session) error {
+		serial, err := s.serial()
+		if err != nil {
+			return err
+		}
+		a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+			return send(c, ctx, serial)
+		})
+		if err != nil {
+			return err
+		}
+		return printAnswer(s, a, showInstance)
 	}
-	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.RemoveInstance(ctx, serial)
-	})
-	if err != nil {
-		return err
-	}
-	return printAnswer(s, a, showInstance)
 }
 
 func instanceShow(s *session) error {
@@ -277,6 +284,7 @@ func activate(s *session) error {
 	if key == "" {
 		return s.usagef("--key: %s is empty", s.String("key"))
 	}
+	s.licenseKey = key
 	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Activate(ctx, key, active)
 	})

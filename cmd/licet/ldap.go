@@ -244,7 +244,7 @@ func (d *ldapDirectory) search(conn *ldap.Conn, area ldapArea, most int) (found,
 	paging := ldap.NewControlPaging(directoryPage)
 	for {
 		r := ldap.NewSearchRequest(d.base, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 0, int(pageTime.Seconds()), false,
-			area.filter, []string{d.attribute}, []ldap.Control{paging})
+			area.filter, append([]string{d.attribute}, idAttributes...), []ldap.Control{paging})
 		answer, err := conn.Search(r)
 		if err != nil {
 			return f, err

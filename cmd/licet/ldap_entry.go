@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -81,16 +82,17 @@ func (l *listing) add(f found, attribute string) {
 			continue
 		}
 		l.dns[key] = entry.DN
-		l.accounts = append(l.accounts, apiv1.StagedAccount{Name: name, Area: f.area})
+		l.accounts = append(l.accounts, apiv1.StagedAccount{Name: name, Area: f.area, ExternalID: permanentID(entry)})
 	}
 }
 
 // nameOf is an entry's only value of an attribute, if it is a name of an account.
 func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
-	if len(values) == 0 && len(entry.Attributes) == 1 {
-		// Only this one was asked for. Directories answer with a name of their own: with cn for commonName, and for 2.5.4.3.
-		values = entry.Attributes[0].Values
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isID)
+	if len(values) == 0 && len(others) == 1 {
+		// Besides ids, only this one was asked for. Directories answer with a name of their own: with cn for commonName, and for 2.5.4.3.
+		values = others[0].Values
 	}
 	switch len(values) {
 	case 0:
@@ -100,4 +102,19 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		return name, fsm.CheckAccountName(attribute, name)
 	}
 	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute", attribute, len(values))
+}
+
+// idAttributes stay the same when an entry is renamed: that of RFC 4530, and Active Directory's.
+var idAttributes = []string{"entryUUID", "objectGUID"}
+
+func isID(a *ldap.EntryAttribute) bool {
+	return slices.ContainsFunc(idAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+}
+
+// permanentID is an entry's id as the directory's own exports write it; empty if it has none.
+func permanentID(entry *ldap.Entry) string {
+	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
+		return fmt.Sprintf("%x-%x-%x-%x-%x", []byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])
+	}
+	return entry.GetEqualFoldAttributeValue("entryUUID")
 }

@@ -48,6 +48,10 @@ var settings = []setting{
 		"alarm_percent", "the cluster sends a second notice at this share",
 		func(x *apiv1.Settings) uint64 { return x.AlarmPercent }, func(x *apiv1.SettingsChange) **uint64 { return &x.AlarmPercent },
 	},
+	{
+		"offline_hours", "how long an application with accounts works without the cluster",
+		func(x *apiv1.Settings) uint64 { return x.OfflineHours }, func(x *apiv1.SettingsChange) **uint64 { return &x.OfflineHours },
+	},
 }
 
 // operatorAddress is the one setting that is no number.

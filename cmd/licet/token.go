@@ -39,6 +39,7 @@ func tokenCommand(streams Streams) *cli.Command {
 				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
 				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 10,000)", DefaultText: ""},
 				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 1,000)", DefaultText: ""},
+				&cli.BoolFlag{Name: "read-only", Usage: "with the role instance: read accounts and ask about logins, but change nothing"},
 				out())...),
 			about: rolesHelp + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.",
 		}.command(streams),
@@ -82,7 +83,7 @@ func tokenCreate(s *session) error {
 		return err
 	}
 	wanted := apiv1.TokenCreation{
-		Name: s.args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User,
+		Name: s.args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User, ReadOnly: s.Bool("read-only"),
 	}
 	for flag, limit := range map[string]**uint64{"max-leases": &wanted.MaxLeases, "max-tickets": &wanted.MaxTickets} {
 		if s.IsSet(flag) {
@@ -141,7 +142,7 @@ func tokenList(s *session) error {
 		var rows [][]string
 		for _, x := range list.Tokens {
 			rows = append(rows, []string{
-				number(x.ID), x.Name, string(x.Role), scopeText(x.Site, x.Instance, x.Pools, x.User), string(x.State), when(x.Created), moment(x.Expires, "never"), moment(x.Used, "not yet"),
+				number(x.ID), x.Name, string(x.Role), tokenScope(x), string(x.State), when(x.Created), moment(x.Expires, "never"), moment(x.Used, "not yet"),
 			})
 		}
 		p.table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "STATE", "CREATED", "EXPIRES", "USED"}, rows)
@@ -210,7 +211,7 @@ func (s *session) tokenNumber() (uint64, error) {
 }
 
 func showToken(p *page, x apiv1.Token) {
-	p.fields("token", number(x.ID), "name", x.Name, "role", string(x.Role), "scope", scopeText(x.Site, x.Instance, x.Pools, x.User),
+	p.fields("token", number(x.ID), "name", x.Name, "role", string(x.Role), "scope", tokenScope(x),
 		"state", string(x.State), "created", when(x.Created), "expires", moment(x.Expires, "never"), "used", moment(x.Used, "not yet"))
 	for _, limit := range []struct {
 		name      string
@@ -227,6 +228,14 @@ func moment(at *time.Time, none string) string {
 		return none
 	}
 	return when(*at)
+}
+
+func tokenScope(x apiv1.Token) string {
+	text := scopeText(x.Site, x.Instance, x.Pools, x.User)
+	if x.ReadOnly {
+		text += ", read-only"
+	}
+	return text
 }
 
 // scopeText says what a role reaches, empty if that has no bounds.

@@ -29,6 +29,8 @@ type session struct {
 	// kept is a client for several runs, nil if there is one alone; rows is how many there is room for then.
 	kept *client.Client
 	rows int
+	// licenseKey serves as the token if there is neither one nor a certificate.
+	licenseKey string
 }
 
 func (v verb) command(streams Streams) *cli.Command {

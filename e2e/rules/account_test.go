@@ -1,6 +1,7 @@
 package rules_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -19,13 +20,13 @@ import (
 var accountWrites = writes{
 	"account": (*player).sendAccount, "import": (*player).importFile, "stage": (*player).stage, "sync": (*player).sync,
 	"sync-staged": (*player).syncStaged, "import-staged": (*player).importStaged,
-	"license-request": (*player).sendLicenseRequest, "responsible": (*player).setResponsible,
+	"license-request": (*player).sendLicenseRequest, "responsible": (*player).setResponsible, "add": (*player).addReported, "forget-report": (*player).forgetReport,
 }
 
 var accountWords = words{
 	"accounts": (*player).cmdAccounts, "totals": (*player).cmdTotals, "account-state": (*player).cmdAccountState,
 	"results": (*player).cmdResults, "rejected": (*player).cmdRejected, "notices": (*player).cmdNotices, "notice": (*player).cmdNotice, "tell": (*player).cmdTell,
-	"license-request-state": (*player).cmdLicenseRequestState, "notified": (*player).cmdNotified,
+	"license-request-state": (*player).cmdLicenseRequestState, "notified": (*player).cmdNotified, "login": (*player).cmdLogin,
 }
 
 func (p *player) sendAccount(ts *testscript.TestScript, args []string) send {
@@ -118,7 +119,8 @@ func (p *player) sync(ts *testscript.TestScript, args []string) send {
 	serial, list := p.serialOf(ts, args[0]), []apiv1.ListedAccount{}
 	most, names := rules.Missing(ts, args[2:])
 	for _, name := range names {
-		list = append(list, apiv1.ListedAccount{Name: name, Area: args[1]})
+		name, id, _ := strings.Cut(name, ":")
+		list = append(list, apiv1.ListedAccount{Name: name, Area: args[1], ExternalID: id})
 	}
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.SyncAccounts(ctx, serial, list, client.BlockMissing(most)))
@@ -290,4 +292,27 @@ func (p *player) cmdLicenseRequestState(ts *testscript.TestScript, args []string
 	if len(args) > 2 {
 		rules.Expect(ts, "answering revision", a.Value.Revision, rules.Number(ts, args[2]))
 	}
+}
+
+func (p *player) addReported(ts *testscript.TestScript, args []string) send {
+	rules.Need(ts, args, 2, "add INSTANCE AREA")
+	serial := p.serialOf(ts, args[0])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.AddReported(ctx, serial, args[1]))
+	}
+}
+
+func (p *player) forgetReport(ts *testscript.TestScript, args []string) send {
+	rules.Need(ts, args, 1, "forget-report INSTANCE")
+	serial := p.serialOf(ts, args[0])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.ForgetReport(ctx, serial))
+	}
+}
+
+func (p *player) cmdLogin(ts *testscript.TestScript, args []string) {
+	rules.Need(ts, args, 3, "login INSTANCE NAME allowed|REASON")
+	a, err := p.client(ts, "operator").LogIn(p.ctx, p.serialOf(ts, args[0]), args[1])
+	ts.Check(err)
+	rules.Expect(ts, args[1], cmp.Or(a.Value.Reason, "allowed"), args[2])
 }

@@ -76,6 +76,7 @@ var elsewhere = map[string]string{
 	"signing_key_not_found": "TestSigningKeys", "signing_key_in_use": "TestSigningKeys", "signing_key_limit_reached": "TestSigningKeys",
 	"C6": "TestContractIsForOneCluster and TestVendorsProgram", "contract_elsewhere": "TestContractIsForOneCluster", "contract_unbound": "TestContractIsForOneCluster",
 	"C7": "TestReleasesAreCovered and TestContractsWithMoreTerms", "release_not_covered": "TestReleasesAreCovered", "vendor_key_limited": "TestLimitedVendorKeys",
+	"I7": "TestYearOfTheIntranet and TestPermitsCannotBeEdited", "area_over_allocation": "TestApplicationsDuringAnUpgrade: earlier rules alone refuse so",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }

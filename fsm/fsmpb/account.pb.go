@@ -520,6 +520,59 @@ func (x *RenameAccount) GetKeepId() bool {
 	return false
 }
 
+// NoteLogin keeps the day on which an account logged in. Nodes propose it on their own.
+type NoteLogin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteLogin) Reset() {
+	*x = NoteLogin{}
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteLogin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteLogin) ProtoMessage() {}
+
+func (x *NoteLogin) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteLogin.ProtoReflect.Descriptor instead.
+func (*NoteLogin) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *NoteLogin) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *NoteLogin) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // DeleteAccount removes the account for good (rule A4).
 type DeleteAccount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -531,7 +584,7 @@ type DeleteAccount struct {
 
 func (x *DeleteAccount) Reset() {
 	*x = DeleteAccount{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +596,7 @@ func (x *DeleteAccount) String() string {
 func (*DeleteAccount) ProtoMessage() {}
 
 func (x *DeleteAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +609,7 @@ func (x *DeleteAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAccount.ProtoReflect.Descriptor instead.
 func (*DeleteAccount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DeleteAccount) GetSerial() uint64 {
@@ -585,7 +638,7 @@ type PutProfile struct {
 
 func (x *PutProfile) Reset() {
 	*x = PutProfile{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +650,7 @@ func (x *PutProfile) String() string {
 func (*PutProfile) ProtoMessage() {}
 
 func (x *PutProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +663,7 @@ func (x *PutProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfile.ProtoReflect.Descriptor instead.
 func (*PutProfile) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PutProfile) GetSerial() uint64 {
@@ -654,7 +707,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -666,7 +719,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,7 +732,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Profile) GetExternalId() string {
@@ -758,7 +811,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +823,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +836,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Email) GetValue() string {
@@ -822,14 +875,16 @@ type ListedAccount struct {
 	// An import creates it blocked. A sync lists nobody who is.
 	Blocked bool `protobuf:"varint,3,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	// The line of the file that it was read from, for reports; 0: its place in the list.
-	Line          uint32 `protobuf:"varint,4,opt,name=line,proto3" json:"line,omitempty"`
+	Line uint32 `protobuf:"varint,4,opt,name=line,proto3" json:"line,omitempty"`
+	// The directory's permanent id of the person; empty: none.
+	ExternalId    string `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListedAccount) Reset() {
 	*x = ListedAccount{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +896,7 @@ func (x *ListedAccount) String() string {
 func (*ListedAccount) ProtoMessage() {}
 
 func (x *ListedAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +909,7 @@ func (x *ListedAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedAccount.ProtoReflect.Descriptor instead.
 func (*ListedAccount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListedAccount) GetName() string {
@@ -885,6 +940,13 @@ func (x *ListedAccount) GetLine() uint32 {
 	return 0
 }
 
+func (x *ListedAccount) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
 // StagedList stands for accounts that were staged before.
 type StagedList struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -899,7 +961,7 @@ type StagedList struct {
 
 func (x *StagedList) Reset() {
 	*x = StagedList{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +973,7 @@ func (x *StagedList) String() string {
 func (*StagedList) ProtoMessage() {}
 
 func (x *StagedList) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +986,7 @@ func (x *StagedList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedList.ProtoReflect.Descriptor instead.
 func (*StagedList) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StagedList) GetStaging() string {
@@ -961,7 +1023,7 @@ type ImportAccounts struct {
 
 func (x *ImportAccounts) Reset() {
 	*x = ImportAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1035,7 @@ func (x *ImportAccounts) String() string {
 func (*ImportAccounts) ProtoMessage() {}
 
 func (x *ImportAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1048,7 @@ func (x *ImportAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportAccounts.ProtoReflect.Descriptor instead.
 func (*ImportAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ImportAccounts) GetSerial() uint64 {
@@ -1025,7 +1087,7 @@ type StageAccounts struct {
 
 func (x *StageAccounts) Reset() {
 	*x = StageAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1037,7 +1099,7 @@ func (x *StageAccounts) String() string {
 func (*StageAccounts) ProtoMessage() {}
 
 func (x *StageAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1050,7 +1112,7 @@ func (x *StageAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageAccounts.ProtoReflect.Descriptor instead.
 func (*StageAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StageAccounts) GetSerial() uint64 {
@@ -1092,7 +1154,7 @@ type DropStaged struct {
 
 func (x *DropStaged) Reset() {
 	*x = DropStaged{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1166,7 @@ func (x *DropStaged) String() string {
 func (*DropStaged) ProtoMessage() {}
 
 func (x *DropStaged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1179,7 @@ func (x *DropStaged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropStaged.ProtoReflect.Descriptor instead.
 func (*DropStaged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DropStaged) GetSerial() uint64 {
@@ -1152,7 +1214,7 @@ type SyncAccounts struct {
 
 func (x *SyncAccounts) Reset() {
 	*x = SyncAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1226,7 @@ func (x *SyncAccounts) String() string {
 func (*SyncAccounts) ProtoMessage() {}
 
 func (x *SyncAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1239,7 @@ func (x *SyncAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncAccounts.ProtoReflect.Descriptor instead.
 func (*SyncAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SyncAccounts) GetSerial() uint64 {
@@ -1232,7 +1294,7 @@ type OpenLicenseRequest struct {
 
 func (x *OpenLicenseRequest) Reset() {
 	*x = OpenLicenseRequest{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1306,7 @@ func (x *OpenLicenseRequest) String() string {
 func (*OpenLicenseRequest) ProtoMessage() {}
 
 func (x *OpenLicenseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1319,7 @@ func (x *OpenLicenseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenLicenseRequest.ProtoReflect.Descriptor instead.
 func (*OpenLicenseRequest) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OpenLicenseRequest) GetContract() string {
@@ -1315,7 +1377,7 @@ type CloseLicenseRequest struct {
 
 func (x *CloseLicenseRequest) Reset() {
 	*x = CloseLicenseRequest{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1389,7 @@ func (x *CloseLicenseRequest) String() string {
 func (*CloseLicenseRequest) ProtoMessage() {}
 
 func (x *CloseLicenseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1402,7 @@ func (x *CloseLicenseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseLicenseRequest.ProtoReflect.Descriptor instead.
 func (*CloseLicenseRequest) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CloseLicenseRequest) GetId() uint64 {
@@ -1376,7 +1438,7 @@ type SetResponsible struct {
 
 func (x *SetResponsible) Reset() {
 	*x = SetResponsible{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1450,7 @@ func (x *SetResponsible) String() string {
 func (*SetResponsible) ProtoMessage() {}
 
 func (x *SetResponsible) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1463,7 @@ func (x *SetResponsible) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResponsible.ProtoReflect.Descriptor instead.
 func (*SetResponsible) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetResponsible) GetContract() string {
@@ -1433,7 +1495,7 @@ type AccountStatus struct {
 
 func (x *AccountStatus) Reset() {
 	*x = AccountStatus{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1507,7 @@ func (x *AccountStatus) String() string {
 func (*AccountStatus) ProtoMessage() {}
 
 func (x *AccountStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1520,7 @@ func (x *AccountStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountStatus.ProtoReflect.Descriptor instead.
 func (*AccountStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AccountStatus) GetAccount() *AccountRecord {
@@ -1511,7 +1573,7 @@ type ImportDone struct {
 
 func (x *ImportDone) Reset() {
 	*x = ImportDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +1585,7 @@ func (x *ImportDone) String() string {
 func (*ImportDone) ProtoMessage() {}
 
 func (x *ImportDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +1598,7 @@ func (x *ImportDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportDone.ProtoReflect.Descriptor instead.
 func (*ImportDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ImportDone) GetSerial() uint64 {
@@ -1585,7 +1647,7 @@ type RejectedRow struct {
 
 func (x *RejectedRow) Reset() {
 	*x = RejectedRow{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1659,7 @@ func (x *RejectedRow) String() string {
 func (*RejectedRow) ProtoMessage() {}
 
 func (x *RejectedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1672,7 @@ func (x *RejectedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectedRow.ProtoReflect.Descriptor instead.
 func (*RejectedRow) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RejectedRow) GetLine() uint32 {
@@ -1642,7 +1704,7 @@ type StageDone struct {
 
 func (x *StageDone) Reset() {
 	*x = StageDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1716,7 @@ func (x *StageDone) String() string {
 func (*StageDone) ProtoMessage() {}
 
 func (x *StageDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1729,7 @@ func (x *StageDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageDone.ProtoReflect.Descriptor instead.
 func (*StageDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StageDone) GetSerial() uint64 {
@@ -1714,15 +1776,17 @@ type SyncDone struct {
 	Active  []*Quantity `protobuf:"bytes,3,rep,name=active,proto3" json:"active,omitempty"`
 	Blocked []*Quantity `protobuf:"bytes,4,rep,name=blocked,proto3" json:"blocked,omitempty"`
 	// Who was blocked because the list does not have them: the first 1,000 by name, and how many they were.
-	Missing       []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
-	MissingTotal  uint64   `protobuf:"varint,6,opt,name=missing_total,json=missingTotal,proto3" json:"missing_total,omitempty"`
+	Missing      []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	MissingTotal uint64   `protobuf:"varint,6,opt,name=missing_total,json=missingTotal,proto3" json:"missing_total,omitempty"`
+	// The places in the list, from 0, of accounts that had another name before.
+	Renamed       []uint32 `protobuf:"varint,7,rep,packed,name=renamed,proto3" json:"renamed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SyncDone) Reset() {
 	*x = SyncDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1734,7 +1798,7 @@ func (x *SyncDone) String() string {
 func (*SyncDone) ProtoMessage() {}
 
 func (x *SyncDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1747,7 +1811,7 @@ func (x *SyncDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncDone.ProtoReflect.Descriptor instead.
 func (*SyncDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SyncDone) GetSerial() uint64 {
@@ -1792,6 +1856,13 @@ func (x *SyncDone) GetMissingTotal() uint64 {
 	return 0
 }
 
+func (x *SyncDone) GetRenamed() []uint32 {
+	if x != nil {
+		return x.Renamed
+	}
+	return nil
+}
+
 type ResponsibleStatus struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Contract string                 `protobuf:"bytes,1,opt,name=contract,proto3" json:"contract,omitempty"`
@@ -1804,7 +1875,7 @@ type ResponsibleStatus struct {
 
 func (x *ResponsibleStatus) Reset() {
 	*x = ResponsibleStatus{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1887,7 @@ func (x *ResponsibleStatus) String() string {
 func (*ResponsibleStatus) ProtoMessage() {}
 
 func (x *ResponsibleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1900,7 @@ func (x *ResponsibleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResponsibleStatus.ProtoReflect.Descriptor instead.
 func (*ResponsibleStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResponsibleStatus) GetContract() string {
@@ -1867,14 +1938,16 @@ type AccountRecord struct {
 	// Absent unless a directory sent one.
 	Profile *Profile `protobuf:"bytes,8,opt,name=profile,proto3" json:"profile,omitempty"`
 	// What directories know the account by, once that is not made of its name any more.
-	Id            string `protobuf:"bytes,9,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,9,opt,name=id,proto3" json:"id,omitempty"`
+	// The start of the day (UTC) of the last login; 0: none was noted.
+	LoginMs       int64 `protobuf:"varint,10,opt,name=login_ms,json=loginMs,proto3" json:"login_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AccountRecord) Reset() {
 	*x = AccountRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +1959,7 @@ func (x *AccountRecord) String() string {
 func (*AccountRecord) ProtoMessage() {}
 
 func (x *AccountRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +1972,7 @@ func (x *AccountRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountRecord.ProtoReflect.Descriptor instead.
 func (*AccountRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AccountRecord) GetSerial() uint64 {
@@ -1965,6 +2038,13 @@ func (x *AccountRecord) GetId() string {
 	return ""
 }
 
+func (x *AccountRecord) GetLoginMs() int64 {
+	if x != nil {
+		return x.LoginMs
+	}
+	return 0
+}
+
 // StageRecord is one part of a staged list.
 type StageRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1979,7 +2059,7 @@ type StageRecord struct {
 
 func (x *StageRecord) Reset() {
 	*x = StageRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1991,7 +2071,7 @@ func (x *StageRecord) String() string {
 func (*StageRecord) ProtoMessage() {}
 
 func (x *StageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2004,7 +2084,7 @@ func (x *StageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageRecord.ProtoReflect.Descriptor instead.
 func (*StageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StageRecord) GetSerial() uint64 {
@@ -2068,7 +2148,7 @@ type LicenseRequestRecord struct {
 
 func (x *LicenseRequestRecord) Reset() {
 	*x = LicenseRequestRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2160,7 @@ func (x *LicenseRequestRecord) String() string {
 func (*LicenseRequestRecord) ProtoMessage() {}
 
 func (x *LicenseRequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2173,7 @@ func (x *LicenseRequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LicenseRequestRecord.ProtoReflect.Descriptor instead.
 func (*LicenseRequestRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LicenseRequestRecord) GetId() uint64 {
@@ -2198,7 +2278,7 @@ type ResponsibleRecord struct {
 
 func (x *ResponsibleRecord) Reset() {
 	*x = ResponsibleRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2290,7 @@ func (x *ResponsibleRecord) String() string {
 func (*ResponsibleRecord) ProtoMessage() {}
 
 func (x *ResponsibleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2303,7 @@ func (x *ResponsibleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResponsibleRecord.ProtoReflect.Descriptor instead.
 func (*ResponsibleRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResponsibleRecord) GetContract() string {
@@ -2260,7 +2340,7 @@ type EpisodeRecord struct {
 
 func (x *EpisodeRecord) Reset() {
 	*x = EpisodeRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2352,7 @@ func (x *EpisodeRecord) String() string {
 func (*EpisodeRecord) ProtoMessage() {}
 
 func (x *EpisodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2365,7 @@ func (x *EpisodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EpisodeRecord.ProtoReflect.Descriptor instead.
 func (*EpisodeRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EpisodeRecord) GetSerial() uint64 {
@@ -2358,7 +2438,7 @@ type NoticeRecord struct {
 
 func (x *NoticeRecord) Reset() {
 	*x = NoticeRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2450,7 @@ func (x *NoticeRecord) String() string {
 func (*NoticeRecord) ProtoMessage() {}
 
 func (x *NoticeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2463,7 @@ func (x *NoticeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoticeRecord.ProtoReflect.Descriptor instead.
 func (*NoticeRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *NoticeRecord) GetId() uint64 {
@@ -2586,7 +2666,10 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
 	"\bnew_name\x18\x03 \x01(\tR\anewName\x12\x14\n" +
 	"\x05merge\x18\x04 \x01(\bR\x05merge\x12\x17\n" +
-	"\akeep_id\x18\x05 \x01(\bR\x06keepId\";\n" +
+	"\akeep_id\x18\x05 \x01(\bR\x06keepId\"7\n" +
+	"\tNoteLogin\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\";\n" +
 	"\rDeleteAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +
@@ -2613,12 +2696,14 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
 	"\aprimary\x18\x03 \x01(\bR\aprimary\x12\x18\n" +
-	"\adisplay\x18\x04 \x01(\tR\adisplay\"e\n" +
+	"\adisplay\x18\x04 \x01(\tR\adisplay\"\x86\x01\n" +
 	"\rListedAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x18\n" +
 	"\ablocked\x18\x03 \x01(\bR\ablocked\x12\x12\n" +
-	"\x04line\x18\x04 \x01(\rR\x04line\"T\n" +
+	"\x04line\x18\x04 \x01(\rR\x04line\x12\x1f\n" +
+	"\vexternal_id\x18\x05 \x01(\tR\n" +
+	"externalId\"T\n" +
 	"\n" +
 	"StagedList\x12\x18\n" +
 	"\astaging\x18\x01 \x01(\tR\astaging\x12\x14\n" +
@@ -2681,20 +2766,21 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x05parts\x18\x03 \x01(\rR\x05parts\x12\x1a\n" +
 	"\baccounts\x18\x04 \x01(\rR\baccounts\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\"\xdd\x01\n" +
+	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\"\xf7\x01\n" +
 	"\bSyncDone\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\aresults\x18\x02 \x01(\fR\aresults\x12.\n" +
 	"\x06active\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\x120\n" +
 	"\ablocked\x18\x04 \x03(\v2\x16.licet.fsm.v1.QuantityR\ablocked\x12\x18\n" +
 	"\amissing\x18\x05 \x03(\tR\amissing\x12#\n" +
-	"\rmissing_total\x18\x06 \x01(\x04R\fmissingTotal\"i\n" +
+	"\rmissing_total\x18\x06 \x01(\x04R\fmissingTotal\x12\x18\n" +
+	"\arenamed\x18\a \x03(\rR\arenamed\"i\n" +
 	"\x11ResponsibleStatus\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"overridden\x18\x03 \x01(\bR\n" +
-	"overridden\"\xa4\x02\n" +
+	"overridden\"\xbf\x02\n" +
 	"\rAccountRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -2707,7 +2793,9 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\n" +
 	"changed_ms\x18\a \x01(\x03R\tchangedMs\x12/\n" +
 	"\aprofile\x18\b \x01(\v2\x15.licet.fsm.v1.ProfileR\aprofile\x12\x0e\n" +
-	"\x02id\x18\t \x01(\tR\x02id\"\xa9\x01\n" +
+	"\x02id\x18\t \x01(\tR\x02id\x12\x19\n" +
+	"\blogin_ms\x18\n" +
+	" \x01(\x03R\aloginMs\"\xa9\x01\n" +
 	"\vStageRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\astaging\x18\x02 \x01(\tR\astaging\x12\x12\n" +
@@ -2803,7 +2891,7 @@ func file_fsm_fsmpb_account_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_account_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fsm_fsmpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_fsm_fsmpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_fsm_fsmpb_account_proto_goTypes = []any{
 	(BlockReason)(0),             // 0: licet.fsm.v1.BlockReason
 	(SyncResult)(0),              // 1: licet.fsm.v1.SyncResult
@@ -2813,48 +2901,49 @@ var file_fsm_fsmpb_account_proto_goTypes = []any{
 	(*UnblockAccount)(nil),       // 5: licet.fsm.v1.UnblockAccount
 	(*MoveAccount)(nil),          // 6: licet.fsm.v1.MoveAccount
 	(*RenameAccount)(nil),        // 7: licet.fsm.v1.RenameAccount
-	(*DeleteAccount)(nil),        // 8: licet.fsm.v1.DeleteAccount
-	(*PutProfile)(nil),           // 9: licet.fsm.v1.PutProfile
-	(*Profile)(nil),              // 10: licet.fsm.v1.Profile
-	(*Email)(nil),                // 11: licet.fsm.v1.Email
-	(*ListedAccount)(nil),        // 12: licet.fsm.v1.ListedAccount
-	(*StagedList)(nil),           // 13: licet.fsm.v1.StagedList
-	(*ImportAccounts)(nil),       // 14: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),        // 15: licet.fsm.v1.StageAccounts
-	(*DropStaged)(nil),           // 16: licet.fsm.v1.DropStaged
-	(*SyncAccounts)(nil),         // 17: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),   // 18: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),  // 19: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),       // 20: licet.fsm.v1.SetResponsible
-	(*AccountStatus)(nil),        // 21: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),           // 22: licet.fsm.v1.ImportDone
-	(*RejectedRow)(nil),          // 23: licet.fsm.v1.RejectedRow
-	(*StageDone)(nil),            // 24: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),             // 25: licet.fsm.v1.SyncDone
-	(*ResponsibleStatus)(nil),    // 26: licet.fsm.v1.ResponsibleStatus
-	(*AccountRecord)(nil),        // 27: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),          // 28: licet.fsm.v1.StageRecord
-	(*LicenseRequestRecord)(nil), // 29: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleRecord)(nil),    // 30: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),        // 31: licet.fsm.v1.EpisodeRecord
-	(*NoticeRecord)(nil),         // 32: licet.fsm.v1.NoticeRecord
-	(*Quantity)(nil),             // 33: licet.fsm.v1.Quantity
+	(*NoteLogin)(nil),            // 8: licet.fsm.v1.NoteLogin
+	(*DeleteAccount)(nil),        // 9: licet.fsm.v1.DeleteAccount
+	(*PutProfile)(nil),           // 10: licet.fsm.v1.PutProfile
+	(*Profile)(nil),              // 11: licet.fsm.v1.Profile
+	(*Email)(nil),                // 12: licet.fsm.v1.Email
+	(*ListedAccount)(nil),        // 13: licet.fsm.v1.ListedAccount
+	(*StagedList)(nil),           // 14: licet.fsm.v1.StagedList
+	(*ImportAccounts)(nil),       // 15: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),        // 16: licet.fsm.v1.StageAccounts
+	(*DropStaged)(nil),           // 17: licet.fsm.v1.DropStaged
+	(*SyncAccounts)(nil),         // 18: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),   // 19: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),  // 20: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),       // 21: licet.fsm.v1.SetResponsible
+	(*AccountStatus)(nil),        // 22: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),           // 23: licet.fsm.v1.ImportDone
+	(*RejectedRow)(nil),          // 24: licet.fsm.v1.RejectedRow
+	(*StageDone)(nil),            // 25: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),             // 26: licet.fsm.v1.SyncDone
+	(*ResponsibleStatus)(nil),    // 27: licet.fsm.v1.ResponsibleStatus
+	(*AccountRecord)(nil),        // 28: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),          // 29: licet.fsm.v1.StageRecord
+	(*LicenseRequestRecord)(nil), // 30: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleRecord)(nil),    // 31: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),        // 32: licet.fsm.v1.EpisodeRecord
+	(*NoticeRecord)(nil),         // 33: licet.fsm.v1.NoticeRecord
+	(*Quantity)(nil),             // 34: licet.fsm.v1.Quantity
 }
 var file_fsm_fsmpb_account_proto_depIdxs = []int32{
-	10, // 0: licet.fsm.v1.PutProfile.profile:type_name -> licet.fsm.v1.Profile
-	11, // 1: licet.fsm.v1.Profile.emails:type_name -> licet.fsm.v1.Email
-	12, // 2: licet.fsm.v1.ImportAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	13, // 3: licet.fsm.v1.ImportAccounts.staged:type_name -> licet.fsm.v1.StagedList
-	12, // 4: licet.fsm.v1.StageAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	12, // 5: licet.fsm.v1.SyncAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	13, // 6: licet.fsm.v1.SyncAccounts.staged:type_name -> licet.fsm.v1.StagedList
-	27, // 7: licet.fsm.v1.AccountStatus.account:type_name -> licet.fsm.v1.AccountRecord
-	23, // 8: licet.fsm.v1.ImportDone.rejected:type_name -> licet.fsm.v1.RejectedRow
-	33, // 9: licet.fsm.v1.SyncDone.active:type_name -> licet.fsm.v1.Quantity
-	33, // 10: licet.fsm.v1.SyncDone.blocked:type_name -> licet.fsm.v1.Quantity
+	11, // 0: licet.fsm.v1.PutProfile.profile:type_name -> licet.fsm.v1.Profile
+	12, // 1: licet.fsm.v1.Profile.emails:type_name -> licet.fsm.v1.Email
+	13, // 2: licet.fsm.v1.ImportAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	14, // 3: licet.fsm.v1.ImportAccounts.staged:type_name -> licet.fsm.v1.StagedList
+	13, // 4: licet.fsm.v1.StageAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	13, // 5: licet.fsm.v1.SyncAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	14, // 6: licet.fsm.v1.SyncAccounts.staged:type_name -> licet.fsm.v1.StagedList
+	28, // 7: licet.fsm.v1.AccountStatus.account:type_name -> licet.fsm.v1.AccountRecord
+	24, // 8: licet.fsm.v1.ImportDone.rejected:type_name -> licet.fsm.v1.RejectedRow
+	34, // 9: licet.fsm.v1.SyncDone.active:type_name -> licet.fsm.v1.Quantity
+	34, // 10: licet.fsm.v1.SyncDone.blocked:type_name -> licet.fsm.v1.Quantity
 	0,  // 11: licet.fsm.v1.AccountRecord.blocked:type_name -> licet.fsm.v1.BlockReason
-	10, // 12: licet.fsm.v1.AccountRecord.profile:type_name -> licet.fsm.v1.Profile
-	12, // 13: licet.fsm.v1.StageRecord.accounts:type_name -> licet.fsm.v1.ListedAccount
+	11, // 12: licet.fsm.v1.AccountRecord.profile:type_name -> licet.fsm.v1.Profile
+	13, // 13: licet.fsm.v1.StageRecord.accounts:type_name -> licet.fsm.v1.ListedAccount
 	2,  // 14: licet.fsm.v1.LicenseRequestRecord.state:type_name -> licet.fsm.v1.RequestState
 	2,  // 15: licet.fsm.v1.NoticeRecord.state:type_name -> licet.fsm.v1.RequestState
 	16, // [16:16] is the sub-list for method output_type
@@ -2876,7 +2965,7 @@ func file_fsm_fsmpb_account_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_account_proto_rawDesc), len(file_fsm_fsmpb_account_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -187,6 +187,8 @@ type Body struct {
 	//	*Body_ResizeInstance
 	//	*Body_RemoveInstance
 	//	*Body_ActivateInstance
+	//	*Body_AddReported
+	//	*Body_ForgetReport
 	//	*Body_CreateAccount
 	//	*Body_BlockAccount
 	//	*Body_UnblockAccount
@@ -200,6 +202,7 @@ type Body struct {
 	//	*Body_SetResponsible
 	//	*Body_PutProfile
 	//	*Body_RenameAccount
+	//	*Body_NoteLogin
 	//	*Body_DropStaged
 	//	*Body_PutPool
 	//	*Body_ActivatePool
@@ -345,6 +348,24 @@ func (x *Body) GetActivateInstance() *ActivateInstance {
 	return nil
 }
 
+func (x *Body) GetAddReported() *AddReported {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_AddReported); ok {
+			return x.AddReported
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetForgetReport() *ForgetReport {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ForgetReport); ok {
+			return x.ForgetReport
+		}
+	}
+	return nil
+}
+
 func (x *Body) GetCreateAccount() *CreateAccount {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_CreateAccount); ok {
@@ -457,6 +478,15 @@ func (x *Body) GetRenameAccount() *RenameAccount {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_RenameAccount); ok {
 			return x.RenameAccount
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetNoteLogin() *NoteLogin {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_NoteLogin); ok {
+			return x.NoteLogin
 		}
 	}
 	return nil
@@ -777,6 +807,14 @@ type Body_ActivateInstance struct {
 	ActivateInstance *ActivateInstance `protobuf:"bytes,8,opt,name=activate_instance,json=activateInstance,proto3,oneof"`
 }
 
+type Body_AddReported struct {
+	AddReported *AddReported `protobuf:"bytes,9,opt,name=add_reported,json=addReported,proto3,oneof"`
+}
+
+type Body_ForgetReport struct {
+	ForgetReport *ForgetReport `protobuf:"bytes,10,opt,name=forget_report,json=forgetReport,proto3,oneof"`
+}
+
 type Body_CreateAccount struct {
 	CreateAccount *CreateAccount `protobuf:"bytes,20,opt,name=create_account,json=createAccount,proto3,oneof"`
 }
@@ -827,6 +865,10 @@ type Body_PutProfile struct {
 
 type Body_RenameAccount struct {
 	RenameAccount *RenameAccount `protobuf:"bytes,35,opt,name=rename_account,json=renameAccount,proto3,oneof"`
+}
+
+type Body_NoteLogin struct {
+	NoteLogin *NoteLogin `protobuf:"bytes,36,opt,name=note_login,json=noteLogin,proto3,oneof"`
 }
 
 type Body_DropStaged struct {
@@ -969,6 +1011,10 @@ func (*Body_RemoveInstance) isBody_Kind() {}
 
 func (*Body_ActivateInstance) isBody_Kind() {}
 
+func (*Body_AddReported) isBody_Kind() {}
+
+func (*Body_ForgetReport) isBody_Kind() {}
+
 func (*Body_CreateAccount) isBody_Kind() {}
 
 func (*Body_BlockAccount) isBody_Kind() {}
@@ -994,6 +1040,8 @@ func (*Body_SetResponsible) isBody_Kind() {}
 func (*Body_PutProfile) isBody_Kind() {}
 
 func (*Body_RenameAccount) isBody_Kind() {}
+
+func (*Body_NoteLogin) isBody_Kind() {}
 
 func (*Body_DropStaged) isBody_Kind() {}
 
@@ -1689,6 +1737,104 @@ func (x *ActivateInstance) GetActive() []*Quantity {
 	return nil
 }
 
+// AddReported counts one more account of an instance that keeps its own, if a seat is free (rule I6).
+type AddReported struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	Area          string                 `protobuf:"bytes,2,opt,name=area,proto3" json:"area,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddReported) Reset() {
+	*x = AddReported{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddReported) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddReported) ProtoMessage() {}
+
+func (x *AddReported) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddReported.ProtoReflect.Descriptor instead.
+func (*AddReported) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *AddReported) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *AddReported) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
+}
+
+// ForgetReport makes an instance one that has never reported.
+type ForgetReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Serial        uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetReport) Reset() {
+	*x = ForgetReport{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetReport) ProtoMessage() {}
+
+func (x *ForgetReport) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetReport.ProtoReflect.Descriptor instead.
+func (*ForgetReport) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ForgetReport) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
 type Settings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How long the outcome of a request id is remembered, in seconds (rule E1).
@@ -1706,13 +1852,15 @@ type Settings struct {
 	AlarmPercent uint64 `protobuf:"varint,7,opt,name=alarm_percent,json=alarmPercent,proto3" json:"alarm_percent,omitempty"`
 	// Who is told what no contract is concerned by, such as a lost node; empty: nobody.
 	OperatorAddress *string `protobuf:"bytes,8,opt,name=operator_address,json=operatorAddress,proto3,oneof" json:"operator_address,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// For how long a permit holds (rule I7); absent: the default.
+	OfflineHours  uint64 `protobuf:"varint,9,opt,name=offline_hours,json=offlineHours,proto3" json:"offline_hours,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1872,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1885,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Settings) GetRequestTtlSeconds() uint64 {
@@ -1796,6 +1944,13 @@ func (x *Settings) GetOperatorAddress() string {
 	return ""
 }
 
+func (x *Settings) GetOfflineHours() uint64 {
+	if x != nil {
+		return x.OfflineHours
+	}
+	return 0
+}
+
 // Outcome is what a command came to. Recorded outcomes hold codes and numbers,
 // never sentences: wording may differ between builds, state may not.
 type Outcome struct {
@@ -1841,7 +1996,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +2008,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +2021,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Outcome) GetRefusal() *Refusal {
@@ -2248,7 +2403,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2260,7 +2415,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2273,7 +2428,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -2295,7 +2450,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2462,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2475,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Refusal) GetCode() string {
@@ -2358,7 +2513,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2525,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2538,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Fact) GetName() string {
@@ -2448,7 +2603,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2615,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2628,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -2520,7 +2675,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2532,7 +2687,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2545,7 +2700,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -2610,7 +2765,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2777,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2790,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -2729,7 +2884,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2896,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2909,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -3139,7 +3294,7 @@ type MetaRecord struct {
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3151,7 +3306,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3164,7 +3319,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -3250,7 +3405,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3417,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3430,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -3325,7 +3480,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3337,7 +3492,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3350,7 +3505,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -3465,7 +3620,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3477,7 +3632,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3490,7 +3645,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -3565,13 +3720,16 @@ type InstanceRecord struct {
 	Active            []*Quantity `protobuf:"bytes,10,rep,name=active,proto3" json:"active,omitempty"`
 	Site              string      `protobuf:"bytes,11,opt,name=site,proto3" json:"site,omitempty"`
 	Note              string      `protobuf:"bytes,12,opt,name=note,proto3" json:"note,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The counts that additions came to and no report has reached yet, and when the last one was.
+	Promised      []*Quantity `protobuf:"bytes,13,rep,name=promised,proto3" json:"promised,omitempty"`
+	PromisedMs    int64       `protobuf:"varint,14,opt,name=promised_ms,json=promisedMs,proto3" json:"promised_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3741,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3754,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -3683,6 +3841,20 @@ func (x *InstanceRecord) GetNote() string {
 	return ""
 }
 
+func (x *InstanceRecord) GetPromised() []*Quantity {
+	if x != nil {
+		return x.Promised
+	}
+	return nil
+}
+
+func (x *InstanceRecord) GetPromisedMs() int64 {
+	if x != nil {
+		return x.PromisedMs
+	}
+	return 0
+}
+
 // WriteRecord is one row of the audit trail: a write, what it came to, and by which
 // the same request is answered again (rule E1).
 type WriteRecord struct {
@@ -3715,7 +3887,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +3899,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +3912,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -3842,7 +4014,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3854,7 +4026,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3867,7 +4039,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -3927,7 +4099,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04body\x18\x03 \x01(\fR\x04body\"\xb4\x1b\n" +
+	"\x04body\x18\x03 \x01(\fR\x04body\"\xf1\x1c\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -3938,7 +4110,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0fcreate_instance\x18\x05 \x01(\v2\x1c.licet.fsm.v1.CreateInstanceH\x00R\x0ecreateInstance\x12G\n" +
 	"\x0fresize_instance\x18\x06 \x01(\v2\x1c.licet.fsm.v1.ResizeInstanceH\x00R\x0eresizeInstance\x12G\n" +
 	"\x0fremove_instance\x18\a \x01(\v2\x1c.licet.fsm.v1.RemoveInstanceH\x00R\x0eremoveInstance\x12M\n" +
-	"\x11activate_instance\x18\b \x01(\v2\x1e.licet.fsm.v1.ActivateInstanceH\x00R\x10activateInstance\x12D\n" +
+	"\x11activate_instance\x18\b \x01(\v2\x1e.licet.fsm.v1.ActivateInstanceH\x00R\x10activateInstance\x12>\n" +
+	"\fadd_reported\x18\t \x01(\v2\x19.licet.fsm.v1.AddReportedH\x00R\vaddReported\x12A\n" +
+	"\rforget_report\x18\n" +
+	" \x01(\v2\x1a.licet.fsm.v1.ForgetReportH\x00R\fforgetReport\x12D\n" +
 	"\x0ecreate_account\x18\x14 \x01(\v2\x1b.licet.fsm.v1.CreateAccountH\x00R\rcreateAccount\x12A\n" +
 	"\rblock_account\x18\x15 \x01(\v2\x1a.licet.fsm.v1.BlockAccountH\x00R\fblockAccount\x12G\n" +
 	"\x0funblock_account\x18\x16 \x01(\v2\x1c.licet.fsm.v1.UnblockAccountH\x00R\x0eunblockAccount\x12>\n" +
@@ -3952,7 +4127,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0fset_responsible\x18\x1e \x01(\v2\x1c.licet.fsm.v1.SetResponsibleH\x00R\x0esetResponsible\x12;\n" +
 	"\vput_profile\x18\x1f \x01(\v2\x18.licet.fsm.v1.PutProfileH\x00R\n" +
 	"putProfile\x12D\n" +
-	"\x0erename_account\x18# \x01(\v2\x1b.licet.fsm.v1.RenameAccountH\x00R\rrenameAccount\x12;\n" +
+	"\x0erename_account\x18# \x01(\v2\x1b.licet.fsm.v1.RenameAccountH\x00R\rrenameAccount\x128\n" +
+	"\n" +
+	"note_login\x18$ \x01(\v2\x17.licet.fsm.v1.NoteLoginH\x00R\tnoteLogin\x12;\n" +
 	"\vdrop_staged\x18U \x01(\v2\x18.licet.fsm.v1.DropStagedH\x00R\n" +
 	"dropStaged\x122\n" +
 	"\bput_pool\x18( \x01(\v2\x15.licet.fsm.v1.PutPoolH\x00R\aputPool\x12A\n" +
@@ -4041,7 +4218,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x10ActivateInstance\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
 	"\areports\x18\x02 \x01(\bR\areports\x12.\n" +
-	"\x06active\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\"\xd3\x02\n" +
+	"\x06active\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\"9\n" +
+	"\vAddReported\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
+	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
+	"\fForgetReport\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xf8\x02\n" +
 	"\bSettings\x12.\n" +
 	"\x13request_ttl_seconds\x18\x01 \x01(\x04R\x11requestTtlSeconds\x12#\n" +
 	"\rrequest_limit\x18\x02 \x01(\x04R\frequestLimit\x12#\n" +
@@ -4052,7 +4234,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"usageLimit\x12!\n" +
 	"\fwarn_percent\x18\x06 \x01(\x04R\vwarnPercent\x12#\n" +
 	"\ralarm_percent\x18\a \x01(\x04R\falarmPercent\x12.\n" +
-	"\x10operator_address\x18\b \x01(\tH\x00R\x0foperatorAddress\x88\x01\x01B\x13\n" +
+	"\x10operator_address\x18\b \x01(\tH\x00R\x0foperatorAddress\x88\x01\x01\x12#\n" +
+	"\roffline_hours\x18\t \x01(\x04R\fofflineHoursB\x13\n" +
 	"\x11_operator_address\"\xf8\n" +
 	"\n" +
 	"\aOutcome\x12/\n" +
@@ -4200,7 +4383,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rnext_document\x18\x05 \x01(\tR\fnextDocument\x12!\n" +
 	"\fnext_binding\x18\x06 \x01(\tR\vnextBinding\x12\x19\n" +
 	"\btrial_ms\x18\a \x01(\x03R\atrialMs\x12\x19\n" +
-	"\blines_ms\x18\b \x01(\x03R\alinesMs\"\x8e\x03\n" +
+	"\blines_ms\x18\b \x01(\x03R\alinesMs\"\xe3\x03\n" +
 	"\x0eInstanceRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -4217,7 +4400,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06active\x18\n" +
 	" \x03(\v2\x16.licet.fsm.v1.QuantityR\x06active\x12\x12\n" +
 	"\x04site\x18\v \x01(\tR\x04site\x12\x12\n" +
-	"\x04note\x18\f \x01(\tR\x04note\"\xaf\x02\n" +
+	"\x04note\x18\f \x01(\tR\x04note\x122\n" +
+	"\bpromised\x18\r \x03(\v2\x16.licet.fsm.v1.QuantityR\bpromised\x12\x1f\n" +
+	"\vpromised_ms\x18\x0e \x01(\x03R\n" +
+	"promisedMs\"\xaf\x02\n" +
 	"\vWriteRecord\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -4253,7 +4439,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -4269,95 +4455,98 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*ResizeInstance)(nil),        // 11: licet.fsm.v1.ResizeInstance
 	(*RemoveInstance)(nil),        // 12: licet.fsm.v1.RemoveInstance
 	(*ActivateInstance)(nil),      // 13: licet.fsm.v1.ActivateInstance
-	(*Settings)(nil),              // 14: licet.fsm.v1.Settings
-	(*Outcome)(nil),               // 15: licet.fsm.v1.Outcome
-	(*BulkDone)(nil),              // 16: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 17: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 18: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 19: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 20: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 21: licet.fsm.v1.Expired
-	(*Record)(nil),                // 22: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 23: licet.fsm.v1.MetaRecord
-	(*Setback)(nil),               // 24: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 25: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 26: licet.fsm.v1.ContractRecord
-	(*InstanceRecord)(nil),        // 27: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 28: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 29: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 30: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 31: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 32: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 33: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 34: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 35: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 36: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 37: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 38: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 39: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 40: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 41: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 42: licet.fsm.v1.RenameAccount
-	(*DropStaged)(nil),            // 43: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 44: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 45: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 46: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 47: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 48: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 49: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 50: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 51: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 52: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 53: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 54: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 55: licet.fsm.v1.LeaveQueue
-	(*CreateToken)(nil),           // 56: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 57: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 58: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 59: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 60: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 61: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 62: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 63: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 64: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 65: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 66: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 67: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 68: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 69: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 70: licet.fsm.v1.CompleteRestoration
-	(*Quantity)(nil),              // 71: licet.fsm.v1.Quantity
-	(*AccountStatus)(nil),         // 72: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 73: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 74: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 75: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 76: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 77: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 78: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 79: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 80: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 81: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 82: licet.fsm.v1.ProjectStatus
-	(*TokenRecord)(nil),           // 83: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 84: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 85: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 86: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 87: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 88: licet.fsm.v1.NoticeRecord
-	(*AccountRecord)(nil),         // 89: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 90: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 91: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 92: licet.fsm.v1.EpisodeRecord
-	(*PoolRecord)(nil),            // 93: licet.fsm.v1.PoolRecord
-	(*LeaseRecord)(nil),           // 94: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 95: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 96: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 97: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 98: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 99: licet.fsm.v1.MeterRecord
-	(*ToldRecord)(nil),            // 100: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 101: licet.fsm.v1.RestorationPartRecord
-	(*VendorKeyRecord)(nil),       // 102: licet.fsm.v1.VendorKeyRecord
+	(*AddReported)(nil),           // 14: licet.fsm.v1.AddReported
+	(*ForgetReport)(nil),          // 15: licet.fsm.v1.ForgetReport
+	(*Settings)(nil),              // 16: licet.fsm.v1.Settings
+	(*Outcome)(nil),               // 17: licet.fsm.v1.Outcome
+	(*BulkDone)(nil),              // 18: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 19: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 20: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 21: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 22: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 23: licet.fsm.v1.Expired
+	(*Record)(nil),                // 24: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 25: licet.fsm.v1.MetaRecord
+	(*Setback)(nil),               // 26: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 27: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 28: licet.fsm.v1.ContractRecord
+	(*InstanceRecord)(nil),        // 29: licet.fsm.v1.InstanceRecord
+	(*WriteRecord)(nil),           // 30: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 31: licet.fsm.v1.SnapshotHeader
+	(*CreateAccount)(nil),         // 32: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 33: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 34: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 35: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 36: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 37: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 38: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 39: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 40: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 41: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 42: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 43: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 44: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 45: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 46: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 47: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 48: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 49: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 50: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 51: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 52: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 53: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 54: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 55: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 56: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 57: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 58: licet.fsm.v1.LeaveQueue
+	(*CreateToken)(nil),           // 59: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 60: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 61: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 62: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 63: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 64: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 65: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 66: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 67: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 68: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 69: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 70: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 71: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 72: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 73: licet.fsm.v1.CompleteRestoration
+	(*Quantity)(nil),              // 74: licet.fsm.v1.Quantity
+	(*AccountStatus)(nil),         // 75: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 76: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 77: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 78: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 79: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 80: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 81: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 82: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 83: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 84: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 85: licet.fsm.v1.ProjectStatus
+	(*TokenRecord)(nil),           // 86: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 87: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 88: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 89: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 90: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 91: licet.fsm.v1.NoticeRecord
+	(*AccountRecord)(nil),         // 92: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 93: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 94: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 95: licet.fsm.v1.EpisodeRecord
+	(*PoolRecord)(nil),            // 96: licet.fsm.v1.PoolRecord
+	(*LeaseRecord)(nil),           // 97: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 98: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 99: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 100: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 101: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 102: licet.fsm.v1.MeterRecord
+	(*ToldRecord)(nil),            // 103: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 104: licet.fsm.v1.RestorationPartRecord
+	(*VendorKeyRecord)(nil),       // 105: licet.fsm.v1.VendorKeyRecord
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -4369,116 +4558,120 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	11,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
 	12,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
 	13,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
-	30,  // 9: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	31,  // 10: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	32,  // 11: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	33,  // 12: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	34,  // 13: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	35,  // 14: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	36,  // 15: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	37,  // 16: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	38,  // 17: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	39,  // 18: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	40,  // 19: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	41,  // 20: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	42,  // 21: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	43,  // 22: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	44,  // 23: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	45,  // 24: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	46,  // 25: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	47,  // 26: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	48,  // 27: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	49,  // 28: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	50,  // 29: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	51,  // 30: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	52,  // 31: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	53,  // 32: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	54,  // 33: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	55,  // 34: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	3,   // 35: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	56,  // 36: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	57,  // 37: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	58,  // 38: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	59,  // 39: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	60,  // 40: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	61,  // 41: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	62,  // 42: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	63,  // 43: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	64,  // 44: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	65,  // 45: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	66,  // 46: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	67,  // 47: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	68,  // 48: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	69,  // 49: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	70,  // 50: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 51: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	6,   // 52: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	2,   // 53: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	14,  // 54: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	71,  // 55: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	71,  // 56: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	71,  // 57: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	17,  // 58: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	19,  // 59: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	20,  // 60: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	14,  // 61: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 62: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	16,  // 63: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	72,  // 64: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	73,  // 65: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	74,  // 66: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	75,  // 67: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	76,  // 68: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	77,  // 69: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	78,  // 70: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	79,  // 71: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	80,  // 72: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	81,  // 73: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	82,  // 74: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	83,  // 75: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	84,  // 76: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	85,  // 77: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	86,  // 78: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	87,  // 79: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	88,  // 80: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	15,  // 81: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	18,  // 82: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	71,  // 83: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	27,  // 84: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	71,  // 85: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	23,  // 86: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	26,  // 87: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	27,  // 88: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	28,  // 89: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	25,  // 90: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	89,  // 91: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	90,  // 92: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	76,  // 93: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	91,  // 94: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	92,  // 95: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	88,  // 96: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	93,  // 97: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	94,  // 98: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	95,  // 99: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	96,  // 100: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	97,  // 101: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	98,  // 102: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	99,  // 103: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	83,  // 104: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	86,  // 105: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	87,  // 106: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	100, // 107: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	101, // 108: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	14,  // 109: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	102, // 110: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	24,  // 111: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	71,  // 112: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	71,  // 113: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	114, // [114:114] is the sub-list for method output_type
-	114, // [114:114] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	14,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
+	15,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
+	32,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	33,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	34,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	35,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	36,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	37,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	38,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	39,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	40,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	41,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	42,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	43,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	44,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	45,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	46,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	47,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	48,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	49,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	50,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	51,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	52,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	53,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	54,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	55,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	56,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	57,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	58,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
+	59,  // 39: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	60,  // 40: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	61,  // 41: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	62,  // 42: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	63,  // 43: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	64,  // 44: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	65,  // 45: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	66,  // 46: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	67,  // 47: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	68,  // 48: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	69,  // 49: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	70,  // 50: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	71,  // 51: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	72,  // 52: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	73,  // 53: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 54: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	6,   // 55: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	2,   // 56: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	16,  // 57: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	74,  // 58: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	74,  // 59: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	74,  // 60: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	19,  // 61: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	21,  // 62: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	22,  // 63: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	16,  // 64: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	23,  // 65: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	18,  // 66: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	75,  // 67: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	76,  // 68: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	77,  // 69: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	78,  // 70: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	79,  // 71: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	80,  // 72: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	81,  // 73: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	82,  // 74: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	83,  // 75: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	84,  // 76: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	85,  // 77: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	86,  // 78: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	87,  // 79: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	88,  // 80: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	89,  // 81: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	90,  // 82: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	91,  // 83: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	17,  // 84: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	20,  // 85: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	74,  // 86: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	29,  // 87: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	74,  // 88: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	25,  // 89: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	28,  // 90: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	29,  // 91: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	30,  // 92: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	27,  // 93: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	92,  // 94: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	93,  // 95: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	79,  // 96: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	94,  // 97: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	95,  // 98: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	91,  // 99: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	96,  // 100: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	97,  // 101: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	98,  // 102: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	99,  // 103: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	100, // 104: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	101, // 105: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	102, // 106: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	86,  // 107: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	89,  // 108: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	90,  // 109: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	103, // 110: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	104, // 111: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	16,  // 112: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	105, // 113: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	26,  // 114: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	74,  // 115: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	74,  // 116: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	74,  // 117: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	118, // [118:118] is the sub-list for method output_type
+	118, // [118:118] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -4504,6 +4697,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_ResizeInstance)(nil),
 		(*Body_RemoveInstance)(nil),
 		(*Body_ActivateInstance)(nil),
+		(*Body_AddReported)(nil),
+		(*Body_ForgetReport)(nil),
 		(*Body_CreateAccount)(nil),
 		(*Body_BlockAccount)(nil),
 		(*Body_UnblockAccount)(nil),
@@ -4517,6 +4712,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_SetResponsible)(nil),
 		(*Body_PutProfile)(nil),
 		(*Body_RenameAccount)(nil),
+		(*Body_NoteLogin)(nil),
 		(*Body_DropStaged)(nil),
 		(*Body_PutPool)(nil),
 		(*Body_ActivatePool)(nil),
@@ -4550,8 +4746,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_NoteSetback)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[11].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[14].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[15].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[16].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[17].OneofWrappers = []any{
 		(*Outcome_Contract)(nil),
 		(*Outcome_Instance)(nil),
 		(*Outcome_Settings)(nil),
@@ -4575,11 +4771,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Webhook)(nil),
 		(*Outcome_Notice)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[24].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -4610,7 +4806,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

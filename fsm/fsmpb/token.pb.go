@@ -225,7 +225,9 @@ type TokenScope struct {
 	// Of a client.
 	Pools []string `protobuf:"bytes,3,rep,name=pools,proto3" json:"pools,omitempty"`
 	// The one user of a client; empty: any.
-	User          string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	User string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	// Of an instance: it changes nothing.
+	ReadOnly      bool `protobuf:"varint,5,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,6 +288,13 @@ func (x *TokenScope) GetUser() string {
 		return x.User
 	}
 	return ""
+}
+
+func (x *TokenScope) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
 }
 
 type TokenRecord struct {
@@ -426,13 +435,14 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\vRevokeToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\"'\n" +
 	"\rNoteTokenUses\x12\x16\n" +
-	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"f\n" +
+	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\x83\x01\n" +
 	"\n" +
 	"TokenScope\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\x04R\binstance\x12\x14\n" +
 	"\x05pools\x18\x03 \x03(\tR\x05pools\x12\x12\n" +
-	"\x04user\x18\x04 \x01(\tR\x04user\"\x9e\x02\n" +
+	"\x04user\x18\x04 \x01(\tR\x04user\x12\x1b\n" +
+	"\tread_only\x18\x05 \x01(\bR\breadOnly\"\x9e\x02\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +

@@ -73,6 +73,13 @@ func examples() []example {
 			_, err := VerifyUsage(text, keys)
 			return err
 		}},
+		{"A permit", cluster, &Permit{
+			Cluster: "c1", Serial: 7, Contract: "themis", Issued: at, Until: at.AddDate(0, 0, 7), Expiry: at.AddDate(1, 0, 0), Ends: at.AddDate(1, 0, 14),
+			Areas: map[string]PermitArea{"primary": {Allocation: 30, Active: 2}}, Accounts: AccountsSum([]string{"ann", "bob"}),
+		}, func(text string, keys []ed25519.PublicKey) error {
+			_, _, err := VerifyPermit(text, keys)
+			return err
+		}},
 		{"A join token", cluster, &JoinToken{Cluster: "c1", Node: "nice", Expiry: at}, func(text string, keys []ed25519.PublicKey) error {
 			_, err := VerifyJoinToken(text, keys)
 			return err

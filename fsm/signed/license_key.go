@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -47,6 +48,18 @@ func VerifyLicenseKey(document string, clusters []ed25519.PublicKey) (*LicenseKe
 		return nil, err
 	}
 	return k, nil
+}
+
+// ReadLicenseKey returns what a license key claims, and the id of the key that it names as its signer. It verifies nothing. Errors wrap ErrMalformed.
+func ReadLicenseKey(document string) (*LicenseKey, string, error) {
+	rest, isKey := strings.CutPrefix(document, LicenseKeyKind+".")
+	text, err := encoding.DecodeString(Payload(document))
+	k := new(LicenseKey)
+	if !isKey || err != nil || decode(text, k) != nil {
+		return nil, "", fmt.Errorf("%w: the text holds no complete license key, which starts with %s", ErrMalformed, LicenseKeyKind)
+	}
+	keyID, _, _ := strings.Cut(rest, ".")
+	return k, keyID, nil
 }
 
 // Validate says everything that is wrong with the license key, by field.

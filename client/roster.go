@@ -1,0 +1,130 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/names"
+)
+
+// maxUntold is how many logins wait at most to be told to the cluster. Others are told at their next login.
+const maxUntold = 1000
+
+// Roster answers who may log in to an application whose accounts the cluster keeps (rule A8). Safe for concurrent use.
+type Roster struct {
+	Installation
+	untold chan string
+
+	mu sync.Mutex
+	// told are the accounts whose login on a day the cluster has, or is about to get.
+	told map[string]bool
+	day  time.Time
+}
+
+// OpenRoster activates an instance and fetches its permit. The client needs a token of that instance, which may be read-only. With a stored
+// permit it also succeeds while the cluster can't be reached. Close the Roster when the application ends.
+func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster, error) {
+	r := &Roster{Installation: Installation{client: c}, untold: make(chan string, maxUntold)}
+	if err := r.open(ctx, o); err != nil {
+		return nil, err
+	}
+	r.start(r.keepRenewing, r.keepTelling)
+	return r, nil
+}
+
+// MayLogIn returns nil if somebody whom the application has authenticated may log in. Any error is a signed.Denial, whose text is for that person.
+//
+// It answers at once for the accounts of a fresh permit, and for everybody during an outage. Otherwise it asks the cluster, for two seconds at most.
+func (r *Roster) MayLogIn(ctx context.Context, name string) error {
+	p, key := r.permit.Load(), names.Key(name)
+	denial := r.denies(p)
+	if _, listed := p.accounts.Load(key); !listed {
+		denial = cmp.Or(denial, signed.DeniedUnconfirmed)
+	}
+	switch {
+	case r.offline.Load():
+	case denial == "" && r.age() < 2*permitEvery:
+		r.tell(key)
+	default:
+		if answer, err := r.ask(ctx, key); err == nil {
+			denial = answer
+		}
+	}
+	if denial != "" {
+		return denial
+	}
+	return nil
+}
+
+// ask has the cluster judge a login, and goes by that until the next permit.
+func (r *Roster) ask(ctx context.Context, key string) (signed.Denial, error) {
+	p := r.permit.Load()
+	short, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	a, err := r.client.LogIn(short, r.Serial(), key)
+	switch code := CodeOf(err); {
+	case code == apiv1.CodeBadRequest, code == apiv1.CodeBodyTooLarge:
+		return signed.DeniedNoAccount, nil // no account can have that name
+	case err != nil:
+		if ctx.Err() == nil {
+			r.offline.Store(true)
+		}
+		return "", err
+	case !a.Value.Allowed:
+		p.accounts.Delete(key)
+		return cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed), nil
+	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
+		return "", errors.New("the yes has no permit for this account")
+	}
+	own, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
+	if err != nil {
+		return "", err
+	}
+	denial := r.denies(own)
+	if denial == "" {
+		p.accounts.Store(key, true)
+		r.setTold(key, true)
+	}
+	return denial, nil
+}
+
+// tell has the cluster hear of an account's first login of the day, without waiting for it.
+func (r *Roster) tell(key string) {
+	if r.setTold(key, true) {
+		return
+	}
+	select {
+	case r.untold <- key:
+	default:
+		r.setTold(key, false)
+	}
+}
+
+func (r *Roster) keepTelling(ctx context.Context) {
+	for {
+		select {
+		case key := <-r.untold:
+			if _, err := r.ask(ctx, key); err != nil {
+				r.setTold(key, false)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (r *Roster) setTold(key string, told bool) (before bool) {
+	today := r.verifier.Now().Truncate(24 * time.Hour)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.told == nil || !today.Equal(r.day) {
+		r.told, r.day = map[string]bool{}, today
+	}
+	before, r.told[key] = r.told[key], told
+	return before
+}

@@ -1,0 +1,92 @@
+// Package dashboard is an example of an application that keeps its own accounts. A real one checks passwords, and who may see /admin.
+package dashboard
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// App is one web worker of the dashboard.
+type App struct {
+	http.ServeMux
+	License *client.Headcount
+	// accounts is a directory with a file for each account. It stands for the database that all workers share.
+	accounts string
+}
+
+// Open starts a worker. Close its License when it ends.
+func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (a *App, err error) {
+	a = &App{accounts: filepath.Join(o.Dir, "accounts")}
+	if err := os.MkdirAll(a.accounts, 0o700); err != nil {
+		return nil, err
+	}
+	if a.License, err = c.OpenHeadcount(ctx, o, a.count); err != nil {
+		return nil, err
+	}
+	a.HandleFunc("POST /login/{name}", a.logIn)
+	a.HandleFunc("GET /admin", a.status)
+	a.HandleFunc("PUT /admin/accounts/{name}", a.add)
+	a.HandleFunc("DELETE /admin/accounts/{name}", a.remove)
+	return a, nil
+}
+
+func (a *App) count(context.Context) (apiv1.Quantities, error) {
+	files, err := os.ReadDir(a.accounts)
+	return apiv1.Quantities{"primary": uint64(len(files))}, err
+}
+
+func (a *App) account(r *http.Request) (file string, exists bool) {
+	file = filepath.Join(a.accounts, hex.EncodeToString([]byte(r.PathValue("name"))))
+	_, err := os.Stat(file)
+	return file, err == nil
+}
+
+func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
+	if _, exists := a.account(r); !exists {
+		http.Error(w, "You have no account here.", http.StatusForbidden)
+		return
+	}
+	if err := a.License.MayLogIn(); err != nil {
+		http.Error(w, err.Error(), http.StatusForbidden)
+		return
+	}
+	fmt.Fprintln(w, "Welcome.")
+}
+
+func (a *App) status(w http.ResponseWriter, _ *http.Request) {
+	fmt.Fprintln(w, strings.Join(a.License.Status().Text, "\n"))
+}
+
+func (a *App) add(w http.ResponseWriter, r *http.Request) {
+	var err error
+	if file, exists := a.account(r); !exists {
+		err = a.License.Add(r.Context(), "primary", func() error { return os.WriteFile(file, nil, 0o600) })
+	}
+	switch refusal, refused := errors.AsType[*client.Error](err); {
+	case refused:
+		http.Error(w, refusal.Detail+"\n"+refusal.Advice(), http.StatusConflict)
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	default:
+		a.status(w, r)
+	}
+}
+
+func (a *App) remove(w http.ResponseWriter, r *http.Request) {
+	file, _ := a.account(r)
+	if err := os.RemoveAll(file); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	_ = a.License.Renew(r.Context()) // if it fails, a later renewal reports the free seat
+	a.status(w, r)
+}

@@ -1,0 +1,71 @@
+// Package intranet is an example of an application whose accounts the cluster keeps. A real one checks passwords, and who may see /admin.
+package intranet
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/client"
+)
+
+// App serves the intranet.
+type App struct {
+	http.ServeMux
+	License *client.Roster
+	licet   *client.Client
+}
+
+// Open starts the intranet. Close its License when it ends.
+func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (*App, error) {
+	license, err := c.OpenRoster(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	a := &App{License: license, licet: c}
+	a.HandleFunc("POST /login/{name}", a.logIn)
+	a.HandleFunc("GET /admin", a.status)
+	a.HandleFunc("GET /admin/accounts", a.accounts)
+	a.HandleFunc("POST /admin/more", a.askForMore)
+	return a, nil
+}
+
+func (a *App) logIn(w http.ResponseWriter, r *http.Request) {
+	if err := a.License.MayLogIn(r.Context(), r.PathValue("name")); err != nil {
+		http.Error(w, err.Error(), http.StatusForbidden)
+		return
+	}
+	fmt.Fprintln(w, "Welcome.")
+}
+
+func (a *App) status(w http.ResponseWriter, _ *http.Request) {
+	fmt.Fprintln(w, strings.Join(a.License.Status().Text, "\n"))
+}
+
+// accounts shows who is blocked and why, and whose seat could be freed.
+func (a *App) accounts(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	why := map[string]string{"limit": "waits for a seat", "admin": "was blocked by an administrator", "directory": "is not in the directory"}
+	for account, err := range a.licet.AllAccounts(r.Context(), a.License.Serial()) {
+		switch {
+		case err != nil:
+			http.Error(w, err.Error(), http.StatusBadGateway)
+		case account.Reason != "":
+			fmt.Fprintln(w, account.Name, why[account.Reason])
+		case account.LastLogin == nil:
+			fmt.Fprintln(w, account.Name, "has never logged in")
+		default:
+			fmt.Fprintln(w, account.Name, "last logged in on", account.LastLogin.Format(time.DateOnly))
+		}
+	}
+}
+
+func (a *App) askForMore(w http.ResponseWriter, r *http.Request) {
+	if _, err := a.License.RequestSeats(r.Context(), "primary", 5, "for the intranet"); err != nil {
+		http.Error(w, err.Error(), http.StatusBadGateway)
+		return
+	}
+	fmt.Fprintln(w, "The vendor is asked for 5 more seats.")
+}

@@ -1,0 +1,82 @@
+package signed
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Denial is the stable code of why somebody may not log in (rule A8).
+type Denial string
+
+// The denials. An application finds the last three by itself; the cluster answers the others.
+const (
+	DeniedRemoved      Denial = "instance_removed"
+	DeniedEnded        Denial = "contract_ended"
+	DeniedNotStarted   Denial = "contract_not_started"
+	DeniedNotActivated Denial = "not_activated"
+	DeniedNoAccount    Denial = "account_not_found"
+	DeniedBlocked      Denial = "blocked"
+	DeniedWaiting      Denial = "waiting_for_seat"
+	DeniedNotListed    Denial = "not_in_directory"
+	DeniedOffline      Denial = "permit_ended"
+	DeniedUnconfirmed  Denial = "not_in_permit"
+	DeniedClock        Denial = "clock_not_trusted"
+)
+
+var denials = map[Denial]string{
+	DeniedRemoved:      "The license of this installation was withdrawn.",
+	DeniedEnded:        "The license has ended.",
+	DeniedNotStarted:   "The license has not started yet.",
+	DeniedNotActivated: "This installation has not been activated with its license key.",
+	DeniedNoAccount:    "You have no account here.",
+	DeniedBlocked:      "An administrator has blocked your account.",
+	DeniedWaiting:      "Your account is waiting for a free seat.",
+	DeniedNotListed:    "Your account is blocked because the company's directory does not list you.",
+	DeniedOffline:      "The license server has not confirmed the license for too long.",
+	DeniedUnconfirmed:  "The license server can't confirm your account at the moment.",
+	DeniedClock:        "The license can't be checked, because this machine's clock was turned back or its record is damaged.",
+}
+
+func (d Denial) sentence() string {
+	return cmp.Or(denials[d], fmt.Sprintf("The license does not allow this (%s).", string(d)))
+}
+
+// Error is what to show the person who is turned away.
+func (d Denial) Error() string { return d.sentence() + " Please ask your administrator." }
+
+// warnAhead is how long before its expiry a license's administrator reads of it.
+const warnAhead = 60 * 24 * time.Hour
+
+// Messages are what the application's administrator should read at a time, the most urgent first. Their wording may change.
+func (p *Permit) Messages(now time.Time) []string {
+	const moment = "2006-01-02 15:04 UTC"
+	list := []string{}
+	switch denial := p.Denies(now); {
+	case denial == DeniedEnded:
+		list = append(list, fmt.Sprintf("The license ended on %s. Nobody can log in until the vendor renews it.", p.Ends.Format(moment)))
+	case denial != "":
+		list = append(list, denial.sentence()+" Nobody can log in.")
+	case !now.Before(p.Expiry):
+		list = append(list, fmt.Sprintf("The license has expired, and is in grace until %s. Ask the vendor to renew it.", p.Ends.Format(moment)))
+	case p.Expiry.Sub(now) <= warnAhead:
+		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(moment)))
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Areas)) {
+		list = append(list, fmt.Sprintf("%s: %s.", name, p.Areas[name]))
+	}
+	return list
+}
+
+// String says how many seats are left, or how many accounts must go.
+func (a PermitArea) String() string {
+	switch {
+	case a.Active <= a.Allocation:
+		return fmt.Sprintf("%d of %d left", a.Allocation-a.Active, a.Allocation)
+	case a.Active == a.Allocation+1:
+		return fmt.Sprintf("1 account must be blocked (%d active, %d allowed)", a.Active, a.Allocation)
+	}
+	return fmt.Sprintf("%d accounts must be blocked (%d active, %d allowed)", a.Active-a.Allocation, a.Active, a.Allocation)
+}
