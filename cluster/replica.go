@@ -224,11 +224,13 @@ func (s snapshot) write(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot.
 func (s snapshot) Release() {}
 
-// appliedOf reads what Apply returned through a future.
+// appliedOf takes what Apply returned out of a future. Raft's cache of entries keeps their futures, which must not keep outcomes and old states.
 func appliedOf(f raft.ApplyFuture) (*applied, error) {
 	switch response := f.Response().(type) {
 	case *applied:
-		return response, nil
+		done := *response
+		*response = applied{}
+		return &done, nil
 	case error:
 		return nil, response
 	default:
