@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -233,10 +234,14 @@ func (l pilotLog) Named(name string) hclog.Logger { return pilotLog{l.Logger.Nam
 // Info implements hclog.Logger.
 func (l pilotLog) Info(message string, args ...any) { l.Debug(message, args...) }
 
-// Error implements hclog.Logger. That the node leads no more is no error.
+// Error implements hclog.Logger. That the node leads no more is no error, nor that a member was promoted or removed since autopilot last looked.
 func (l pilotLog) Error(message string, args ...any) {
 	level := hclog.Error
-	if slices.ContainsFunc(args, func(value any) bool { err, _ := value.(error); return errors.Is(err, context.Canceled) }) {
+	if slices.ContainsFunc(args, func(value any) bool {
+		err, _ := value.(error)
+		// Autopilot hands on the text only.
+		return errors.Is(err, context.Canceled) || err != nil && strings.Contains(err.Error(), errNoNonvoter.Error())
+	}) {
 		level = hclog.Debug
 	}
 	l.Log(level, message, args...)
