@@ -119,10 +119,13 @@ func (n *Node) beforeAdmissions(but string) (behind []string) {
 	return behind
 }
 
-// wanted is who wants a node back under its name: an operator, or the node itself, if it brings a token that was made for it.
+// wanted is who wants a node back under its name: an operator, or the node itself, if it brings a token that was made for it or needs none.
 func (n *Node) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
 	if by := n.replacing.wanted(request.Node, n.clock.steady()); by != "" {
 		return by, true
+	}
+	if p := n.policy.Load(); p.Rejoin && !p.RequireJoinToken {
+		return nodeItself(request.Node), true
 	}
 	return nodeItself(request.Node), request.Token != "" && n.verifyJoinToken(request) == nil
 }
@@ -137,7 +140,7 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	if request.Cluster != "" {
 		return refuse(n.move(request))
 	}
-	if m, member := n.server(request.Node); member && string(m.Address) != request.Address && n.answersAs(string(m.Address), request.Node) {
+	if m, member := n.server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
 		return refuse(errorf(MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
 	v := n.replica.view.Load()

@@ -28,6 +28,8 @@ const (
 type identity struct {
 	dir  string
 	lock *flock.Flock
+	// inode is the lock file's.
+	inode uint64
 
 	mu      sync.Mutex
 	is      identityDocument
@@ -56,8 +58,39 @@ type identityDocument struct {
 	Removed []string `json:"removed,omitempty"`
 }
 
-// openIdentity locks the directory and checks that it is this node's.
+// openIdentity is lockIdentity for a node that is to vote.
 func openIdentity(dir, node string) (*identity, error) {
+	i, err := lockIdentity(dir, node)
+	if err != nil {
+		return nil, err
+	}
+	if err := i.mayVote(); err != nil {
+		return nil, errors.Join(err, i.close())
+	}
+	return i, nil
+}
+
+func (i *identity) mayVote() error {
+	switch node := i.is.Node; {
+	case i.is.Left:
+		return fmt.Errorf("node %q left its cluster or was removed from it; to come back, %s: %w", node, comeBack(node, i.dir), ErrNotMember)
+	case i.is.Directory != i.inode:
+		return fmt.Errorf("data directory %s is a copy of another one; two nodes with one past would break the cluster. "+
+			"Start the original. If it is gone, set cluster.rejoin to true, start the node and run `licet cluster replace %s`", i.dir, node)
+	}
+	return nil
+}
+
+// claim makes a copy the original. That is safe only for a node that is, or becomes, the only voter.
+func (i *identity) claim() error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.is.Directory = i.inode
+	return i.save()
+}
+
+// lockIdentity locks the directory and checks that it is this node's.
+func lockIdentity(dir, node string) (*identity, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
@@ -81,6 +114,7 @@ func (i *identity) load(node string) error {
 	if err != nil {
 		return err
 	}
+	i.inode = inode
 	path := filepath.Join(i.dir, identityFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,14 +130,8 @@ func (i *identity) load(node string) error {
 	if err := json.Unmarshal(text, &i.is); err != nil {
 		return fmt.Errorf("%s is damaged: %w; %s", path, err, comeBack(node, i.dir))
 	}
-	switch {
-	case i.is.Node != node:
+	if i.is.Node != node {
 		return fmt.Errorf("data directory %s belongs to node %q, not to %q; correct node.id or node.data_dir", i.dir, i.is.Node, node)
-	case i.is.Directory != inode:
-		return fmt.Errorf("data directory %s is a copy of another one; two nodes with one past would break the cluster. "+
-			"Start the original, or %s", i.dir, comeBack(node, "this copy"))
-	case i.is.Left:
-		return fmt.Errorf("node %q left its cluster or was removed from it; to come back, %s: %w", node, comeBack(node, i.dir), ErrNotMember)
 	}
 	return i.loadSigningKeys()
 }

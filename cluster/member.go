@@ -124,7 +124,7 @@ func (n *Node) onLeader(ctx context.Context, here func() *Error,
 		if n.raft.State() == raft.Leader {
 			fault = here()
 		} else if address := n.leader.address(); address != "" {
-			fault = call(ctx, n.peers, address, there)
+			fault = call(ctx, n.peers, n.locate(address), there)
 		}
 		if fault == nil {
 			return nil
@@ -138,10 +138,10 @@ func (n *Node) onLeader(ctx context.Context, here func() *Error,
 	}
 }
 
-func call(ctx context.Context, p *peers, address string,
+func call(ctx context.Context, p *peers, leader peer,
 	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) *Error {
-	client, err := p.at(address)
+	client, err := p.to(leader)
 	if err != nil {
 		return errorf(notLeader, "The leader can't be reached: %v.", err)
 	}

@@ -88,6 +88,8 @@ func (n *Node) wasRemoved() bool {
 			return true
 		}
 	}
+	// A leader that sends nothing may have given this node's address to another while it was away.
+	_ = n.announce(replies)
 	return false
 }
 
@@ -126,116 +128,41 @@ func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 		asked = append(asked, string(m.Address))
 	}
 	var replies []*clusterpb.ProbeReply
+	var ours []probed
+	locate := n.locate
+	if n.hasMoved() {
+		locate = anybody // others may have moved, too, even to each other's addresses
+	}
 	for range 2 {
 		slices.Sort(asked)
 		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == n.options.Advertise })
 		ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
-		answers := n.peers.probe(ctx, asked, n.probeRequest())
+		answers := n.peers.probeBy(ctx, locate, asked, n.probeRequest())
 		cancel()
 		var further []string
 		for _, a := range answers {
 			if a.reply.Cluster != cluster || !a.reply.Formed || a.reply.Node == n.options.ID {
 				continue
 			}
-			replies = append(replies, a.reply)
+			replies, ours = append(replies, a.reply), append(ours, a)
 			if leader := a.reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
 				further = append(further, leader)
 			}
 		}
 		asked = further
 	}
+	n.noteDetours(ours)
 	return replies
-}
-
-// followAddress tells the leader where this node answers now, if that is not where its members look for it.
-func (n *Node) followAddress() {
-	own, member := n.server(n.options.ID)
-	if !member || string(own.Address) == n.options.Advertise {
-		return
-	}
-	cluster, _ := n.identity.cluster()
-	request := &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Cluster: cluster, Admission: n.identity.admission()}
-	var leader string
-	if n.leadsTerm.Load() == 0 {
-		for _, r := range n.probeLeader() {
-			if r.Leads {
-				leader = r.Address
-			}
-		}
-		if leader == "" {
-			return
-		}
-	}
-	fault := n.announce(leader, request)
-	if fault != nil && fault.code != notLeader {
-		n.log.Warn("the cluster does not take this node's new address", "address", n.options.Advertise, "old", own.Address, "reason", fault)
-	}
-}
-
-// announce has a leader's members changed; "" is this node itself.
-func (n *Node) announce(leader string, request *clusterpb.JoinRequest) *Error {
-	if leader == "" {
-		return n.move(request)
-	}
-	ctx, cancel := context.WithTimeout(n.ctx, memberTimeout)
-	defer cancel()
-	return call(ctx, n.peers, leader, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
-		reply, err := c.Join(ctx, request)
-		return reply.GetFault(), err
-	})
-}
-
-// move gives a member another address, on the leader. Whoever asks has the member's certificate and data;
-// two nodes with one id must not run, so the old address must not answer as it.
-func (n *Node) move(request *clusterpb.JoinRequest) *Error {
-	if n.raft.State() != raft.Leader {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
-	}
-	if n.identity.barred(request.Node) {
-		return errorf(MemberRefused, "Node %s was a member that was removed.", request.Node)
-	}
-	if own, _ := n.identity.cluster(); own != request.Cluster {
-		return errorf(MemberRefused, "Node %s has data of cluster %s; this is %s.", request.Node, request.Cluster, own)
-	}
-	if m, _ := n.server(request.Node); request.Node != n.options.ID && n.answersAs(string(m.Address), request.Node) {
-		return errorf(MemberRefused, "Node %s still answers at %s; stop it there.", request.Node, m.Address)
-	}
-	n.changing.Lock()
-	defer n.changing.Unlock()
-	m, member := n.server(request.Node)
-	if !member {
-		return errorf(MemberNotFound, "No member has the id %q.", request.Node)
-	}
-	if n.admissionOf(request.Node) != request.Admission {
-		return errorf(MemberRefused, "Another node was taken in as %s since.", request.Node)
-	}
-	if err := n.checkAddress(request); err != nil {
-		return err
-	}
-	change := n.raft.AddVoter
-	if m.Suffrage != raft.Voter {
-		change = n.raft.AddNonvoter
-	}
-	id, place := raftServer(request.Node, request.Address, request.Admission)
-	if err := change(id, place, 0, memberTimeout).Error(); err != nil {
-		return applyFault(err)
-	}
-	n.log.Info("member moved", "node", id, "address", request.Address, "old", m.Address, "by", nodeItself(request.Node))
-	return nil
-}
-
-// checkAddress refuses an address that is another member's.
-func (n *Node) checkAddress(request *clusterpb.JoinRequest) *Error {
-	for _, m := range n.members() {
-		if string(m.Address) == request.Address && string(m.ID) != request.Node {
-			return errorf(MemberRefused, "The address %s is that of member %s.", request.Address, m.ID)
-		}
-	}
-	return nil
 }
 
 // answersAs reports whether a node answers at an address.
 func (n *Node) answersAs(address, id string) bool { return n.ask(address).GetNode() == id }
+
+// hasTwin reports whether another process answers at an address under the id of the node that asks.
+func (n *Node) hasTwin(address string, request *clusterpb.JoinRequest) bool {
+	r := n.ask(address)
+	return r.GetNode() == request.Node && r.GetAddress() != request.Address
+}
 
 // ask asks whoever is at an address how it is; nil if nobody answers in time.
 func (n *Node) ask(address string) *clusterpb.ProbeReply {
@@ -257,7 +184,7 @@ func (n *Node) server(id string) (raft.Server, bool) {
 func (n *Node) memberPeers() map[peer]bool {
 	peers := map[peer]bool{}
 	for _, m := range n.members() {
-		peers[peer{string(m.Address), string(m.ID)}] = true
+		peers[n.locate(string(m.Address))] = true
 	}
 	return peers
 }

@@ -79,6 +79,7 @@ type Node struct {
 	peers      *peers
 	refusals   *Refusals
 	progress   progress
+	detours    detours
 	gossip     *gossip
 	// keyring is nil if gossip is not encrypted.
 	keyring *keyring
@@ -166,6 +167,11 @@ func Start(o Options) (*Node, error) {
 // open acquires everything that can fail.
 func (n *Node) open() error {
 	o := n.options
+	if o.Policy.Rejoin {
+		if err := n.rejoin(); err != nil {
+			return err
+		}
+	}
 	var err error
 	if n.identity, err = openIdentity(o.DataDir, o.ID); err != nil {
 		return err
@@ -189,7 +195,7 @@ func (n *Node) open() error {
 	}
 	n.replica.trail, n.replica.snapshots, n.replica.metrics = n.keeper, filepath.Join(o.DataDir, snapshotDir), n.metrics
 	n.replica.readable, n.replica.members = n.snapshotReadable, n.noteMembers
-	n.peers = newPeers(o.Certificates, n.refusals, n.nodeAt, n.clock.steady)
+	n.peers = newPeers(o.Certificates, n.refusals, n.locate, n.clock.steady)
 	n.peers.heard, n.peers.dial = n.hear, o.Dial
 	if err := n.openRaft(); err != nil {
 		return err
@@ -255,7 +261,10 @@ func (n *Node) openRaft() error {
 	if err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
-	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{Advertise: o.Advertise, NodeAt: n.nodeAt, Greet: n.greet, Refused: n.refusals.unlike, Dial: o.Dial})
+	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
+		Advertise: o.Advertise, NodeAt: n.nodeAt, Greet: n.greet, Refused: n.refusals.unlike, Dial: o.Dial,
+		Detour: func(address string) string { return n.locate(address).address },
+	})
 	n.carrier = newCarrier(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:  wary{n.stream, n.hears},
 		MaxPool: 3, Timeout: raftTimeout, Logger: log, MsgpackUseNewTimeFormat: true,

@@ -25,8 +25,8 @@ type peers struct {
 	refusals     *Refusals
 	// dial opens connections; gRPC's own, over TCP, if nil. Set before the first one.
 	dial transport.Dial
-	// nodeAt returns the id of the member at an address, "" if none is known there.
-	nodeAt func(address string) string
+	// locate says where an address leads, and who must answer there.
+	locate func(address string) peer
 	// steady reads the steady clock.
 	steady func() time.Time
 	// heard is told of each answer to a probe; set before the first one.
@@ -39,12 +39,16 @@ type peers struct {
 // peer is where a connection leads and who must answer there, if that is known.
 type peer struct{ address, id string }
 
-func newPeers(certificates *transport.Certificates, refusals *Refusals, nodeAt func(string) string, steady func() time.Time) *peers {
-	return &peers{certificates: certificates, refusals: refusals, nodeAt: nodeAt, steady: steady, conns: map[peer]*grpc.ClientConn{}}
+// anybody is whichever node answers at an address.
+func anybody(address string) peer { return peer{address: address} }
+
+func newPeers(certificates *transport.Certificates, refusals *Refusals, locate func(string) peer, steady func() time.Time) *peers {
+	return &peers{certificates: certificates, refusals: refusals, locate: locate, steady: steady, conns: map[peer]*grpc.ClientConn{}}
 }
 
-func (p *peers) at(address string) (clusterpb.NodeClient, error) {
-	key := peer{address, p.nodeAt(address)}
+func (p *peers) at(address string) (clusterpb.NodeClient, error) { return p.to(p.locate(address)) }
+
+func (p *peers) to(key peer) (clusterpb.NodeClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	conn := p.conns[key]
@@ -62,7 +66,7 @@ func (p *peers) at(address string) (clusterpb.NodeClient, error) {
 			options = append(options, grpc.WithContextDialer(p.dial))
 		}
 		var err error
-		if conn, err = grpc.NewClient("passthrough:///"+address, options...); err != nil {
+		if conn, err = grpc.NewClient("passthrough:///"+key.address, options...); err != nil {
 			return nil, err
 		}
 		p.conns[key] = conn
@@ -97,9 +101,17 @@ func (p *peers) close() error { return p.keep(nil) }
 
 // probe asks all addresses at once and returns the answers that came in time.
 func (p *peers) probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]probed {
+	return p.probeBy(ctx, p.locate, addresses, request)
+}
+
+func (p *peers) probeBy(ctx context.Context, locate func(string) peer, addresses []string, request *clusterpb.ProbeRequest) map[string]probed {
 	results := make(chan probed, len(addresses))
 	for _, address := range addresses {
-		go func() { results <- p.probeOne(ctx, address, request) }()
+		go func() {
+			r := p.probeOne(ctx, locate(address), request)
+			r.address = address
+			results <- r
+		}()
 	}
 	answers := make(map[string]probed, len(addresses))
 	for range addresses {
@@ -112,16 +124,17 @@ func (p *peers) probe(ctx context.Context, addresses []string, request *clusterp
 
 // probed is a node's answer, or why there is none, and when it was asked and answered.
 type probed struct {
-	address string
-	reply   *clusterpb.ProbeReply
-	err     error
+	// address is the one that was asked for, dialled where that led.
+	address, dialled string
+	reply            *clusterpb.ProbeReply
+	err              error
 	// asked and replied are readings of the steady clock.
 	asked, replied time.Time
 }
 
-func (p *peers) probeOne(ctx context.Context, address string, request *clusterpb.ProbeRequest) probed {
-	result := probed{address: address, asked: p.steady()}
-	client, err := p.at(address)
+func (p *peers) probeOne(ctx context.Context, to peer, request *clusterpb.ProbeRequest) probed {
+	result := probed{address: to.address, dialled: to.address, asked: p.steady()}
+	client, err := p.to(to)
 	if err != nil {
 		result.err = err
 		return result
@@ -131,7 +144,7 @@ func (p *peers) probeOne(ctx context.Context, address string, request *clusterpb
 	result.replied = p.steady()
 	if result.err == nil {
 		if result.err = transport.CheckPeer(&other, result.reply.Node, result.reply.Site); result.err != nil {
-			p.refusals.unlike(address, result.err)
+			p.refusals.unlike(to.address, result.err)
 		}
 	}
 	if result.err == nil && p.heard != nil {

@@ -63,7 +63,7 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	go func() { _ = server.Serve(port.RPC()) }()
 	defer server.Stop()
 	var log bytes.Buffer
-	p := newPeers(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), func(string) string { return "" }, time.Now)
+	p := newPeers(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), anybody, time.Now)
 	defer func() { _ = p.close() }()
 	address := port.Addr().String()
 	for _, test := range []struct{ node, site, want string }{

@@ -19,6 +19,9 @@ type Policy struct {
 	MinVoters uint
 	// RequireJoinToken: nodes join only with a token besides their certificate.
 	RequireJoinToken bool
+	// Rejoin has this node come back as a new member if its directory is a copy or a former member's. As the leader, it takes such nodes
+	// in without an operator.
+	Rejoin bool
 }
 
 // preference is a site's place in an order, lower is better.

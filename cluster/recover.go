@@ -36,16 +36,22 @@ func Recover(o Options) (dropped []string, err error) {
 			dropped = append(dropped, m.ID)
 		}
 	}
-	own, err := openIdentity(o.DataDir, o.ID)
+	own, err := lockIdentity(o.DataDir, o.ID)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, own.close()) }()
+	if own.is.Left {
+		return nil, own.mayVote()
+	}
 	if err := own.drop(dropped); err != nil {
 		return nil, err
 	}
 	var faults []error
-	return dropped, errors.Join(recoverAlone(o, own.admission(), func(err error) { faults = append(faults, err) }), errors.Join(faults...))
+	if err := errors.Join(recoverAlone(o, own.admission(), func(err error) { faults = append(faults, err) }), errors.Join(faults...)); err != nil {
+		return dropped, err
+	}
+	return dropped, own.claim()
 }
 
 func recoverAlone(o Options, admission uint64, fail func(error)) (err error) {

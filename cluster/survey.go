@@ -35,12 +35,12 @@ type Surveyed struct {
 // Survey asks the nodes at addresses how they are, in the order of the addresses. It needs a node's certificate and no node: it is what
 // one that is about to start could find out. It returns when all have answered, or ctx ends.
 func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]Surveyed, error) {
-	p := newPeers(certificates, NewRefusals(hclog.NewNullLogger()), func(string) string { return "" }, time.Now)
+	p := newPeers(certificates, NewRefusals(hclog.NewNullLogger()), anybody, time.Now)
 	answers := make([]probed, len(addresses))
 	var asked sync.WaitGroup
 	for i, address := range addresses {
 		asked.Go(func() {
-			answers[i] = p.probeOne(ctx, address, &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
+			answers[i] = p.probeOne(ctx, anybody(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
 		})
 	}
 	asked.Wait()
@@ -62,6 +62,8 @@ type Directory struct {
 	Node, Cluster string
 	// Left is true once the node left its cluster or was removed from it.
 	Left bool
+	// Copy is true if the directory was copied from where the node last ran.
+	Copy bool
 }
 
 // DirectoryOf reads whose data a directory holds, without taking it into possession. The zero value and no error mean
@@ -75,5 +77,6 @@ func DirectoryOf(dir string) (Directory, error) {
 	if err == nil {
 		err = json.Unmarshal(text, &is)
 	}
-	return Directory{Node: is.Node, Cluster: is.Cluster, Left: is.Left}, err
+	inode, _ := inodeOf(filepath.Join(dir, lockFile)) // a copy may lack the file
+	return Directory{Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory}, err
 }

@@ -111,7 +111,7 @@ func TestGrammar(t *testing.T) {
 			keys: "audit.file_bytes audit.total_bytes", good: []string{"131072", "128KiB", "64 MiB", "1 GiB", "1073741824"},
 			bad: []string{"", "1", "64KB", "8589934592 GiB", "9223372036854775807", "9223372036854775808", "0"},
 		},
-		{keys: "node.voter cluster.require_join_token", good: []string{"true", "false"}, bad: []string{"", "yes", "True", "1", "0"}},
+		{keys: "node.voter cluster.require_join_token cluster.rejoin", good: []string{"true", "false"}, bad: []string{"", "yes", "True", "1", "0"}},
 		{keys: "cluster.preferred_sites", good: []string{"", "paris", "paris, lyon"}, bad: []string{"Paris", "paris,", "paris,paris", "a.b"}},
 		{keys: "autopilot.remove_dead_after", good: []string{"0s", "0", "1m", "24h"}, bad: []string{"", "59s", "1ns", "-1m", "never", "721h"}},
 		{keys: "autopilot.stabilisation autopilot.preferred_after", good: []string{"1s", "1m30s"}, bad: []string{"", "0s", "1d"}},

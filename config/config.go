@@ -92,6 +92,8 @@ type Cluster struct {
 	// JoinTokenFile holds what lets this node join where a token is required; empty if none is.
 	JoinTokenFile    string
 	RequireJoinToken bool
+	// Rejoin has nodes come back under their names without an operator.
+	Rejoin bool
 	// PreferredSites should have the leader, best first; empty for no preference.
 	PreferredSites []string
 }

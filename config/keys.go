@@ -175,6 +175,11 @@ var keys = []key{
 		kind: truth(func(c *Config) *bool { return &c.Cluster.RequireJoinToken }),
 	},
 	{
+		name: "cluster.rejoin", def: "false",
+		doc:  "Whether nodes come back by themselves. If this node's data directory is a copy, or a removed member's, the node joins as a new member and keeps only its audit trail. As the leader, it takes such nodes in without `licet cluster replace`, and those that lost their data.",
+		kind: truth(func(c *Config) *bool { return &c.Cluster.Rejoin }),
+	},
+	{
 		name: "cluster.preferred_sites", reload: true,
 		doc:  "Sites that should have the leader, the best first. If the list is empty, the leader can be at any site. Use the same list on all nodes: leadership only moves to a node with the same list.",
 		kind: many(func(c *Config) *[]string { return &c.Cluster.PreferredSites }, parseName, itself, nameAllowed, 16),

@@ -21,6 +21,8 @@ type RaftOptions struct {
 	// Greet, if set, returns where an address of Raft's leads, and what the node there is told in the clear as the TLS server name. The
 	// address that NodeAt is asked for is then the one that it leads to.
 	Greet func(address string) (dialled, hello string)
+	// Detour, if set, returns where to connect instead, to reach the node that should answer at an address.
+	Detour func(address string) string
 	// Refused, if set, is told of what Dial's connections were refused for.
 	Refused Refused
 	// Dial opens connections to other nodes; over TCP if nil.
@@ -36,6 +38,7 @@ type RaftLayer[Address ~string] struct {
 	advertise net.Addr
 	nodeAt    func(string) string
 	greet     func(string) (string, string)
+	detour    func(string) string
 
 	ctx    context.Context // ends when the layer closes
 	cancel context.CancelFunc
@@ -51,6 +54,7 @@ func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[A
 		advertise: port.Addr(),
 		nodeAt:    options.NodeAt,
 		greet:     options.Greet,
+		detour:    options.Detour,
 	}
 	if options.Advertise != "" {
 		layer.advertise = hostPort(options.Advertise)
@@ -88,7 +92,11 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	dialer := l.dialer
 	where, hello := l.greet(string(address))
 	dialer.hello = hello
-	conn, err := dialer.dial(ctx, where, ProtocolRaft, l.nodeAt(where))
+	node := l.nodeAt(where)
+	if l.detour != nil {
+		where = l.detour(where)
+	}
+	conn, err := dialer.dial(ctx, where, ProtocolRaft, node)
 	if l.ctx.Err() != nil && err != nil {
 		err = net.ErrClosed
 	}

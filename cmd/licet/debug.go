@@ -293,6 +293,7 @@ func showLoss(p *page, d dataSummary) {
 	p.line("")
 	p.line("If this node is recovered:")
 	p.line("- Writes that only %s had are lost, also those that were acknowledged: this node has nothing after index %d, %s.", orNobody(others), d.Last, when(d.Clock))
+	p.line("- If its directory is a copy, the original must never start again.")
 	p.line("- Its last entries are taken as decided, also if no majority had them.")
 	p.line("- Seats that the others gave out after that are free here, and may be out twice until their leases and borrows end.")
 	p.line("- %s must not start again before their data directories are wiped; `licet cluster replace` brings each back.", orNobody(others))
