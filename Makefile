@@ -37,7 +37,7 @@ BIN := $(CURDIR)/.bin
 
 .DEFAULT_GOAL := build
 .PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million cover vuln formats promises runbook openssl prometheus ldap upgrade \
-         image docker-up docker-down docker-test package package-test reproducible vagrant-up ci clean
+         image docker-up docker-down docker-test manifests package package-test reproducible vagrant-up ci clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9_-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -165,7 +165,7 @@ upgrade: ## upgrade nodes of an earlier build to this one and back, under load; 
 	.ci/upgrade
 
 image: build ## build the Docker image licet:dev, which is ./licet alone
-	@scratch=$$(mktemp -d) && trap 'rm -rf "$$scratch"' EXIT && cp licet deploy/Dockerfile "$$scratch" && \
+	@scratch=$$(mktemp -d) && trap 'rm -rf "$$scratch"' EXIT && cp licet deploy/Dockerfile "$$scratch" && mkdir "$$scratch/empty" && \
 	DOCKER_BUILDKIT=0 docker build -q --build-arg VERSION="$$(./licet version | cut -d ' ' -f 2)" -t licet:dev "$$scratch"
 
 docker-up: image ## start three nodes in containers; licet-docker/ keeps their data
@@ -174,8 +174,11 @@ docker-up: image ## start three nodes in containers; licet-docker/ keeps their d
 docker-down: ## stop and remove those containers, and keep their data
 	@deploy/containers down
 
-docker-test: image ## test three nodes in containers; needs Docker
-	go test -tags '$(TAGS) docker' -run '^TestDocker' -count=1 -timeout $(TIMEOUT) $(TESTFLAGS) ./e2e
+docker-test: image ## test nodes in containers, also as the pods of the Kubernetes files; needs root and Docker
+	go test -tags '$(TAGS) docker' -run '^TestDocker' -count=1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) ./e2e
+
+manifests: ## check the Kubernetes files against Kubernetes' own types
+	cd tools/manifests && go test -count=1 .
 
 package: build $(BIN)/package.stamp ## make the Debian package of ./licet in dist/
 	@NFPM=$(BIN)/nfpm deploy/package dist

@@ -4,6 +4,7 @@ go 1.26.0
 
 // Each module that is required directly says why it is there, and why its version is pinned, if it is. `go mod why -m MODULE` says who needs the others.
 require (
+	github.com/KimMachineGun/automemlimit v1.0.2 // the memory limit of a container, under both versions of cgroups
 	github.com/Shopify/toxiproxy/v2 v2.12.0 // tests: links that are slow, cut in the middle or reset
 	github.com/anishathalye/porcupine v1.3.1 // tests: whether a history of calls is linearizable
 	github.com/coreos/go-oidc/v3 v3.21.0 // OpenID Connect: discovery, issuer, audience and times of tokens
@@ -86,6 +87,7 @@ require (
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
 	github.com/oasdiff/yaml v0.1.1 // indirect
 	github.com/oasdiff/yaml3 v0.0.14 // indirect
+	github.com/pbnjay/memory v0.0.0-20210728143218-7b4eea64cf58 // indirect
 	github.com/prometheus/procfs v0.22.0 // indirect
 	github.com/rs/xid v1.5.0 // indirect
 	github.com/russross/blackfriday/v2 v2.1.0 // indirect

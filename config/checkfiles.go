@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"syscall"
 )
 
 // CheckFiles looks at every file that the configuration names: whether it is there, a regular file, readable by this
-// process and, for secrets (private keys, the operator's token, the gossip key), readable by nobody but its owner.
+// process and, for secrets (private keys, the operator's token, the gossip key), readable by nobody but its owner, or mounted.
 // It reads no contents. The data directory may be absent, but not something else than a directory. All that is
 // wrong is joined in one error, each on a line with its key; nil if nothing is.
 func (c Config) CheckFiles() error {
@@ -46,8 +48,8 @@ func checkFile(kind fileKind, name string) error {
 		return nil
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s: found something else than a regular file", name)
-	case kind == secretFile && info.Mode().Perm()&0o077 != 0:
-		return fmt.Errorf("%s: found mode %04o, which lets others at the secret; allowed: 0600 or less (chmod 600)",
+	case kind == secretFile && info.Mode().Perm()&0o077 != 0 && !mounted(info):
+		return fmt.Errorf("%s: found mode %04o, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
 			name, info.Mode().Perm())
 	}
 	f, err := os.Open(name)
@@ -55,6 +57,13 @@ func checkFile(kind fileKind, name string) error {
 		return fmt.Errorf("%s: %w", name, bare(err))
 	}
 	return f.Close()
+}
+
+// mounted reports a secret as Kubernetes provides it: root's, and read-only for a group of this process. Root may check it for another user.
+func mounted(info fs.FileInfo) bool {
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	groups, _ := os.Getgroups() // without them, the process's own group counts
+	return ok && owner.Uid == 0 && info.Mode().Perm() == 0o440 && (os.Geteuid() == 0 || slices.Contains(append(groups, os.Getegid()), int(owner.Gid)))
 }
 
 // bare is the system's error without the file's name.

@@ -82,16 +82,16 @@ func TestCheckFiles(t *testing.T) {
 			must(os.Chmod(filepath.Join(dir, "web-key.pem"), 0o620))
 			must(os.Chmod(filepath.Join(dir, "gossip.key"), 0o777))
 		}, want: []string{
-			"http.key: DIR/web-key.pem: found mode 0620, which lets others at the secret; allowed: 0600 or less (chmod 600)",
-			"gossip.key_file: DIR/gossip.key: found mode 0777, which lets others at the secret; allowed: 0600 or less (chmod 600)",
-			"tls.key: DIR/node-key.pem: found mode 0640, which lets others at the secret; allowed: 0600 or less (chmod 600)",
-			"auth.operator_token_file: DIR/token: found mode 0604, which lets others at the secret; allowed: 0600 or less (chmod 600)",
+			"http.key: DIR/web-key.pem: found mode 0620, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
+			"gossip.key_file: DIR/gossip.key: found mode 0777, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
+			"tls.key: DIR/node-key.pem: found mode 0640, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
+			"auth.operator_token_file: DIR/token: found mode 0604, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
 		}},
 		{name: "a link is what it leads to", spoil: func(c *Config, dir string) {
 			must(os.Chmod(filepath.Join(dir, "token"), 0o644))
 			must(os.Symlink("token", filepath.Join(dir, "link")))
 			c.Auth.OperatorTokenFile = filepath.Join(dir, "link")
-		}, want: []string{"auth.operator_token_file: DIR/link: found mode 0644, which lets others at the secret; allowed: 0600 or less (chmod 600)"}},
+		}, want: []string{"auth.operator_token_file: DIR/link: found mode 0644, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -1,4 +1,4 @@
-# licet alone. `make docker` builds the binary first and hands over nothing but it; no image is pulled.
+# licet alone. `make image` builds the binary first and hands over nothing but it and an empty directory; no image is pulled.
 FROM scratch
 ARG VERSION=unknown
 LABEL org.opencontainers.image.title="licet" \
@@ -6,11 +6,13 @@ LABEL org.opencontainers.image.title="licet" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}"
 COPY licet /licet
+# A new named volume gets this directory's owner.
+COPY --chown=65532:65532 empty /var/lib/licet
 USER 65532:65532
 # 7001 for clients, 7101 for other nodes, 7201 for gossip (TCP and UDP).
 EXPOSE 7001 7101 7201 7201/udp
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=4s --start-period=30s --retries=3 \
-    CMD ["/licet", "ready", "--endpoints", "https://127.0.0.1:7001", "--ca", "/etc/licet/ca.pem", "--timeout", "3s"]
+    CMD ["/licet", "alive", "--endpoints", "https://127.0.0.1:7001", "--ca", "/etc/licet/ca.pem", "--timeout", "3s"]
 ENTRYPOINT ["/licet"]
 CMD ["server", "--config", "/etc/licet/licet.yaml"]

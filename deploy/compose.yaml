@@ -1,4 +1,5 @@
 # Three sites, each with a network of its own for its clients, joined by one that leads nowhere else, for the nodes.
+# Applications in other containers reach all three by name on the network `applications`.
 # `make docker-up` makes the image, the secrets and the directories that this needs, and starts it; deploy/containers
 # has the variables.
 version: "3.8"
@@ -7,6 +8,8 @@ x-node: &node
   image: licet:dev
   user: ${LICET_USER:?run make docker-up}
   restart: unless-stopped
+  # Docker ignores exit codes, so a node that must not be restarted waits instead of ending.
+  command: [server, --config, /etc/licet/licet.yaml, --stay-down]
   # A stop drains, hands leadership over, and is done within fifteen seconds.
   stop_grace_period: 20s
   read_only: true
@@ -21,26 +24,27 @@ services:
     hostname: bordeaux
     ports: ["127.0.0.1:${LICET_PORT}:7001"]
     volumes: ["${LICET_DIR}/bordeaux/etc:/etc/licet:ro", "${LICET_DIR}/bordeaux/data:/var/lib/licet"]
-    networks: {bordeaux: {}, sites: {ipv4_address: "${LICET_SUBNET}.11"}}
+    networks: {bordeaux: {}, applications: {}, sites: {ipv4_address: "${LICET_SUBNET}.11"}}
   lyon:
     <<: *node
     container_name: ${LICET_PROJECT}-lyon
     hostname: lyon
     ports: ["127.0.0.1:${LICET_PORT_2}:7001"]
     volumes: ["${LICET_DIR}/lyon/etc:/etc/licet:ro", "${LICET_DIR}/lyon/data:/var/lib/licet"]
-    networks: {lyon: {}, sites: {ipv4_address: "${LICET_SUBNET}.12"}}
+    networks: {lyon: {}, applications: {}, sites: {ipv4_address: "${LICET_SUBNET}.12"}}
   paris:
     <<: *node
     container_name: ${LICET_PROJECT}-paris
     hostname: paris
     ports: ["127.0.0.1:${LICET_PORT_3}:7001"]
     volumes: ["${LICET_DIR}/paris/etc:/etc/licet:ro", "${LICET_DIR}/paris/data:/var/lib/licet"]
-    networks: {paris: {}, sites: {ipv4_address: "${LICET_SUBNET}.13"}}
+    networks: {paris: {}, applications: {}, sites: {ipv4_address: "${LICET_SUBNET}.13"}}
 
 networks:
   bordeaux: {}
   lyon: {}
   paris: {}
+  applications: {}
   sites:
     internal: true
     ipam: {config: [{subnet: "${LICET_SUBNET}.0/24"}]}

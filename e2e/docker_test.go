@@ -125,6 +125,7 @@ func (c *containers) leader(asked string) string {
 // TestDocker: three containers on networks of their own; a write through one is read through the others, one is killed, and
 // the rest goes on.
 func TestDocker(t *testing.T) {
+	t.Parallel()
 	c := startContainers(t)
 	contract := filepath.Join(c.dir, "acme.yaml")
 	if err := os.WriteFile(contract, []byte(contractYAML("acme", 1, 30)), 0o600); err != nil {
@@ -142,6 +143,7 @@ func TestDocker(t *testing.T) {
 	t.Run("health", c.health)
 	t.Run("hardened", c.hardened)
 	t.Run("networks", c.networks)
+	t.Run("inside", c.inside)
 
 	killed := c.leader("lyon")
 	c.docker("kill", containerProject+"-"+killed)
@@ -174,6 +176,46 @@ func TestDocker(t *testing.T) {
 	if code := c.docker("inspect", "--format", "{{.State.ExitCode}}", containerProject+"-paris"); code != "0" {
 		t.Errorf("paris ended with exit code %s after docker stop", code)
 	}
+	t.Run("stays down", c.staysDown)
+}
+
+// inside: doctor works in a node's container, and an application in its own reaches all nodes by name.
+func (c *containers) inside(*testing.T) {
+	c.docker("exec", containerProject+"-lyon", "/licet", "doctor", "--config", "/etc/licet/licet.yaml")
+	c.docker("run", "--rm", "--network", containerProject+"_applications", "--volume", filepath.Join(c.dir, "lyon/etc/ca.pem")+":/ca.pem:ro", "licet:dev",
+		"ready", "--ca", "/ca.pem", "--endpoints", "https://bordeaux:7001,https://lyon:7001,https://paris:7001")
+}
+
+// staysDown: Docker restarts neither a removed node nor one with a wrong configuration, and the last node is alive without them.
+func (c *containers) staysDown(t *testing.T) {
+	restart := func(site string, code int) {
+		name := containerProject + "-" + site
+		c.docker("restart", name)
+		eventually(t, site+" stays down", func() error {
+			if log := c.docker("logs", name); !strings.Contains(log, fmt.Sprintf("stays down (exit code %d)", code)) {
+				return errors.New(log)
+			}
+			return nil
+		})
+	}
+	c.must("bordeaux", "instance", "list")
+	c.must("bordeaux", "cluster", "remove", "paris")
+	restart("paris", 8)
+	if err := os.WriteFile(filepath.Join(c.dir, "lyon/etc/licet.yaml"), []byte("wrong: true\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	restart("lyon", 2)
+	eventually(t, "bordeaux is not ready", func() error {
+		if code, out := c.through("bordeaux", "ready"); code != 6 {
+			return errors.New(out)
+		}
+		return nil
+	})
+	check := strings.Fields(c.docker("inspect", "--format", `{{join .Config.Healthcheck.Test " "}}`, "licet:dev"))
+	c.docker(append([]string{"exec", containerProject + "-bordeaux"}, check[1:]...)...)
+	if got := c.docker("inspect", "--format", "{{.State.Status}} {{.RestartCount}}", containerProject+"-lyon", containerProject+"-paris"); got != "running 0\nrunning 0" {
+		t.Errorf("states and restarts:\n%s", got)
+	}
 }
 
 // health: Docker's own health check, which the binary in the image does.
@@ -188,13 +230,13 @@ func (c *containers) health(t *testing.T) {
 	}
 }
 
-// hardened: no root, no capabilities, nothing in the image but one file.
+// hardened: no root, no capabilities, nothing in the image but one file and an empty directory.
 func (c *containers) hardened(t *testing.T) {
 	about := c.docker("inspect", "--format", "{{.Config.User}} {{.HostConfig.CapDrop}} {{.HostConfig.ReadonlyRootfs}} {{.HostConfig.SecurityOpt}}", containerProject+"-lyon")
 	if strings.HasPrefix(about, "0:") || !strings.HasSuffix(about, "[ALL] true [no-new-privileges:true]") {
 		t.Errorf("the container runs as %s", about)
 	}
-	if layers := c.docker("inspect", "--format", "{{len .RootFS.Layers}}", "licet:dev"); layers != "1" {
+	if layers := c.docker("inspect", "--format", "{{len .RootFS.Layers}}", "licet:dev"); layers != "2" {
 		t.Errorf("the image has %s layers", layers)
 	}
 }

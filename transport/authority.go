@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -202,7 +203,7 @@ func sortHosts(hosts []string) (names []string, addresses []net.IP, err error) {
 		switch address := net.ParseIP(host); {
 		case address != nil:
 			addresses = append(addresses, address)
-		case len(host) <= maxHostNameBytes && hostNameGrammar.MatchString(host):
+		case len(host) <= maxHostNameBytes && hostNameGrammar.MatchString(strings.TrimPrefix(host, "*.")):
 			names = append(names, host)
 		default:
 			return nil, nil, fmt.Errorf("host %q is neither an IP address nor a host name (without port)", host)

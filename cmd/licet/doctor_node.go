@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +51,9 @@ func (d *doctor) examineNode(o *client.Options) {
 	if given, _ := d.setting("endpoints", "LICET_ENDPOINTS"); given == "" {
 		o.Endpoints = known
 	}
+	if o.CA == nil && c.HTTP.Cert == c.TLS.Cert {
+		o.CA, _ = os.ReadFile(c.TLS.CA) // it was read with the certificates
+	}
 	if o.Token == "" {
 		// A file that is no token was reported with the configuration.
 		o.Token, _ = readSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, minToken)
@@ -78,7 +83,7 @@ func (d *doctor) examineCertificate(c config.Config, certificates *transport.Cer
 	case name != c.Node.ID:
 		d.fail("certificates", "Correct tls.cert or node.id.", "%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
 	case time.Until(ends) < certificateSoon:
-		d.warn("certificates", "Issue a new one, put it in its place and send the node SIGHUP.", "%s, or what it chains to, %s", c.TLS.Cert, ending(ends, time.Now()))
+		d.warn("certificates", "Issue a new one and put it in its place.", "%s, or what it chains to, %s", c.TLS.Cert, ending(ends, time.Now()))
 	default:
 		d.ok("certificates", "%s fits its key and chains to %s; it %s", c.TLS.Cert, c.TLS.CA, ending(ends, time.Now()))
 	}
@@ -93,6 +98,10 @@ func (d *doctor) examineDirectory(c config.Config) {
 		d.ok("data", "%s holds no node's data yet", c.Node.DataDir)
 	case is.Node != c.Node.ID:
 		d.fail("data", "Correct node.id or node.data_dir.", "%s has the data of node %s, not of %s", c.Node.DataDir, is.Node, c.Node.ID)
+	case c.Cluster.Rejoin && (is.Left || is.Copy):
+		d.warn("data", "Start the node while the others run.", "%s is a copy or a former member's: the node will rejoin as a new member", c.Node.DataDir)
+	case is.Copy && !is.Left:
+		d.fail("data", "If the original is gone, set cluster.rejoin to true, start the node and run `licet cluster replace "+is.Node+"`.", "%s is a copy of another directory", c.Node.DataDir)
 	case is.Left:
 		d.fail("data", "To come back, "+comeBack(c), "node %s left its cluster, was removed or was replaced", is.Node)
 	case is.Cluster == "":
@@ -119,7 +128,7 @@ func (d *doctor) examineNodes(c config.Config, certificates *transport.Certifica
 	d.unborn = belongsNowhere(c.Node.DataDir, list)
 	for i, s := range list {
 		if s.Err == nil && s.HTTP != "" {
-			serving = append(serving, s.HTTP)
+			serving = append(serving, apiOf(s, c.HTTP.Listen))
 		}
 		if i == 0 {
 			d.examinePorts(c, s)
@@ -129,6 +138,18 @@ func (d *doctor) examineNodes(c config.Config, certificates *transport.Certifica
 	}
 	d.examineIdentities(c, list)
 	return serving
+}
+
+// apiOf is where this machine reaches a node's API. A container may advertise the port that its host publishes on the loopback address; the
+// other containers reach it under its name, at the port that they listen on themselves.
+func apiOf(s cluster.Surveyed, listen config.HostPort) string {
+	local := func(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+	at, err := url.Parse(s.HTTP)
+	host := config.HostPort(s.Address).Host()
+	if err != nil || !local(at.Hostname()) || local(host) || local(listen.Host()) {
+		return s.HTTP
+	}
+	return at.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
 }
 
 // belongsNowhere reports that neither the owner of a directory nor any of the nodes belongs to a cluster.

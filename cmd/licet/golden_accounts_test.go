@@ -60,7 +60,7 @@ const usageAnswer = `{"contract":"themis","from":"2026-06-01T00:00:00Z","until":
 
 // noTable are the verbs that have no golden file, and why, or what tests them.
 var noTable = map[string]string{
-	"help": "its text is the code's", "completion": "TestCompletion", "top": "TestTop", "version": "it differs with each build", "status": "TestStatus", "doctor": "TestDoctorOfACluster", "ready": "TestReady", "run": "TestRun of e2e", "audit verify": "TestAuditVerifyServer", "audit export": "TestAuditExport", "events": "TestEvents",
+	"help": "its text is the code's", "completion": "TestCompletion", "top": "TestTop", "version": "it differs with each build", "status": "TestStatus", "doctor": "TestDoctorOfACluster", "alive": "TestDocker of e2e", "ready": "TestReady", "run": "TestRun of e2e", "audit verify": "TestAuditVerifyServer", "audit export": "TestAuditExport", "events": "TestEvents",
 	"pool example": "TestPoolExample", "import flexnet-options": "TestMigrationPage", "contract apply": "it shows what contract show shows", "pool deactivate": "it shows what pool activate shows",
 	"server": "it runs a node", "dev": "it runs nodes", "verify": "TestVerify", "vendor keygen": "TestVendor", "vendor sign": "TestVendor", "vendor endorse": "TestVendorEndorse", "vendor-key apply": "TestVendorEndorse",
 	"vendor verify": "TestVendor", "vendor list": "TestVendorRecord", "vendor renew": "TestVendorRecord", "tls init": "TestTLS", "tls node": "TestTLS", "tls client": "TestTLS", "tls request": "TestTLSFromElsewhere", "tls sign": "TestTLSFromElsewhere",

@@ -188,10 +188,10 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 		want string
 	}{
 		{31 * 24 * time.Hour, ""},
-		{30*24*time.Hour - time.Second, "[WARN]  expires soon: put a new one in its place and send SIGHUP: what=it valid_until=2026-11-30T23:59:59Z days=29"},
+		{30*24*time.Hour - time.Second, "[WARN]  expires soon: put a new one in its place: what=it valid_until=2026-11-30T23:59:59Z days=29"},
 		{time.Second, "[WARN]  expires soon"},
 		{0, "[ERROR] has expired"},
-		{-time.Hour, "[ERROR] has expired: put a new one in its place and send SIGHUP: what=it valid_until=2026-10-31T23:00:00Z"},
+		{-time.Hour, "[ERROR] has expired: put a new one in its place: what=it valid_until=2026-10-31T23:00:00Z"},
 	} {
 		var out strings.Builder
 		reload{"it", fakeReload{nil, now.Add(test.left)}}.warn(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)

@@ -2,10 +2,14 @@ package main
 
 import (
 	"context"
+	"math"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/hashicorp/go-hclog"
 )
 
 const (
@@ -20,7 +24,18 @@ const (
 	quickGrowth = 400
 	// heapEvery is how often the heap is looked at.
 	heapEvery = time.Second
+	// heapShare is how much of a container's memory Go may take. The program's code and Raft's mapped file need the rest.
+	heapShare = 0.8
 )
+
+// limitMemory has garbage collected before the limit of the container or service is reached. GOMEMLIMIT is the operator's own choice and stays.
+func limitMemory(ctx context.Context, log hclog.Logger) {
+	if limit, err := memlimit.Set(memlimit.WithRatio(heapShare), memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
+		log.Debug("no memory limit was found", "reason", err)
+	} else if limit != math.MaxInt64 {
+		log.Info("memory is limited", "heap_mib", limit>>20)
+	}
+}
 
 // boundMemory has garbage collected sooner while much lives, until ctx ends. With Go's default a node would take twice what
 // its leases need. While little lives, it is collected later: a busy node makes

@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -20,17 +22,31 @@ type reload struct {
 	}
 }
 
-// reloadOnHangup reads certificates and configuration anew at SIGHUP, until the returned function is called.
-func reloadOnHangup(log hclog.Logger, all ...reload) (stop func()) {
+// lookEvery is how often the files of certificates are looked at.
+const lookEvery = 3 * time.Second
+
+// keepReloading reads certificates anew when their files change, and the configuration too at SIGHUP, until the returned function is called.
+func keepReloading(log hclog.Logger, files []string, certificates []reload, configuration reload) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	done := make(chan struct{})
+	loaded := fingerprint(files)
+	load := func(all []reload) {
+		loaded = fingerprint(files)
+		for _, r := range all {
+			r.run(log)
+		}
+	}
 	go func() {
-		for {
+		for seen := loaded; ; {
 			select {
 			case <-hangups:
-				for _, r := range all {
-					r.run(log)
+				load(append(slices.Clone(certificates), configuration))
+			case <-time.After(lookEvery):
+				// A certificate and its key are replaced one after the other: two looks must agree.
+				before := seen
+				if seen = fingerprint(files); seen == before && seen != loaded {
+					load(certificates)
 				}
 			case <-done:
 				return
@@ -41,6 +57,16 @@ func reloadOnHangup(log hclog.Logger, all ...reload) (stop func()) {
 		signal.Stop(hangups)
 		close(done)
 	}
+}
+
+// fingerprint follows the contents of files, as times and links say little of mounted secrets.
+func fingerprint(files []string) string {
+	hash := sha256.New()
+	for _, file := range files {
+		content, _ := os.ReadFile(file) // the reload says what is wrong with it
+		hash.Write(content)
+	}
+	return string(hash.Sum(nil))
 }
 
 func (r reload) run(log hclog.Logger) {
@@ -81,8 +107,8 @@ func (r reload) warn(log hclog.Logger, now time.Time) {
 	switch valid := until.UTC().Format(time.RFC3339); {
 	case until.IsZero() || left > expiryNotice:
 	case left > 0:
-		log.Warn("expires soon: put a new one in its place and send SIGHUP", "what", r.what, "valid_until", valid, "days", int(left/(24*time.Hour)))
+		log.Warn("expires soon: put a new one in its place", "what", r.what, "valid_until", valid, "days", int(left/(24*time.Hour)))
 	default:
-		log.Error("has expired: put a new one in its place and send SIGHUP", "what", r.what, "valid_until", valid)
+		log.Error("has expired: put a new one in its place", "what", r.what, "valid_until", valid)
 	}
 }

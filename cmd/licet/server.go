@@ -50,16 +50,33 @@ func serverCommand(streams Streams) *cli.Command {
 		flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration (see `licet config example`)", Required: true},
 			&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"},
+			&cli.BoolFlag{Name: "stay-down", Usage: "if a restart would not help, wait for a signal instead of ending; for Docker, which ignores exit codes"},
 		},
 		run: func(s *session) error {
 			read := func() (config.Config, error) { return loadConfig(s, s.String("config")) }
 			c, err := read()
-			if err != nil {
-				return err
+			if err == nil {
+				err = portTaken(runServer(s.context(), c, read, s.Err))
 			}
-			return portTaken(runServer(s.context(), c, read, s.Err))
+			if s.Bool("stay-down") && s.context().Err() == nil {
+				return s.stayDown(err)
+			}
+			return err
 		},
 	}.command(streams)
+}
+
+// stayDown says why the node has ended. Unless it failed in a way that a restart may mend, the process waits to be stopped.
+func (s *session) stayDown(err error) error {
+	code := exitOK
+	if err != nil {
+		code = report(err, s.output() == outputJSON, false, s.Err)
+	}
+	if code != exitInternal {
+		s.note("the node stays down (exit code %d); restart it when you have removed the cause", code)
+		<-s.context().Done()
+	}
+	return ended{code: code}
 }
 
 // portTaken adds to an error what to do if another process has one of the ports.
@@ -81,6 +98,7 @@ func runServer(ctx context.Context, c config.Config, read func() (config.Config,
 	}).With("node", c.Node.ID)
 	ctx, left := context.WithCancel(ctx)
 	defer left()
+	limitMemory(ctx, log)
 	tokens, err := readTokens(c.Auth)
 	if err != nil {
 		return err
@@ -130,7 +148,7 @@ func runServer(ctx context.Context, c config.Config, read func() (config.Config,
 	go boundMemory(ctx)
 	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
 	changes := &reconfiguration{read: read, current: c, levels: loggers, node: running, handler: handler, log: log}
-	stopReloads := reloadOnHangup(log, append(all, reload{"configuration", changes})...)
+	stopReloads := keepReloading(log, []string{c.TLS.CA, c.TLS.Cert, c.TLS.Key, c.HTTP.Cert, c.HTTP.Key, c.HTTP.ClientCA}, all, reload{"configuration", changes})
 	go watchExpiry(ctx, log, all...)
 	defer stopReloads()
 	log.Info("started", "version", version(), "http", c.HTTP.Advertise, "address", c.Node.Advertise)

@@ -11,6 +11,14 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "Prometheus could not read {{ $labels.instance }} for a minute. The others go on while a majority of the voters is up."
           next: "Run `licet status --all`. If the node runs, look at the link and at the token for metrics; if not, at its log's last lines, and start it. If it is gone for good, replace it."
+      - alert: LicetNoTargets
+        expr: absent(up{job=~"licet.*"}) or (count by (job) (max_over_time(up{job=~"licet.*"}[1h])) unless count by (job) (up))
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Prometheus knows no node of a licet cluster"
+          description: "All its targets have disappeared, as pods do that are deleted. No other alert can fire for them."
+          next: "See whether the nodes run. If they do, correct the service discovery, or the job's name."
       - alert: LicetNoLeader
         expr: sum by (job) (licet_leader) == 0
         for: 30s

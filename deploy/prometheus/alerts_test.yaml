@@ -13,6 +13,19 @@ tests:
       - eval_time: 8m
         expr: 'ALERTS{alertname="LicetNodeDown", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetNodeDown",alertstate="firing",severity="page",instance="a:1",job="licet"}', value: 1}]
+  - name: LicetNoTargets
+    interval: 1m
+    input_series:
+      - {series: 'up{job="licet",instance="a:1"}', values: '1x5 stale'}
+      - {series: 'up{job="licet-lab",instance="b:1"}', values: '1x20 stale'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="LicetNoTargets", alertstate="firing"}', exp_samples: []}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname="LicetNoTargets", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetNoTargets",alertstate="firing",severity="page",job="licet"}', value: 1}]
+      - eval_time: 2h
+        expr: 'ALERTS{alertname="LicetNoTargets", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetNoTargets",alertstate="firing",severity="page"}', value: 1}]
   - name: LicetNoLeader
     interval: 1m
     input_series:

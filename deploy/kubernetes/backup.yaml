@@ -1,0 +1,37 @@
+# Each backup replaces the one before. Have your usual backup of volumes keep older ones.
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: licet-backup}
+spec:
+  schedule: "17 * * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      activeDeadlineSeconds: 1800
+      template:
+        spec:
+          restartPolicy: OnFailure
+          enableServiceLinks: false
+          automountServiceAccountToken: false
+          securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
+          containers:
+            - name: backup
+              image: licet
+              args: [backup, /var/lib/licet/licet.backup]
+              env:
+                - {name: LICET_ENDPOINTS, value: "https://licet:7001"}
+                - {name: LICET_CA, value: /run/licet/ca.pem}
+                - {name: LICET_TOKEN_FILE, value: /run/licet/token}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+              volumeMounts:
+                - {name: secrets, mountPath: /run/licet, readOnly: true}
+                - {name: data, mountPath: /var/lib/licet}
+          volumes:
+            - name: secrets
+              secret: {secretName: licet, defaultMode: 288, items: [{key: ca.pem, path: ca.pem}, {key: token, path: token}]}
+            - {name: data, persistentVolumeClaim: {claimName: licet-backup}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: licet-backup}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}

@@ -1,0 +1,67 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: licet, labels: {app: licet}}
+spec:
+  serviceName: licet-nodes
+  replicas: 3
+  podManagementPolicy: Parallel   # the first pod is not ready before the others run
+  minReadySeconds: 10
+  selector: {matchLabels: {app: licet}}
+  template:
+    metadata: {labels: {app: licet}}
+    spec:
+      enableServiceLinks: false   # a node refuses LICET_PORT and the like, which are no settings
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, nodeTaintsPolicy: Honor, labelSelector: {matchLabels: {app: licet}}}
+      containers:
+        - name: licet
+          image: licet
+          args: [server, --config, /etc/licet/licet.yaml]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: LICET_NODE_ID, value: "$(POD)"}
+            - {name: LICET_NODE_ADVERTISE, value: "$(POD).licet-nodes:7101"}
+            - {name: LICET_HTTP_ADVERTISE, value: "https://$(POD).licet-nodes:7001"}
+            - {name: LICET_TLS_CERT, value: "/run/licet/$(POD).pem"}
+            - {name: LICET_TLS_KEY, value: "/run/licet/$(POD)-key.pem"}
+            - {name: LICET_HTTP_CERT, value: "/run/licet/$(POD).pem"}
+            - {name: LICET_HTTP_KEY, value: "/run/licet/$(POD)-key.pem"}
+            # For `kubectl exec licet-0 -- /licet status --all`.
+            - {name: LICET_ENDPOINTS, value: "https://127.0.0.1:7001"}
+            - {name: LICET_CA, value: /run/licet/ca.pem}
+            - {name: LICET_TOKEN_FILE, value: /run/licet/token}
+          ports:
+            - {name: api, containerPort: 7001}
+            - {name: node, containerPort: 7101}
+          startupProbe: {httpGet: {scheme: HTTPS, path: /healthz, port: api}, periodSeconds: 5, failureThreshold: 60}
+          livenessProbe: {httpGet: {scheme: HTTPS, path: /healthz, port: api}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {scheme: HTTPS, path: /readyz, port: api}, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2}
+          lifecycle: {preStop: {sleep: {seconds: 5}}}   # the Service forgets the pod before it stops answering
+          resources: {requests: {cpu: 250m, memory: 256Mi}, limits: {memory: 1Gi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: config, mountPath: /etc/licet, readOnly: true}
+            - {name: secrets, mountPath: /run/licet, readOnly: true}
+            - {name: data, mountPath: /var/lib/licet}
+      volumes:
+        - {name: config, configMap: {name: licet}}
+        - {name: secrets, secret: {secretName: licet, defaultMode: 288}}   # 0440
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: licet}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: licet}}
