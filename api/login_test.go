@@ -46,8 +46,8 @@ func TestLoginIsNotedOnceADay(t *testing.T) {
 	f, all := newAccountFixture(t)
 	f.send("POST", "/v1/activations", apiv1.Activation{Key: f.keyOf(2)}).want(200)
 	before := f.node.view().Index()
-	for _, hours := range []time.Duration{0, 1, 11, 12, 13} {
-		f.node.now = epoch.Add(hours * time.Hour)
+	for _, hours := range []int{0, 1, 11, 12, 13} {
+		f.node.now = epoch.Add(time.Duration(hours) * time.Hour)
 		f.do(all["logIn"]).want(200)
 	}
 	last := into[apiv1.Account](f.get("/v1/instances/2/accounts/bob")).LastLogin

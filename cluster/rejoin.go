@@ -22,7 +22,7 @@ func (n *Node) rejoin() (err error) {
 	o := n.options
 	is, unread := DirectoryOf(o.DataDir)
 	if unread != nil || !is.Copy && !is.Left {
-		return nil //nolint:nilerr // opening the directory says what is wrong with it
+		return nil // opening the directory says what is wrong with it
 	}
 	addresses, needsOthers := n.formerPeers()
 	own, err := lockIdentity(o.DataDir, o.ID)

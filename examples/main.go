@@ -30,7 +30,7 @@ func main() {
 	if refusal, ok := errors.AsType[*client.Error](err); ok {
 		fmt.Fprintln(os.Stderr, refusal.Advice())
 	}
-	os.Exit(1)
+	os.Exit(1) //nolint:forbidigo // this is main
 }
 
 // run serves until something fails.

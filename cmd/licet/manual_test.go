@@ -18,7 +18,7 @@ var parts = map[string][]string{
 	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
 	"pools":     {"pool", "import", "checkout", "run", "explain", "lease", "borrow", "project", "queue"},
 	"records":   {"audit", "events", "report"},
-	"cluster":   {"status", "top", "alive ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
+	"cluster":   {"status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
 	"access":    {"token", "keys", "vendor-key", "tls"},
 	"local":     {"verify", "vendor", "config", "server", "dev", "debug", "completion", "version", "help"},
 }

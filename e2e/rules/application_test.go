@@ -206,14 +206,14 @@ func (y *year) outage(open installer, app installed) installed {
 // end plays expiry, grace, the end, and a new contract that answers the first request.
 func (y *year) end(app installed, seats uint64) {
 	for _, step := range []struct {
-		days               time.Duration
+		days               int
 		mail, admin, login string
 	}{
 		{340, "expires in 25 days", "expires on 2027-01-01", "Welcome"},
 		{365, "grace until 2027-01-15", "grace until 2027-01-15", "Welcome"},
 		{379, "has ended", "ended on 2027-01-15", "The license has ended"},
 	} {
-		y.clock.set(rules.Epoch.Add(step.days * day))
+		y.clock.set(rules.Epoch.AddDate(0, 0, step.days))
 		y.renew(app)
 		y.mailed(step.mail)
 		y.shows(app, "GET /admin", step.admin)

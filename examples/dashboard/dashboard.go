@@ -46,7 +46,7 @@ func (a *App) count(context.Context) (apiv1.Quantities, error) {
 
 func (a *App) account(r *http.Request) (file string, exists bool) {
 	file = filepath.Join(a.accounts, hex.EncodeToString([]byte(r.PathValue("name"))))
-	_, err := os.Stat(file)
+	_, err := os.Stat(file) //nolint:gosec // G703: the name is in hex
 	return file, err == nil
 }
 
