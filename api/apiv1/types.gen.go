@@ -2520,7 +2520,7 @@ type ScimUserList struct {
 // Example: {"active":true,"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ann@acme.example"}
 type ScimUserRequest = map[string]any
 
-// Settings Example: {"alarm_percent":95,"operator_address":"ops@acme.example","request_bytes":268435456,"request_limit":250000,"request_ttl_seconds":3600,"usage_hours":744,"usage_limit":250000,"warn_percent":80}
+// Settings Example: {"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example","request_bytes":268435456,"request_limit":250000,"request_ttl_seconds":3600,"usage_hours":744,"usage_limit":250000,"warn_percent":80}
 type Settings struct {
 	// AlarmPercent The percentage at which it gets a second warning.
 	AlarmPercent uint64 `json:"alarm_percent"`
