@@ -31,6 +31,25 @@ func (n *Node) locate(address string) peer {
 	return peer{address, id}
 }
 
+// probeWhoever asks the members that should be at some addresses, and also whoever is there: they may have taken each other's.
+func (n *Node) probeWhoever(ctx context.Context, addresses []string) []probed {
+	var found map[string]probed
+	var asking sync.WaitGroup
+	asking.Go(func() { found = n.peers.probeBy(ctx, anybody, addresses, n.probeRequest()) })
+	expected := n.peers.probe(ctx, addresses, n.probeRequest())
+	asking.Wait()
+	var list []probed
+	for _, answers := range []map[string]probed{expected, found} {
+		for _, address := range addresses {
+			a, ok := answers[address]
+			if ok && !slices.ContainsFunc(list, func(b probed) bool { return b.dialled == a.dialled }) {
+				list = append(list, a)
+			}
+		}
+	}
+	return list
+}
+
 // noteDetours looks among the answers of this cluster's nodes for members that were silent at their own addresses.
 func (n *Node) noteDetours(answers []probed) {
 	next := map[string]detour{}

@@ -45,6 +45,9 @@ type carrierOptions struct {
 	stopped <-chan struct{}
 	// term is Raft's current term.
 	term func() uint64
+	// to is what is dialled for a member. Raft keeps connections by that, so it must name the member: otherwise a node that gave its
+	// address to another would go on answering in the other's place, and count twice.
+	to func(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress
 }
 
 func newCarrier(t *raft.NetworkTransport, o carrierOptions) carrier {
@@ -96,12 +99,12 @@ func (c carrier) Close() error {
 
 // AppendEntries implements raft.Transport.
 func (c carrier) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	send := func() error { return c.NetworkTransport.AppendEntries(id, target, args, resp) }
+	send := func() error { return c.NetworkTransport.AppendEntries(id, c.to(id, target), args, resp) }
 	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
 		// A heartbeat.
 		err := send()
 		if err == nil {
-			c.absences.end(target)
+			c.absences.end(c.to(id, target))
 		}
 		return err
 	}
@@ -109,21 +112,36 @@ func (c carrier) AppendEntries(id raft.ServerID, target raft.ServerAddress, args
 	return c.replicate(id, target, args.Term, send)
 }
 
+// RequestVote implements raft.Transport.
+func (c carrier) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	return c.NetworkTransport.RequestVote(id, c.to(id, target), args, resp)
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (c carrier) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	return c.NetworkTransport.RequestPreVote(id, c.to(id, target), args, resp)
+}
+
+// TimeoutNow implements raft.Transport.
+func (c carrier) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return c.NetworkTransport.TimeoutNow(id, c.to(id, target), args, resp)
+}
+
 // InstallSnapshot implements raft.Transport.
 func (c carrier) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return c.replicate(id, target, args.Term, func() error { return c.NetworkTransport.InstallSnapshot(id, target, args, resp, data) })
+	return c.replicate(id, target, args.Term, func() error { return c.NetworkTransport.InstallSnapshot(id, c.to(id, target), args, resp, data) })
 }
 
 // replicate sends a message, unless its follower was away: then raft begins again, with what is to be sent now. The first message that a follower
 // does not take fails at once.
 func (c carrier) replicate(id raft.ServerID, target raft.ServerAddress, term uint64, send func() error) error {
-	if back := c.absences.since(target, term); back != nil {
+	if back := c.absences.since(c.to(id, target), term); back != nil {
 		c.await(back, id, target, term)
 		return errAway
 	}
 	err := send()
 	if err != nil {
-		c.absences.begin(target, term)
+		c.absences.begin(c.to(id, target), term)
 	}
 	return err
 }
@@ -140,7 +158,7 @@ func (c carrier) await(back <-chan struct{}, id raft.ServerID, target raft.Serve
 			return
 		case <-look.C:
 			if !c.replicates(id, target, term) {
-				c.absences.end(target)
+				c.absences.end(c.to(id, target))
 				return
 			}
 		}
@@ -161,7 +179,7 @@ func fit(args *raft.AppendEntriesRequest) {
 
 // AppendEntriesPipeline implements raft.Transport.
 func (c carrier) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	p, err := c.NetworkTransport.AppendEntriesPipeline(id, target)
+	p, err := c.NetworkTransport.AppendEntriesPipeline(id, c.to(id, target))
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	var node Node
-	carrier := newCarrier(tcp, carrierOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm})
+	carrier := newCarrier(tcp, carrierOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm, plainAddress})
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
 	r, err := raft.NewRaft(c, nowhere{}, logs, logs, raft.NewInmemSnapshotStore(), carrier)
 	if err != nil {
@@ -164,3 +164,6 @@ func await(t *testing.T, what string, condition func() bool) {
 		}
 	}
 }
+
+// plainAddress is for transports without certificates.
+func plainAddress(_ raft.ServerID, address raft.ServerAddress) raft.ServerAddress { return address }

@@ -129,15 +129,11 @@ func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 	}
 	var replies []*clusterpb.ProbeReply
 	var ours []probed
-	locate := n.locate
-	if n.hasMoved() {
-		locate = anybody // others may have moved, too, even to each other's addresses
-	}
 	for range 2 {
 		slices.Sort(asked)
 		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == n.options.Advertise })
 		ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
-		answers := n.peers.probeBy(ctx, locate, asked, n.probeRequest())
+		answers := n.probeWhoever(ctx, asked)
 		cancel()
 		var further []string
 		for _, a := range answers {

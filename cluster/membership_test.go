@@ -78,6 +78,9 @@ func TestDeadMemberIsRemovedAndTheQuorumKept(t *testing.T) {
 	if err := dead.tryStart(); !errors.Is(err, cluster.ErrNotMember) {
 		t.Fatalf("a removed node started again: %v", err)
 	}
+	// On a busy machine the other one may lead by now.
+	order = followers(t, []*site{other, leader})
+	other, leader = order[0], order[1]
 	if err := leader.node.Remove(t.Context(), other.options.ID, byOperator); err != nil {
 		t.Fatal(err)
 	}

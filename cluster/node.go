@@ -262,14 +262,14 @@ func (n *Node) openRaft() error {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
 	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise, NodeAt: n.nodeAt, Greet: n.greet, Refused: n.refusals.unlike, Dial: o.Dial,
+		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.unlike, Dial: o.Dial,
 		Detour: func(address string) string { return n.locate(address).address },
 	})
 	n.carrier = newCarrier(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:  wary{n.stream, n.hears},
 		MaxPool: 3, Timeout: raftTimeout, Logger: log, MsgpackUseNewTimeFormat: true,
 		MaxRPCsInFlight: appendsUnderway,
-	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm})
+	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm, transport.NodeAddress[raft.ServerID, raft.ServerAddress]})
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
 	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout

@@ -45,7 +45,10 @@ func TestAllMembersMoveAtOnce(t *testing.T) {
 	a, b, c := freeAddress(t), freeAddress(t), freeAddress(t)
 	move(a, b, c)
 	move(b, c, a)
-	// The third is away while another has its address, and finds nothing changed when it is back.
+	// The third is away while another has its address, and finds nothing changed when it is back. The one that stays where it is has the
+	// longer log, so it must find the other. Then it must not take that one's answers for the third's.
+	list[0].stop()
+	list[1].propose(createInstance("only-two-know", 1))
 	move(a, c)
 	move(b, c, a)
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 )
@@ -14,12 +15,7 @@ type RaftOptions struct {
 	// Advertise is the address, host:port, under which the other nodes reach
 	// this one. Empty means the port's own.
 	Advertise string
-	// NodeAt, if set, returns the id of the node that should answer at an
-	// address, or "" if that is not known; a node with another id is then
-	// refused. It is called in each Dial, from many goroutines at a time.
-	NodeAt func(address string) string
-	// Greet, if set, returns where an address of Raft's leads, and what the node there is told in the clear as the TLS server name. The
-	// address that NodeAt is asked for is then the one that it leads to.
+	// Greet, if set, returns where an address of Raft's leads, and what the node there is told in the clear as the TLS server name.
 	Greet func(address string) (dialled, hello string)
 	// Detour, if set, returns where to connect instead, to reach the node that should answer at an address.
 	Detour func(address string) string
@@ -36,7 +32,6 @@ type RaftLayer[Address ~string] struct {
 	dialer    dialer
 	backlog   *backlog
 	advertise net.Addr
-	nodeAt    func(string) string
 	greet     func(string) (string, string)
 	detour    func(string) string
 
@@ -52,15 +47,11 @@ func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[A
 		dialer:    dialer{certificates: port.options.Certificates, refused: options.Refused, open: options.Dial},
 		backlog:   port.raft,
 		advertise: port.Addr(),
-		nodeAt:    options.NodeAt,
 		greet:     options.Greet,
 		detour:    options.Detour,
 	}
 	if options.Advertise != "" {
 		layer.advertise = hostPort(options.Advertise)
-	}
-	if layer.nodeAt == nil {
-		layer.nodeAt = func(string) string { return "" }
 	}
 	if layer.greet == nil {
 		layer.greet = func(address string) (string, string) { return address, "" }
@@ -79,6 +70,11 @@ func (l *RaftLayer[Address]) Accept() (net.Conn, error) {
 	return l.open.add(conn)
 }
 
+// NodeAddress is an address for Dial at which only one node may answer.
+func NodeAddress[ID, Address ~string](node ID, address Address) Address {
+	return Address(node) + "@" + address
+}
+
 // Dial connects to the node at address to speak Raft with it, within timeout,
 // which covers connecting and the handshake (10 seconds if it is not positive).
 // Errors wrap a *CertificateError when the other end is not the node that it
@@ -90,9 +86,12 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
 	defer cancel()
 	dialer := l.dialer
-	where, hello := l.greet(string(address))
+	node, place, named := strings.Cut(string(address), "@")
+	if !named {
+		node, place = "", node
+	}
+	where, hello := l.greet(place)
 	dialer.hello = hello
-	node := l.nodeAt(where)
 	if l.detour != nil {
 		where = l.detour(where)
 	}

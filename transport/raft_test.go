@@ -128,15 +128,8 @@ func TestDialRefusesAnotherNodeThanTheOneKnown(t *testing.T) {
 		known string
 		want  error
 	}{{"", nil}, {"lyon", nil}, {"bordeaux", ErrWrongNode}, {"lyo", ErrWrongNode}} {
-		layer := openLayer(t, nodeCertificates(t, authority, "paris"), RaftOptions{
-			NodeAt: func(address string) string {
-				if address != string(at) {
-					t.Errorf("asked for %q", address)
-				}
-				return test.known
-			},
-		})
-		err := dialOnce(layer, at)
+		layer := openLayer(t, nodeCertificates(t, authority, "paris"), RaftOptions{})
+		err := dialOnce(layer, NodeAddress(test.known, at))
 		if test.want == nil {
 			must(t, err)
 			continue
