@@ -5,7 +5,7 @@ version: "2"
 
 run:
   timeout: 20m
-  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, vuln, ldap]
+  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, vuln, ldap, browser]
 
 linters:
   default: none

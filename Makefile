@@ -36,7 +36,7 @@ UNIT     = $(filter-out $(E2E),$(PACKAGES))
 BIN := $(CURDIR)/.bin
 
 .DEFAULT_GOAL := build
-.PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million cover vuln formats promises runbook openssl prometheus ldap upgrade \
+.PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million cover vuln formats promises runbook openssl prometheus ldap browser console-picture upgrade \
          image docker-up docker-down docker-test manifests package package-test reproducible vagrant-up ci clean
 
 help: ## list the targets
@@ -89,7 +89,7 @@ $(BIN)/sim.test:
 	fi
 
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
-BUSY := TestAuditCopies|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
+BUSY := TestAuditCopies|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # It leaves these out: they take longest, and one thing happens after the other.
 CALM := TestBadInput|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
@@ -134,7 +134,7 @@ hostile: ## measure a well-behaved client beside hostile ones; for a machine tha
 	go test -run '^TestHostileClients$$' -count=1 -v ./e2e -timed
 
 million: ## measure three nodes with a million live leases: minutes, and 4 GB of memory
-	go test -run '^TestManyLeases$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
+	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
 
 cover: ## test with coverage, across packages, into cover.out
 	go test -timeout $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out $(UNIT)
@@ -160,6 +160,12 @@ prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian:
 
 ldap: ## sync accounts from a real OpenLDAP; needs /usr/sbin/slapd (Debian: package slapd)
 	go test -tags '$(TAGS) ldap' -run '^TestLDAP$$' -count=1 -timeout $(TIMEOUT) -v ./e2e
+
+browser: ## use the console in a real browser; needs chromium
+	go test -tags '$(TAGS) browser' -run '^TestBrowser' -count=1 -timeout $(TIMEOUT) -v ./e2e
+
+console-picture: ## draw docs/console.png for README; needs chromium
+	go test -tags '$(TAGS) browser' -run '^TestBrowserOverview$$' -count=1 ./e2e -overview ../docs/console.png
 
 upgrade: ## upgrade nodes of an earlier build to this one and back, under load; needs the git history
 	.ci/upgrade

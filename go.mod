@@ -7,6 +7,8 @@ require (
 	github.com/KimMachineGun/automemlimit v1.0.2 // the memory limit of a container, under both versions of cgroups
 	github.com/Shopify/toxiproxy/v2 v2.12.0 // tests: links that are slow, cut in the middle or reset
 	github.com/anishathalye/porcupine v1.3.1 // tests: whether a history of calls is linearizable
+	github.com/chromedp/cdproto v0.160.1 // tests: that browser in the dark, and without JavaScript
+	github.com/chromedp/chromedp v0.24.0 // tests: the console in a real browser
 	github.com/coreos/go-oidc/v3 v3.21.0 // OpenID Connect: discovery, issuer, audience and times of tokens
 	github.com/emersion/go-sasl v0.0.0-20241020182733-b788ff22d5a6 // tests: how their mail server asks who sends
 	github.com/emersion/go-smtp v0.26.0 // tests: a mail server
@@ -47,6 +49,7 @@ require (
 	go.uber.org/goleak v1.3.0 // tests: goroutines that are left behind
 	golang.org/x/mod v0.41.0 // tests: reads go.mod
 	golang.org/x/net v0.60.0 // domains with letters beyond a to z, by its idna alone
+	golang.org/x/oauth2 v0.37.0 // signing in to the console: authorization code with PKCE
 	golang.org/x/sys v0.48.0 // the clock that runs while a machine sleeps, and who is in a terminal's foreground
 	golang.org/x/term v0.46.0 // whether an output is a terminal, its size, and keys as they are pressed
 	golang.org/x/text v0.42.0 // encodings of files, and one form for names with accents
@@ -103,7 +106,6 @@ require (
 	go.yaml.in/yaml/v3 v3.0.5 // indirect
 	golang.org/x/crypto v0.57.0 // indirect
 	golang.org/x/image v0.45.0 // indirect
-	golang.org/x/oauth2 v0.37.0 // indirect
 	golang.org/x/sync v0.23.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260928230214-8a89bd6388cc // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260928230214-8a89bd6388cc // indirect

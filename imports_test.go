@@ -115,8 +115,21 @@ var rules = map[string]rule{
 		why: "third parties build on the client: it brings no server with it",
 	},
 	"issuer": {
-		ours: []string{"fsm/..."}, others: []string{"github.com/coreos/go-oidc/v3/oidc", "github.com/go-jose/go-jose/v4", "github.com/hashicorp/go-hclog"},
+		ours: []string{"fsm/..."}, others: []string{"github.com/coreos/go-oidc/v3/oidc", "github.com/go-jose/go-jose/v4", "github.com/hashicorp/go-hclog", "golang.org/x/oauth2"},
 		why: "who somebody is to an issuer is found out without a node, and the interface is told the outcome alone",
+	},
+	"console": {
+		ours:   []string{"accounts", "api/apiv1", "backup", "client", "fsm/...", "issuer", "names", "report/...", "sheet", "text", "trail"},
+		others: []string{"github.com/hashicorp/go-hclog", "github.com/hashicorp/golang-lru/v2"},
+		why:    "the console is a client, not a back door: it knows neither the node nor the inside of the API",
+	},
+	"report/remote": {
+		ours: []string{"api/apiv1", "client", "fsm/...", "names", "report", "text"}, others: nothing,
+		why: "the command line and the console read a cluster for reports in the same way, through its API",
+	},
+	"sheet": {
+		ours: nothing, others: nothing,
+		why: "the command line and the console write the same spreadsheets",
 	},
 	"notify": {
 		ours: []string{"fsm/...", "names"}, others: []string{"github.com/wneessen/go-mail", "golang.org/x/net/idna", "golang.org/x/text/..."},
@@ -139,7 +152,7 @@ var rules = map[string]rule{
 		why:  "the interface and the cluster know nothing of each other; this is where they meet",
 	},
 	"cmd/licet": {
-		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "fsm/...", "issuer", "metrics", "names", "node", "notify", "report", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "notify", "report/...", "sheet", "text", "trail", "transport"},
 		why:  "the program wires the packages together, and no test of theirs",
 	},
 	"examples": example, "examples/intranet": example, "examples/dashboard": example,

@@ -18,12 +18,16 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 		return nil, err
 	}
 	after := c.query.name("after", fsm.CheckAccountName)
-	limit := c.query.limit()
+	limit, matches := c.query.limit(), c.query.search()
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
 	}
-	found, refused := v.Accounts(n, after, limit+1)
+	var refused *fsmpb.Refusal
+	found := visible(after, limit, func(after string, most int) (list []*fsm.Account) {
+		list, refused = v.Accounts(n, after, most)
+		return list
+	}, func(x *fsm.Account) string { return x.Name }, func(x *fsm.Account) bool { return matches(x.Name) })
 	if refused != nil {
 		return nil, refusal(refused)
 	}

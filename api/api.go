@@ -41,7 +41,7 @@ type Options struct {
 	// Certified says whom a verified certificate of a client stands for; ErrNoRole if for nobody. Nil: certificates have no roles.
 	Certified func(*x509.Certificate) (fsm.Principal, error)
 	// Issued says whom the token of an issuer of OpenID Connect stands for. Its errors are NodeErrors: unauthorized, forbidden, or
-	// not_ready while the issuer can't be asked. Nil: there is no issuer.
+	// not_ready while the issuer can't be asked. With forbidden, the principal may still name a person. Nil: there is no issuer.
 	Issued func(ctx context.Context, token string) (fsm.Principal, error)
 	// Meter is told what is served; nil measures nothing.
 	Meter Meter

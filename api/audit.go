@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/names"
 )
 
 const (
@@ -34,7 +35,7 @@ func (f *auditFilter) fits(w *fsm.Write) bool {
 		return true
 	}
 	o, err := w.Decided()
-	return err == nil && outcomeName(o.GetRefusal().GetCode()) == f.outcome
+	return err == nil && (outcomeName(o.GetRefusal().GetCode()) == f.outcome || f.outcome == "refused" && o.GetRefusal() != nil)
 }
 
 func outcomeName(code string) string {
@@ -55,6 +56,7 @@ func (q *query) auditFilter() auditFilter {
 // auditScan collects the rows of one page.
 type auditScan struct {
 	filter auditFilter
+	topic  topic
 	limit  int
 	// whole: rows are given as the chain has them, too; bytes is how much they hold.
 	whole bool
@@ -132,7 +134,7 @@ func reverse[T any](list []T) {
 
 func (s *auditScan) take(w *fsm.Write) {
 	s.scanned++
-	if s.filter.fits(w) {
+	if s.filter.fits(w) && s.topic.fits(w) {
 		s.rows = append(s.rows, w)
 		s.bytes += len(w.Body()) + len(w.Outcome())
 	}
@@ -163,6 +165,10 @@ func (s *service) listAudit(c *call) (*answer, error) {
 		limit:  c.query.limit(),
 		whole:  c.query.choice("row", "false", "true") == "true",
 		filter: c.query.auditFilter(),
+		topic: topic{
+			pool: c.query.name("pool", signed.CheckName), user: names.Key(c.query.name("user", typed(fsm.CheckLine))),
+			lease: c.query.number("lease", 1, maxSerial, 0), withoutRenewals: c.query.choice("renewals", "true", "false") == "false",
+		},
 	}
 	v, err := s.view(c)
 	if err != nil {
@@ -184,8 +190,12 @@ func (s *service) listAudit(c *call) (*answer, error) {
 
 func (s *auditScan) page(chain string) (*answer, error) {
 	page := apiv1.AuditList{Rows: make([]apiv1.AuditRow, 0, len(s.rows)), Last: s.last, Chain: chain, Oldest: s.oldest, Missing: s.missing}
+	show := auditRowOf
+	if s.topic != (topic{}) {
+		show = eventOf
+	}
 	for _, w := range s.rows {
-		row, err := auditRowOf(w, s.oldest)
+		row, err := show(w, s.oldest)
 		if err != nil {
 			return nil, err
 		}

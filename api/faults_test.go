@@ -95,8 +95,8 @@ func TestDeadlines(t *testing.T) {
 		if slices.Contains(codes, "outcome_unknown") {
 			want = apiv1.CodeOutcomeUnknown
 		}
-		// Reads of what never changes, or of a directory's accounts, come before the write, and a backup without the private key has none.
-		if slices.Contains([]string{"putContract", "createInstance", "resizeInstance", "getBackup"}, op.OperationID) || isScim(op.path) {
+		// Reads of what never changes, of a directory's accounts or of a person's seats come before the write, and a backup without the private key has none.
+		if slices.Contains([]string{"putContract", "createInstance", "resizeInstance", "getBackup", "returnMyLease", "leaveMyTicket"}, op.OperationID) || isScim(op.path) {
 			want = apiv1.CodeTimeout
 		}
 		f.node.hang = true
@@ -121,12 +121,13 @@ func TestDeadlineIsBounded(t *testing.T) {
 
 // A cluster without an identity answers so, to reads and to writes.
 func TestNotInitialised(t *testing.T) {
-	_, all := newSampleFixture(t)
+	full, all := newSampleFixture(t)
 	for _, op := range operations() {
 		if !slices.Contains(problemsOf(op.Operation)["503"], "not_initialised") {
 			continue
 		}
 		f := newBareFixture(t)
+		f.issued = full.issued
 		if op.OperationID == "getReadiness" {
 			f.node.fail = codedError{code: "not_initialised", text: "no identity yet"}
 		}
@@ -141,7 +142,11 @@ func TestRefusalsOfEveryWrite(t *testing.T) {
 			t.Skip("no write of the state")
 		}
 		// E1: the same id with another request.
-		f.do(request{method: "PATCH", path: "/v1/settings", body: `{"request_limit":4000}`}.with("Idempotency-Key", "used")).want(200)
+		first := request{method: "PATCH", path: "/v1/settings", body: `{"request_limit":4000}`}
+		if sample.usual != "" {
+			first = request{method: "POST", path: "/v1/leases/3/return", body: `{"handle":"ended"}`, usual: sample.usual}
+		}
+		f.do(first.with("Idempotency-Key", "used")).want(200)
 		p := f.do(sample.with("Idempotency-Key", "used")).refused(apiv1.CodeIdempotencyMismatch)
 		if p.Facts["request_id"] != apiv1.Text("used") {
 			t.Errorf("facts %v", p.Facts)

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -148,6 +149,8 @@ type request struct {
 	method, path string
 	body         string
 	header       http.Header
+	// usual is sent in place of the operator's token.
+	usual string
 	// faulty requests are expected not to fit the document.
 	faulty bool
 	// anonymous requests carry no token.
@@ -179,7 +182,7 @@ func (r request) http(ctx context.Context) *http.Request {
 		h = http.Header{}
 	}
 	if h["Authorization"] == nil && !r.anonymous {
-		h.Set("Authorization", "Bearer "+token)
+		h.Set("Authorization", "Bearer "+cmp.Or(r.usual, token))
 	}
 	out := &http.Request{Method: r.method, URL: u, Host: u.Host, Header: h, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, RequestURI: r.path, RemoteAddr: "192.0.2.1:4711", Body: http.NoBody}
 	if r.body != "" {

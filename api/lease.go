@@ -14,7 +14,7 @@ import (
 func (s *service) listLeases(c *call) (*answer, error) {
 	f := fsm.LeaseFilter{
 		Pool: c.query.name("pool", signed.CheckName), Project: c.query.name("project", fsm.CheckLine),
-		After: c.query.number("after", 0, maxSerial, 0),
+		After: c.query.number("after", 0, maxSerial, 0), Named: c.query.search(),
 	}
 	if user := c.query.name("user", typed(fsm.CheckLine)); user != "" {
 		f.Users = names.Spellings(user)

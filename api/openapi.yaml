@@ -929,7 +929,8 @@ paths:
       description: >-
         Without `after`, you get the newest rows that match, or the newest ones before `before`. With `after`, you get the rows that follow it. Rows
         are always in the order of their decision. Those that the replicated state no longer has come from the answering node's files, if they are
-        there; `source` tells them apart. One request searches at most 20,000 rows, so a short page is not always the last one.
+        there; `source` tells them apart. One request searches at most 20,000 rows, so a short page is not always the last one. With `pool`, `user`,
+        `lease` or `renewals=false`, rows have `event` and `result`, as in the event stream.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -945,6 +946,10 @@ paths:
         - $ref: "#/components/parameters/KindFilter"
         - $ref: "#/components/parameters/OutcomeFilter"
         - $ref: "#/components/parameters/RequestFilter"
+        - $ref: "#/components/parameters/RowPool"
+        - $ref: "#/components/parameters/RowUser"
+        - $ref: "#/components/parameters/RowLease"
+        - $ref: "#/components/parameters/Renewals"
         - $ref: "#/components/parameters/WholeRow"
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinIndex"
@@ -1479,6 +1484,7 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - $ref: "#/components/parameters/Serial"
+        - $ref: "#/components/parameters/Search"
         - $ref: "#/components/parameters/AfterAccount"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Consistency"
@@ -3068,6 +3074,162 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/me/seats:
+    get:
+      operationId: getMySeats
+      tags: [leases]
+      summary: Lists your own leases and tickets.
+      description: >-
+        The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: Your seats.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/MySeats"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/me/pools:
+    get:
+      operationId: listMyPools
+      tags: [leases]
+      summary: Lists the pools that you may use, and whether a seat is free for you.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/AfterPool"
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: A page of pools.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/MyPoolList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/me/leases/{lease}:
+    delete:
+      operationId: returnMyLease
+      tags: [leases]
+      summary: Returns a lease of your own without its handle. A borrow needs its token.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [lease_not_found]
+        "409": [borrow_token_needed]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/LeaseID"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: It has ended.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LeaseEnded"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/me/tickets/{ticket}:
+    delete:
+      operationId: leaveMyTicket
+      tags: [queue]
+      summary: Gives up a ticket of your own without its handle.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [ticket_not_found]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/TicketID"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: It has ended.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TicketLeft"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/pools:
     get:
       operationId: listPools
@@ -3082,6 +3244,8 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - $ref: "#/components/parameters/PoolContractFilter"
+        - $ref: "#/components/parameters/Search"
+        - $ref: "#/components/parameters/OnlyFull"
         - $ref: "#/components/parameters/AfterPool"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Consistency"
@@ -3719,6 +3883,7 @@ paths:
         - $ref: "#/components/parameters/PoolFilter"
         - $ref: "#/components/parameters/UserFilter"
         - $ref: "#/components/parameters/ProjectFilter"
+        - $ref: "#/components/parameters/Search"
         - $ref: "#/components/parameters/AfterLease"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Consistency"
@@ -5213,7 +5378,7 @@ components:
     OutcomeFilter:
       name: outcome
       in: query
-      description: Lists the writes with this outcome only, `ok` or the code of a refusal.
+      description: Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
       schema: {type: string, pattern: "^[a-z][a-z_]*$", maxLength: 64}
       example: contract_exhausted
     WholeRow:
@@ -5396,6 +5561,36 @@ components:
       description: The account's name, in any spelling (rule N1).
       schema: {$ref: "#/components/schemas/AccountName"}
       example: ann@acme.example
+    Search:
+      name: search
+      in: query
+      description: Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+      schema: {$ref: "#/components/schemas/Line"}
+    OnlyFull:
+      name: full
+      in: query
+      description: Lists only pools that are full, or in which somebody waits.
+      schema: {type: boolean, default: false}
+    RowPool:
+      name: pool
+      in: query
+      description: Lists only rows that name this pool. The row of a lease's end names the lease alone.
+      schema: {$ref: "#/components/schemas/Name"}
+    RowUser:
+      name: user
+      in: query
+      description: Lists only rows that name this user or account.
+      schema: {$ref: "#/components/schemas/Line"}
+    RowLease:
+      name: lease
+      in: query
+      description: Lists only rows that name this lease.
+      schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    Renewals:
+      name: renewals
+      in: query
+      description: With false, leaves out the rows that only keep a lease or a ticket alive.
+      schema: {type: boolean, default: true}
     AfterAccount:
       name: after
       in: query
@@ -6136,6 +6331,7 @@ components:
           items: {$ref: "#/components/schemas/Name"}
           x-go-type-skip-optional-pointer: true
         user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
+        person: {type: string, description: "The name under which you have seats; absent: you are no person.", x-go-type-skip-optional-pointer: true}
         issuer: {type: string, description: "The OpenID Connect issuer, for the kind oidc.", x-go-type-skip-optional-pointer: true}
         subject: {type: string, description: "The user's id at the issuer (sub), for the kind oidc.", x-go-type-skip-optional-pointer: true}
         token: {$ref: "#/components/schemas/Token"}
@@ -7209,15 +7405,49 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Project"}
         next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+    MySeats:
+      type: object
+      additionalProperties: false
+      required: [user, leases, tickets, more]
+      properties:
+        user: {type: string, description: The name under which you have seats.}
+        leases: {type: array, items: {$ref: "#/components/schemas/Lease"}}
+        tickets: {type: array, items: {$ref: "#/components/schemas/Ticket"}}
+        more: {type: boolean, description: "You have more than the 1,000 leases or tickets that are listed."}
+      example: {user: ann@acme.example, leases: [], tickets: [], more: false}
+    MyPoolList:
+      type: object
+      additionalProperties: false
+      required: [pools]
+      properties:
+        pools: {type: array, items: {$ref: "#/components/schemas/MyPool"}}
+        next: {type: string, description: "The `after` of the next page; absent on the last one.", x-go-type-skip-optional-pointer: true}
+      example: {pools: [{name: design, products: [{name: cad, free: true, used: 2, waiting: 0}]}]}
+    MyPool:
+      type: object
+      additionalProperties: false
+      required: [name, products]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        products: {type: array, items: {$ref: "#/components/schemas/MyProduct"}}
+    MyProduct:
+      type: object
+      additionalProperties: false
+      required: [name, free, used, waiting]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        free: {type: boolean, description: You would get a seat at once. Seats that are reserved for groups do not count.}
+        used: {type: integer, format: uint64, minimum: 0}
+        waiting: {type: integer, format: uint64, minimum: 0}
     Conversion:
       type: object
       additionalProperties: false
-      required: [project, product, lease, handle]
+      required: [project, product]
       properties:
         project: {$ref: "#/components/schemas/Line"}
         product: {$ref: "#/components/schemas/Name"}
-        lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: A connection to the project.}
-        handle: {$ref: "#/components/schemas/Handle"}
+        lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "A connection to the project. Whoever manages the pool may leave out both this and the handle.", x-go-type-skip-optional-pointer: true}
+        handle: {type: string, minLength: 1, maxLength: 128, description: The secret handle of that lease., x-go-type: Handle, x-go-type-skip-optional-pointer: true}
       example: {project: bridge, product: review-mono, lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
 
     ScimUser:

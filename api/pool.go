@@ -12,14 +12,16 @@ import (
 
 func (s *service) listPools(c *call) (*answer, error) {
 	contract, after := c.query.name("contract", signed.CheckName), c.query.name("after", signed.CheckName)
-	limit := c.query.limit()
+	limit, matches, full := c.query.limit(), c.query.search(), c.query.choice("full", "false", "true") == "true"
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
 	}
 	found := visible(after, limit, func(after string, n int) []fsm.PoolStatus { return v.Pools(contract, after, n) },
 		func(x fsm.PoolStatus) string { return x.Name },
-		func(x fsm.PoolStatus) bool { return c.sees(x.Site) })
+		func(x fsm.PoolStatus) bool {
+			return c.sees(x.Site) && matches(x.Name) && (!full || x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0)
+		})
 	var page apiv1.PoolList
 	page.Pools, page.Next = pageOf(found, limit, poolStatusOf, func(x apiv1.Pool) string { return x.Definition.Name })
 	return ok(page), nil

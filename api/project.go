@@ -27,10 +27,18 @@ func (s *service) convertProject(c *call) (*answer, error) {
 	}
 	command := &fsmpb.ConvertProject{
 		Pool: pool, Project: c.form.checked("project", fsm.CheckLine), Product: c.form.checked("product", signed.CheckName),
-		Lease: c.form.must("lease", maxSerial), Holder: c.form.holder(),
+	}
+	held := c.form.has("lease") || c.form.has("handle") || c.principal.Lacks(fsm.MayManagePools) != ""
+	if held {
+		command.Lease, command.Holder = c.form.must("lease", maxSerial), c.form.holder()
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err
+	}
+	if !held {
+		if err := s.findConnection(c, command); err != nil {
+			return nil, err
+		}
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
 	if err != nil {
@@ -44,4 +52,22 @@ func projectOf(x *fsmpb.ProjectRecord) apiv1.Project {
 		Pool: x.GetPool(), Project: x.GetProject(), Product: x.GetProduct(), Connections: x.GetConnections(),
 		Since: time.UnixMilli(x.GetSinceMs()).UTC(), Reservation: x.GetReservation(),
 	}
+}
+
+// findConnection has whoever manages the pool convert a project in the name of its oldest connection.
+func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
+	c.reach = &fsm.Reach{Right: fsm.MayManagePools, Pool: command.Pool}
+	v, err := s.view(c)
+	if err != nil {
+		return err
+	}
+	found := v.Leases(fsm.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
+	if len(found) == 0 {
+		p := problemf(apiv1.CodeLeaseNotFound, "Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
+		p.next = "A project that is not open needs no conversion: connect to it with the other product."
+		return p
+	}
+	command.Lease = found[0].Lease.Id
+	command.Holder = v.Holder(command.Lease, 0)
+	return nil
 }

@@ -36,7 +36,7 @@ var access = map[string]string{
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listTokens": "oa", "getToken": "oa", "createToken": "o", "bootstrapTokens": "o", "revokeToken": "o",
-	"listContracts": "oav", "getContract": "oav", "getContractTotals": "oav", "getContractUsage": "oav", "getResponsible": "oav", "putContract": "v", "setResponsible": "o", "resetResponsible": "o",
+	"listContracts": "oav", "getContract": "oav", "getContractTotals": "oav", "getContractUsage": "oav", "getResponsible": "oav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
 	"logIn": "osi", "getPermit": "osai", "addReported": "osi", "forgetReport": "osi",
 	"listRequests": "oaiv", "getRequest": "oaiv", "openRequest": "oi", "closeRequest": "ov",
@@ -48,6 +48,8 @@ var access = map[string]string{
 	"listPools": "osa", "getPool": "osac", "getUsage": "osa", "listProjects": "osa", "listTickets": "osa", "listLeases": "osa",
 	"createPool": "os", "replacePool": "os", "deletePool": "os", "activatePool": "os", "deactivatePool": "os", "revokeLease": "os",
 	"checkout": "osc", "explainCheckout": "osac", "renewLease": "osc", "returnLease": "osc", "returnBorrow": "osc", "bulk": "osc", "convertProject": "osc",
+	// No role opens these, only being a person.
+	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",
 	"getLease": "osac", "getTicket": "osac", "keepTicket": "osc", "claimOffer": "osc", "leaveQueue": "osc",
 }
 
@@ -268,7 +270,7 @@ func TestRolesDocument(t *testing.T) {
 			_, pathB, _ := strings.Cut(strings.Trim(b, "`"), " ")
 			return cmp.Or(strings.Compare(pathA, pathB), strings.Compare(a, b))
 		})
-		fmt.Fprintf(&table, "| %s | %s |\n", strings.Join(roles, ", "), strings.Join(requests[who], ", "))
+		fmt.Fprintf(&table, "| %s | %s |\n", cmp.Or(strings.Join(roles, ", "), "any [person](console.md#my-seats)"), strings.Join(requests[who], ", "))
 	}
 	const file, begin, end = "../docs/roles.md", "<!-- table -->\n", "<!-- end of table -->"
 	text, err := os.ReadFile(file)

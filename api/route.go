@@ -54,6 +54,8 @@ type route struct {
 	// open routes need no token; all others say which right they need. Who has it stands in package fsm.
 	open  bool
 	right fsm.Right
+	// personal routes need no right, but somebody who is a person.
+	personal bool
 	// names is the parameter of the path by which the reach of a role's scope is judged.
 	names string
 	// matches: the route takes If-Match (rule E4).
@@ -97,8 +99,8 @@ var routes = []route{
 	{method: "PATCH", path: "/v1/settings", kind: write, body: requiredBody, right: fsm.MayAdminister, handle: (*service).updateSettings},
 	{method: "GET", path: "/v1/keys", kind: read, right: fsm.MaySelf, handle: (*service).getKeys},
 	{method: "GET", path: "/v1/vendor-keys", kind: read, right: fsm.MayReadContracts, handle: (*service).listVendorKeys},
-	{method: "POST", path: "/v1/vendor-keys", kind: write, body: requiredBody, right: fsm.MayLoadContracts, handle: (*service).changeVendorKeys},
-	{method: "GET", path: "/v1/audit", kind: read, params: []string{"after", "before", "limit", "actor", "kind", "outcome", "request_id", "row"}, right: fsm.MayRead, handle: (*service).listAudit},
+	{method: "POST", path: "/v1/vendor-keys", kind: write, body: requiredBody, right: fsm.MayChangeVendorKeys, handle: (*service).changeVendorKeys},
+	{method: "GET", path: "/v1/audit", kind: read, params: []string{"after", "before", "limit", "actor", "kind", "outcome", "request_id", "row", "pool", "user", "lease", "renewals"}, right: fsm.MayRead, handle: (*service).listAudit},
 	{method: "GET", path: "/v1/audit/{seq}", kind: read, right: fsm.MayRead, handle: (*service).getAuditRow},
 	{method: "GET", path: "/v1/events", params: []string{"after", "pool", "user", "ticket", "actor", "kind", "outcome"}, streams: true, right: fsm.MayRead, handle: (*service).followEvents},
 	{method: "GET", path: "/v1/contracts", kind: read, params: []string{"after", "limit"}, right: fsm.MayReadContracts, handle: (*service).listContracts},
@@ -110,7 +112,7 @@ var routes = []route{
 	{method: "PATCH", path: "/v1/instances/{serial}", kind: write, body: requiredBody, right: fsm.MayManageInstances, names: "serial", handle: (*service).resizeInstance},
 	{method: "DELETE", path: "/v1/instances/{serial}", kind: write, right: fsm.MayManageInstances, names: "serial", handle: (*service).removeInstance},
 	{method: "GET", path: "/v1/instances/{serial}/key", kind: read, right: fsm.MayReadKey, names: "serial", handle: (*service).getInstanceKey},
-	{method: "GET", path: "/v1/pools", kind: read, params: []string{"contract", "after", "limit"}, right: fsm.MayList, handle: (*service).listPools},
+	{method: "GET", path: "/v1/pools", kind: read, params: []string{"search", "full", "contract", "after", "limit"}, right: fsm.MayList, handle: (*service).listPools},
 	{method: "POST", path: "/v1/pools", kind: write, body: requiredBody, right: fsm.MayManagePools, handle: (*service).createPool},
 	{method: "GET", path: "/v1/pools/{pool}", kind: read, right: fsm.MayReadPool, names: "pool", handle: (*service).getPool},
 	{method: "PUT", path: "/v1/pools/{pool}", kind: write, body: requiredBody, matches: true, right: fsm.MayManagePools, names: "pool", handle: (*service).replacePool},
@@ -123,7 +125,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/pools/{pool}/tickets", kind: read, params: []string{"after", "limit"}, right: fsm.MayReadUse, names: "pool", handle: (*service).listTickets},
 	{method: "POST", path: "/v1/checkouts", kind: write, body: requiredBody, proves: true, right: fsm.MayHaveSeats, handle: (*service).checkout},
 	{method: "POST", path: "/v1/checkouts/explain", kind: read, body: requiredBody, right: fsm.MayReadSeats, handle: (*service).explainCheckout},
-	{method: "GET", path: "/v1/leases", kind: read, params: []string{"pool", "user", "project", "after", "limit"}, right: fsm.MayList, handle: (*service).listLeases},
+	{method: "GET", path: "/v1/leases", kind: read, params: []string{"search", "pool", "user", "project", "after", "limit"}, right: fsm.MayList, handle: (*service).listLeases},
 	{method: "GET", path: "/v1/leases/{lease}", kind: read, right: fsm.MayReadSeats, names: "lease", handle: (*service).getLease},
 	{method: "DELETE", path: "/v1/leases/{lease}", kind: write, params: []string{"reason"}, right: fsm.MayEndSeats, names: "lease", handle: (*service).revokeLease},
 	{method: "POST", path: "/v1/leases/{lease}/renew", kind: write, body: requiredBody, proves: true, right: fsm.MayHaveSeats, names: "lease", handle: (*service).renewLease},
@@ -134,7 +136,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/tickets/{ticket}/keep", kind: write, body: requiredBody, right: fsm.MayHaveSeats, names: "ticket", handle: (*service).keepTicket},
 	{method: "POST", path: "/v1/tickets/{ticket}/claim", kind: write, body: requiredBody, proves: true, right: fsm.MayHaveSeats, names: "ticket", handle: (*service).claimOffer},
 	{method: "POST", path: "/v1/tickets/{ticket}/leave", kind: write, body: requiredBody, right: fsm.MayHaveSeats, names: "ticket", handle: (*service).leaveQueue},
-	{method: "GET", path: "/v1/instances/{serial}/accounts", kind: read, params: []string{"after", "limit"}, right: fsm.MayReadInstance, names: "serial", handle: (*service).listAccounts},
+	{method: "GET", path: "/v1/instances/{serial}/accounts", kind: read, params: []string{"search", "after", "limit"}, right: fsm.MayReadInstance, names: "serial", handle: (*service).listAccounts},
 	{method: "POST", path: "/v1/instances/{serial}/accounts", kind: write, body: requiredBody, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).createAccount},
 	{method: "GET", path: "/v1/instances/{serial}/accounts/{account}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getAccount},
 	{method: "PATCH", path: "/v1/instances/{serial}/accounts/{account}", kind: write, body: requiredBody, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).changeAccount},
@@ -186,6 +188,10 @@ var routes = []route{
 	{method: "GET", path: "/v1/instances/{serial}/permit", kind: read, right: fsm.MayReadPermit, names: "serial", handle: (*service).getPermit},
 	{method: "POST", path: "/v1/instances/{serial}/additions", kind: write, body: requiredBody, right: fsm.MayActivate, names: "serial", handle: (*service).addReported},
 	{method: "DELETE", path: "/v1/instances/{serial}/report", kind: write, right: fsm.MayActivate, names: "serial", handle: (*service).forgetReport},
+	{method: "GET", path: "/v1/me/seats", kind: read, personal: true, handle: (*service).getMySeats},
+	{method: "GET", path: "/v1/me/pools", kind: read, params: []string{"after", "limit"}, personal: true, handle: (*service).listMyPools},
+	{method: "DELETE", path: "/v1/me/leases/{lease}", kind: write, personal: true, handle: (*service).returnMyLease},
+	{method: "DELETE", path: "/v1/me/tickets/{ticket}", kind: write, personal: true, handle: (*service).leaveMyTicket},
 }
 
 // routed serves a table of routes. Paths and methods that it does not have are
@@ -244,6 +250,8 @@ type call struct {
 	actor     string
 	// hurried: whoever asks has no time spent on a token that the node has not seen yet.
 	hurried bool
+	// personal: the route serves people without a role, too.
+	personal bool
 	// reach is what the path names, if whoever asks reaches a part of things only.
 	reach *fsm.Reach
 	query *query
@@ -297,7 +305,7 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
-	c := &call{Request: r, ctx: ctx, header: w.Header(), writer: w}
+	c := &call{Request: r, ctx: ctx, header: w.Header(), writer: w, personal: rt.personal}
 	if err := s.check(w, c, rt); err != nil {
 		s.fail(w, r, err)
 		return

@@ -85,6 +85,11 @@ var samples = map[string]request{
 	"addReported":  {method: "POST", path: "/v1/instances/1/additions", body: `{"area":"primary"}`},
 	"forgetReport": {method: "DELETE", path: "/v1/instances/1/report"},
 
+	"getMySeats":    {method: "GET", path: "/v1/me/seats"},
+	"listMyPools":   {method: "GET", path: "/v1/me/pools?after=aaa&limit=10"},
+	"returnMyLease": {method: "DELETE", path: "/v1/me/leases/1"},
+	"leaveMyTicket": {method: "DELETE", path: "/v1/me/tickets/2"},
+
 	"listTokens":      {method: "GET", path: "/v1/tokens?after=0&limit=10"},
 	"createToken":     {method: "POST", path: "/v1/tokens", body: `{"name":"farm","role":"client","pools":["design"],"user":"ann@acme.example","expires":"2027-01-01T00:00:00Z"}`},
 	"bootstrapTokens": {method: "POST", path: "/v1/tokens/bootstrap", body: `{"name":"first"}`},
@@ -190,6 +195,11 @@ func newSampleFixture(t testing.TB) (*fixture, map[string]request) {
 	}
 	f.do(request{method: "POST", path: "/v1/tokens", body: `{"name":"reader","role":"auditor"}`}).want(201)
 	f.node.propose(t, addSigningKey(testKey(9)))
+	for id, user := range map[string]string{"getMySeats": "ann", "listMyPools": "ann", "returnMyLease": "ann", "leaveMyTicket": "eva"} {
+		r := all[id]
+		r.usual = f.issue(user, fsm.OfClient, fsm.Scope{Pools: []string{"design", "tokens"}, User: user + "@acme.example"})
+		all[id] = r
+	}
 	return f, all
 }
 

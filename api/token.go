@@ -52,7 +52,7 @@ func (s *service) getPrincipal(c *call) (*answer, error) {
 	p := c.principal
 	out := apiv1.Principal{
 		Kind: apiv1.PrincipalKind(p.Kind), Actor: p.Actor(), Role: string(p.Role),
-		Site: p.Scope.Site, Instance: p.Scope.Instance, Pools: p.Scope.Pools, User: p.Scope.User,
+		Site: p.Scope.Site, Instance: p.Scope.Instance, Pools: p.Scope.Pools, User: p.Scope.User, Person: c.person(),
 	}
 	if p.Kind == fsm.ByIssuer {
 		out.Issuer, out.Subject, _ = strings.Cut(p.ID, "#")

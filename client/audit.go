@@ -16,10 +16,15 @@ type AuditPage struct {
 	Before uint64
 	// Limit is the most that are listed, 1 to 1000; 0 leaves it to the node.
 	Limit int
-	// Actor, Kind (such as create_instance), Outcome (ok or a code) and RequestID restrict the list; empty means any.
+	// Actor, Kind (such as create_instance), Outcome (ok, refused or a code) and RequestID restrict the list; empty means any.
 	Actor, Kind, Outcome, RequestID string
 	// Whole has each row given as the chain has it, too.
 	Whole bool
+	// Pool, User and Lease restrict the list to rows that name them. The row of a lease's end names the lease alone.
+	Pool, User string
+	Lease      uint64
+	// WithoutRenewals leaves out the rows that only keep a lease or a ticket alive.
+	WithoutRenewals bool
 }
 
 // Audit lists a page of the audit trail in the order of decisions. Rows that the state has forgotten come out of
@@ -32,10 +37,16 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 	if page.Before != 0 {
 		r.query.Set("before", strconv.FormatUint(page.Before, 10))
 	}
-	for name, value := range map[string]string{"actor": page.Actor, "kind": page.Kind, "outcome": page.Outcome, "request_id": page.RequestID} {
+	for name, value := range map[string]string{"actor": page.Actor, "kind": page.Kind, "outcome": page.Outcome, "request_id": page.RequestID, "pool": page.Pool, "user": page.User} {
 		if value != "" {
 			r.query.Set(name, value)
 		}
+	}
+	if page.Lease != 0 {
+		r.query.Set("lease", strconv.FormatUint(page.Lease, 10))
+	}
+	if page.WithoutRenewals {
+		r.query.Set("renewals", "false")
 	}
 	if page.Whole {
 		r.query.Set("row", "true")

@@ -48,3 +48,15 @@ func Stale() ReadOption { return Consistency(apiv1.ConsistencyStale) }
 func MinIndex(index uint64) ReadOption {
 	return func(q url.Values) { q.Set("min_index", strconv.FormatUint(index, 10)) }
 }
+
+// Search has Pools, Accounts and Leases list only those with a text in their name, user or client. An empty text lists all.
+func Search(text string) ReadOption {
+	return func(q url.Values) {
+		if text != "" {
+			q.Set("search", text)
+		}
+	}
+}
+
+// OnlyFull has Pools list only those that are full, or in which somebody waits.
+func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }

@@ -142,6 +142,8 @@ func TestEveryRoute(t *testing.T) {
 		second(c.CreateAccount(dry, 7, apiv1.AccountCreation{Name: "Zoë, 2", Area: "primary", State: &blocked})), second(c.DeleteAccount(ctx, 7, "a%2f b")),
 		second(c.ChangeAccount(ctx, 7, "ann@acme.example", apiv1.AccountChange{State: &blocked})), second(c.Account(ctx, 7, "ann?x=#", read...)),
 		second(c.Accounts(ctx, 7, client.AccountPage{After: "a&b", Limit: 7}, read...)), second(c.InstanceTotals(ctx, 7, read...)), second(c.ContractTotals(ctx, "acme", read...)), second(c.ContractUsage(ctx, "acme", time.Now(), read...)),
+		second(c.MySeats(ctx, read...)), second(c.MyPools(ctx, "a", 7, read...)), second(c.ReturnMine(dry, 7)), second(c.LeaveMine(dry, 7)),
+		second(c.Pools(ctx, client.PoolPage{}, client.Search("a"), client.OnlyFull())), second(c.Audit(ctx, client.AuditPage{Pool: "a", User: "ann", Lease: 7, WithoutRenewals: true})),
 		second(c.LogIn(ctx, 7, "ann", read...)), second(c.Permit(ctx, 7, read...)), second(c.AddReported(ctx, 7, "primary")), second(c.ForgetReport(ctx, 7)),
 		second(c.ExportAccounts(ctx, 7, read...)), second(c.ImportAccounts(ctx, 7, []byte("name,area\nann,primary\n"))),
 		second(c.Stage(dry, 7, []apiv1.StagedAccount{{Name: "ann", Area: "primary", State: &blocked, Line: 2}})), second(c.ImportStaged(ctx, 7, staged)), second(c.SyncStaged(ctx, 7, staged, client.EmptiedAreas("extranet", "support"))), second(c.DropStaged(dry, 7, "list-1")),

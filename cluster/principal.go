@@ -152,3 +152,6 @@ func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
 	mac.Write([]byte(actor + "\x00" + requestID))
 	return mac.Sum(nil), nil
 }
+
+// SessionKey encrypts the cookies of the console, and is the same on every node. No token has it as its secret: no actor has a blank in its name.
+func (n *Node) SessionKey() ([]byte, error) { return n.TokenSecret("console sessions", "v1") }

@@ -80,7 +80,7 @@ func TestLeaderJudgesAgain(t *testing.T) {
 		{"its own site", token("3", fsm.SiteOperator), resize(1), true},
 		{"a site that it says is its own", fsm.Principal{Kind: fsm.ByToken, ID: "3", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "paris"}}, resize(2), false},
 		{"what is not there", token("3", fsm.SiteOperator), resize(9), false},
-		{"an operator with a contract", token("1", fsm.Operator), putContract(t, 31), false},
+		{"an operator with a vendor's key", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: new(fsmpb.ChangeVendorKeys)}}, false},
 		{"an operator who notes uses", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}}}, false},
 	} {
 		for _, s := range []*site{leader, follower} {

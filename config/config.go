@@ -58,6 +58,8 @@ type HTTP struct {
 	ClientCA string
 	// Insecure allows plain HTTP on an address that other machines reach.
 	Insecure bool
+	// Console serves web pages.
+	Console bool
 	// Profiling serves profiles of the process to operators.
 	Profiling bool
 }
@@ -123,6 +125,10 @@ type OIDC struct {
 	CA string
 	// GroupClaim is the claim that names groups.
 	GroupClaim string
+	// UserClaim is the claim with the name under which a person has seats.
+	UserClaim string
+	// ClientSecretFile is for signing in to the console; empty for a public client.
+	ClientSecretFile string
 	// Roles are "ROLE GROUP" or "ROLE?SCOPE GROUP", whose parts this package does not know; at least one if Issuer is given.
 	Roles []string
 }

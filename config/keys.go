@@ -102,6 +102,11 @@ var keys = []key{
 		kind: truth(func(c *Config) *bool { return &c.HTTP.Insecure }),
 	},
 	{
+		name: "http.console", def: "true",
+		doc:  "Serves web pages at /, on which people manage licenses and return their own seats.",
+		kind: truth(func(c *Config) *bool { return &c.HTTP.Console }),
+	},
+	{
 		name: "http.profiling", def: "false",
 		doc:  "Serves profiles of the process at /debug/pprof/ to operators. They show functions and memory, not users.",
 		kind: truth(func(c *Config) *bool { return &c.HTTP.Profiling }),
@@ -236,6 +241,16 @@ var keys = []key{
 		name: "oidc.group_claim", def: "groups",
 		doc:  "The claim with a person's groups: a text or a list. Dots lead into objects, as in realm_access.roles.",
 		kind: claimText(func(c *Config) *string { return &c.OIDC.GroupClaim }, false),
+	},
+	{
+		name: "oidc.user_claim", def: "email",
+		doc:  "The claim with the name under which a person has seats. People see and return the seats of that name, so choose a claim that they can't change. email counts only with email_verified.",
+		kind: claimText(func(c *Config) *string { return &c.OIDC.UserClaim }, false),
+	},
+	{
+		name: "oidc.client_secret_file",
+		doc:  "File with the secret of the client with which people sign in to the console; oidc.audience is its id. A public client has none.",
+		kind: fileName(func(c *Config) *string { return &c.OIDC.ClientSecretFile }, secretFile, true),
 	},
 	{
 		name: "oidc.roles",

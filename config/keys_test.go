@@ -181,10 +181,10 @@ func TestEarlierFileLoads(t *testing.T) {
 func TestDefaults(t *testing.T) {
 	want := Config{
 		Node:      Node{Listen: "127.0.0.1:7101", Voter: true},
-		HTTP:      HTTP{Listen: "127.0.0.1:7001"},
+		HTTP:      HTTP{Listen: "127.0.0.1:7001", Console: true},
 		Gossip:    Gossip{Listen: "127.0.0.1:7201"},
 		Autopilot: Autopilot{Stabilisation: 3e9, PreferredAfter: 30e9, MinVoters: 3},
-		OIDC:      OIDC{GroupClaim: "groups"},
+		OIDC:      OIDC{GroupClaim: "groups", UserClaim: "email"},
 		Raft: Raft{
 			HeartbeatTimeout: 500e6, ElectionTimeout: 500e6, SnapshotThreshold: 8192, SnapshotInterval: 30e9,
 			TrailingLogs: 10240,

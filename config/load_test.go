@@ -97,7 +97,8 @@ func TestLoadValues(t *testing.T) {
 			name: "https derived", file: valid + "http: {cert: web.pem, key: web-key.pem, listen: 'Lyon:8443'}\n",
 			change: func(c *Config) {
 				c.HTTP = HTTP{
-					Listen: "lyon:8443", Advertise: "https://lyon:8443",
+					Console: true,
+					Listen:  "lyon:8443", Advertise: "https://lyon:8443",
 					Cert: "/etc/licet/web.pem", Key: "/etc/licet/web-key.pem",
 				}
 			},

@@ -42,6 +42,7 @@ var badSeatCalls = map[string][]badCall{
 	"lease show":      {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99"}},
 	"lease renew":     {{2, ""}, {2, "x"}, {2, "1"}, {2, "1 --handle-file @nowhere"}, {2, "1 --handle-file @empty"}, {2, "1 --handle-file @big"}, {2, "1 --handle-file @key"}, {2, "1 --handle-file @handle --ttl x"}, {4, "99 --handle-file @handle"}},
 	"lease return":    {{2, ""}, {2, "x"}, {2, "1"}, {2, "1 2 --handle-file @handle"}, {4, "99 --handle-file @handle"}},
+	"mine":            {{2, "ann"}, {2, "--return x"}, {2, "--leave 0"}, {2, "--free --return 1"}, {3, ""}, {3, "--free"}, {3, "--return 1"}},
 	"lease revoke":    {{2, ""}, {2, "x"}, {2, "1 2"}, {2, "1 --reason @long"}, {4, "99"}, {4, "99 --dry-run"}},
 	"borrow return":   {{2, ""}, {2, "@nowhere"}, {2, "@empty"}, {2, "@big"}, {3, "@noise"}, {3, "@key"}},
 	"project list":    {{2, ""}, {2, "a b"}, {2, "a/b"}, {4, "nobody"}},

@@ -105,6 +105,14 @@ var routes = []route{
 	{"PATCH", "/v1/instances/99/accounts/ann", `{"state": "blocked"}`, false},
 	{"DELETE", "/v1/instances/99/accounts/ann", "", false},
 	{"GET", "/v1/instances/99/totals", "", false},
+	{"POST", "/v1/instances/99/logins", `{"name": "ann"}`, false},
+	{"GET", "/v1/instances/99/permit", "", false},
+	{"POST", "/v1/instances/99/additions", `{"area": "primary"}`, false},
+	{"DELETE", "/v1/instances/99/report", "", false},
+	{"GET", "/v1/me/seats", "", false},
+	{"GET", "/v1/me/pools", "", false},
+	{"DELETE", "/v1/me/leases/99", "", false},
+	{"DELETE", "/v1/me/tickets/99", "", false},
 	{"GET", "/v1/instances/99/export", "", false},
 	{"POST", "/v1/instances/99/imports", "name,area,account state\nann,primary,Yes\n", false},
 	{"POST", "/v1/instances/99/imports/staged", `{"staging": "s", "parts": 1, "sha256": "00"}`, false},
@@ -335,6 +343,9 @@ func hostileRequests(r route) []hostile {
 	add := func(name string, change func(*route), want apiv1.Code, headers ...string) {
 		if want == apiv1.CodeBadRequest && strings.HasPrefix(r.path, "/scim/") {
 			want = "" // SCIM passes over what it does not know, and there is no such instance
+		}
+		if want == apiv1.CodeBadRequest && strings.HasPrefix(r.path, "/v1/me/") {
+			want = apiv1.CodeForbidden // the operator's token names no person
 		}
 		h := hostile{route: r, name: name, headers: headers, want: want}
 		change(&h.route)

@@ -25,6 +25,8 @@ type openID struct {
 	*httptest.Server
 	key  *ecdsa.PrivateKey
 	down atomic.Bool
+	// browsers answers those who sign in.
+	browsers atomic.Pointer[http.HandlerFunc]
 }
 
 func startOpenID(t *testing.T) *openID {
@@ -38,6 +40,10 @@ func startOpenID(t *testing.T) *openID {
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if p.down.Load() {
 			panic(http.ErrAbortHandler)
+		}
+		if r.URL.Path == "/auth" || r.URL.Path == "/token" {
+			p.browsers.Load().ServeHTTP(w, r)
+			return
 		}
 		says.ServeHTTP(w, r)
 	}))
@@ -145,7 +151,7 @@ func TestOpenIDConnect(t *testing.T) {
 	}
 	contract := c.write("acme.yaml", "id: acme\nrevision: 1\ncustomer: Acme\nemail: a@acme.example\nstart: 2026-01-01\nexpiry: 2099-12-31\nusers:\n  primary: 9\nproducts:\n  cad: {model: floating, quantity: 5}\n")
 	mustRun(t, "vendor", "sign", contract, "--key", c.path("vendor.key"), "--out", c.path("acme.signed"))
-	run(3, ops, "contract", "apply", c.path("acme.signed"))
+	run(3, audit, "contract", "apply", c.path("acme.signed"))
 	run(0, p.token(t, "val", "acme-vendor", nil), "contract", "apply", c.path("acme.signed"))
 	run(0, ops, "instance", "create", "acme", "hq", "--allocate", "primary=1")
 	run(3, audit, "instance", "create", "acme", "two", "--allocate", "primary=1")

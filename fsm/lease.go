@@ -439,6 +439,8 @@ func (v *View) statusOf(l *Lease) *fsmpb.LeaseStatus {
 
 // LeaseFilter chooses leases; what is empty chooses all.
 type LeaseFilter struct {
+	// Named must hold for the user or the client.
+	Named         func(string) bool
 	Pool, Project string
 	// Users are the spellings of one user's name.
 	Users []string
@@ -448,7 +450,8 @@ type LeaseFilter struct {
 }
 
 func (f *LeaseFilter) takes(l *Lease) bool {
-	return l.ID > f.After && (f.Pool == "" || l.Pool == f.Pool) && (len(f.Users) == 0 || slices.Contains(f.Users, l.User)) && (f.Project == "" || l.Project == f.Project)
+	return l.ID > f.After && (f.Pool == "" || l.Pool == f.Pool) && (len(f.Users) == 0 || slices.Contains(f.Users, l.User)) && (f.Project == "" || l.Project == f.Project) &&
+		(f.Named == nil || f.Named(l.User) || f.Named(l.Client))
 }
 
 // Leases returns leases, lingering ones included: in the order of their ids.
@@ -478,9 +481,35 @@ func (v *View) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 			list = append(list, v.statusOf(l))
 		}
 	default:
-		v.leases.rows.Ascend(f.After+1, func(id uint64, _ *Lease) bool { return take(id) })
+		v.ascendLeases(&f, take)
 	}
 	return list
+}
+
+// fewLeases is up to how many leases of a pool are sorted. A pool with more fills a page soon from the list of all leases.
+const fewLeases = 10_000
+
+// ascendLeases visits, in their order, at least the leases that a filter takes.
+func (v *View) ascendLeases(f *LeaseFilter, visit func(id uint64) bool) {
+	var ids []uint64
+	if p, ok := v.pools.get(f.Pool); ok {
+		v.byUser.keys.Ascend(leaseKey{pool: p.ID}, func(k leaseKey) bool {
+			if k.pool == p.ID {
+				ids = append(ids, k.id)
+			}
+			return k.pool == p.ID && len(ids) <= fewLeases
+		})
+	}
+	if f.Pool == "" || len(ids) > fewLeases {
+		v.leases.rows.Ascend(f.After+1, func(id uint64, l *Lease) bool { return !f.takes(l) || visit(id) })
+		return
+	}
+	slices.Sort(ids)
+	for _, id := range ids {
+		if !visit(id) {
+			return
+		}
+	}
 }
 
 // Whose says of which pool and user a lease or a ticket is that the view still has, even if it has reached its end; false if it has

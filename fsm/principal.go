@@ -41,6 +41,8 @@ type Principal struct {
 	Scope Scope
 	// Users are further spellings of Scope.User (rule N1), in lower case.
 	Users []string
+	// Person is the name under which somebody has seats, as an issuer vouches for it. It gives no right to anything else.
+	Person string
 }
 
 // LicenseeOf is whoever shows the license key of an instance.
@@ -298,8 +300,10 @@ func targetOf(body *fsmpb.Body, v *View) target {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutSettings, *fsmpb.Body_SetResponsible, *fsmpb.Body_PutWebhook, *fsmpb.Body_DeleteWebhook, *fsmpb.Body_ResendDelivery, *fsmpb.Body_TestNotice:
 		return target{right: MayAdminister}
-	case *fsmpb.Body_PutContract, *fsmpb.Body_ChangeVendorKeys:
+	case *fsmpb.Body_PutContract:
 		return target{right: MayLoadContracts}
+	case *fsmpb.Body_ChangeVendorKeys:
+		return target{right: MayChangeVendorKeys}
 	case *fsmpb.Body_NoteSetback:
 		return target{right: MaySelf}
 	case *fsmpb.Body_AddSigningKey, *fsmpb.Body_RetireSigningKey, *fsmpb.Body_ExportSigningKey:

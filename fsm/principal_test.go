@@ -17,7 +17,7 @@ var letters = map[string]Role{"o": Operator, "s": SiteOperator, "a": Auditor, "i
 // mayPropose says which roles may have a command decided about what is theirs. It is written by hand, beside the table of rights.
 var mayPropose = map[string]string{
 	"initialise": "", "adopt_rules": "", "expire": "", "note_token_uses": "", "note_login": "",
-	"put_settings": "o", "put_contract": "v", "set_responsible": "o", "create_token": "o", "revoke_token": "o",
+	"put_settings": "o", "put_contract": "ov", "set_responsible": "o", "create_token": "o", "revoke_token": "o",
 	"change_vendor_keys": "v", "add_signing_key": "o", "retire_signing_key": "o", "export_signing_key": "o",
 	"stage_restoration": "", "complete_restoration": "",
 	"add_reported": "osi", "forget_report": "osi", "open_license_request": "oi", "close_license_request": "ov",

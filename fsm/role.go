@@ -14,7 +14,7 @@ type Role string
 
 // The roles.
 const (
-	// Operator does everything but what is the vendor's.
+	// Operator does everything but change the keys of vendors.
 	Operator Role = "operator"
 	// SiteOperator changes the instances and pools of its site.
 	SiteOperator Role = "site-operator"
@@ -57,6 +57,8 @@ const (
 	MayReadContracts Right = "read-contracts"
 	// MayLoadContracts loads contracts.
 	MayLoadContracts Right = "load-contracts"
+	// MayChangeVendorKeys adds and revokes the keys of vendors.
+	MayChangeVendorKeys Right = "change-vendor-keys"
 	// MayReadRequests reads license requests; MayOpenRequests opens them; MayCloseRequests rejects and withdraws them.
 	MayReadRequests  Right = "read-requests"
 	MayOpenRequests  Right = "open-requests"
@@ -93,7 +95,7 @@ const (
 // rights is the table of who may do what. Root has all of them.
 var rights = map[Role][]Right{
 	Operator: {
-		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
+		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayLoadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
 		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	SiteOperator: {
@@ -106,7 +108,7 @@ var rights = map[Role][]Right{
 	OfInstance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnly...),
 	Licensee:   {MayReadKey, MayReadPermit, MayActivate, MayOpenRequests, MayReadRequests},
 	OfClient:   {MaySelf, MayReadPool, MayReadSeats, MayHaveSeats, MayEndSeats},
-	Vendor:     {MaySelf, MayReadContracts, MayLoadContracts, MayReadRequests, MayCloseRequests},
+	Vendor:     {MaySelf, MayReadContracts, MayLoadContracts, MayChangeVendorKeys, MayReadRequests, MayCloseRequests},
 	Scraper:    {MayMeasure},
 }
 

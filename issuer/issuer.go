@@ -31,6 +31,10 @@ type Options struct {
 	Name string
 	// Audience is what tokens must be for.
 	Audience string
+	// Secret is that of the client called Audience, with which browsers sign in; empty for a public client.
+	Secret string
+	// UserClaim names the claim with the name under which a person has seats, unless a role has its own.
+	UserClaim string
 	// Authorities are those that the issuer's certificate leads to; nil means the system's.
 	Authorities *x509.CertPool
 	// Claim names the groups of a token's subject: a string, or a list of strings. If there is none of the name,
@@ -111,30 +115,43 @@ func refuse(next, format string, args ...any) *Error {
 const anotherToken = "Get another token from the issuer, for the audience that oidc.audience names."
 
 // Principal is whom a token stands for. It waits for the issuer if it has to be asked. Errors are *Error.
+// With the error of a good token that has no role, the principal still names the person, if the token does.
 func (i *Issuer) Principal(ctx context.Context, token string) (fsm.Principal, error) {
+	id, fault := i.verified(ctx, token)
+	if fault != nil {
+		return fsm.Principal{}, fault
+	}
+	var claims map[string]any
+	if err := id.Claims(&claims); err != nil {
+		return fsm.Principal{}, i.refusal(err)
+	}
+	p, fault := i.principal(id, claims)
+	if fault != nil {
+		return i.withoutRole(id, claims), fault
+	}
+	return p, nil
+}
+
+func (i *Issuer) verified(ctx context.Context, token string) (*oidc.IDToken, *Error) {
 	if len(token) > MaxToken {
-		return fsm.Principal{}, refuse(anotherToken, "The token has %d bytes, more than %d.", len(token), MaxToken)
+		return nil, refuse(anotherToken, "The token has %d bytes, more than %d.", len(token), MaxToken)
 	}
 	known, fault := i.current(ctx)
 	if fault != nil {
-		return fsm.Principal{}, fault
+		return nil, fault
 	}
 	id, err := known.verify(ctx, token, &i.options)
 	if errors.Is(err, errUnknownKey) {
 		// The issuer may have a new key.
 		if known, fault = i.ask(ctx); fault != nil {
-			return fsm.Principal{}, fault
+			return nil, fault
 		}
 		id, err = known.verify(ctx, token, &i.options)
 	}
 	if err != nil {
-		return fsm.Principal{}, i.refusal(err)
+		return nil, i.refusal(err)
 	}
-	p, fault := i.principal(id)
-	if fault != nil {
-		return fsm.Principal{}, fault
-	}
-	return p, nil
+	return id, nil
 }
 
 // refusal says in our words what is wrong with a token: go-oidc's repeat what stands in it, verified or not.

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,11 +24,7 @@ type Role struct {
 
 // principal finds the role of whom a verified token is for. The first of the roles counts that one of its groups has; if that is a
 // client's, the pools of all that have the same users are joined.
-func (i *Issuer) principal(id *oidc.IDToken) (fsm.Principal, *Error) {
-	var claims map[string]any
-	if err := id.Claims(&claims); err != nil {
-		return fsm.Principal{}, i.refusal(err)
-	}
+func (i *Issuer) principal(id *oidc.IDToken, claims map[string]any) (fsm.Principal, *Error) {
 	groups := texts(find(claims, i.options.Claim))
 	// Keycloak writes the path of a group, which begins with a slash.
 	fits := func(r Role) bool { return slices.Contains(groups, r.Group) || slices.Contains(groups, "/"+r.Group) }
@@ -57,11 +54,28 @@ func (i *Issuer) principal(id *oidc.IDToken) (fsm.Principal, *Error) {
 		}
 	}
 	name, err := fsm.IssuedID(i.options.Name, id.Subject)
-	p := fsm.Principal{Kind: fsm.ByIssuer, ID: name, Role: r.Role, Scope: scope}
+	p := fsm.Principal{Kind: fsm.ByIssuer, ID: name, Role: r.Role, Scope: scope, Person: personOf(claims, cmp.Or(r.UserClaim, i.options.UserClaim))}
 	if err = errors.Join(err, p.Check()); err != nil {
 		return fsm.Principal{}, roleless("%v", err)
 	}
 	return p, nil
+}
+
+// withoutRole is somebody who reaches their own seats and nothing else; nobody if the token names no person.
+func (i *Issuer) withoutRole(id *oidc.IDToken, claims map[string]any) fsm.Principal {
+	name, err := fsm.IssuedID(i.options.Name, id.Subject)
+	if person := personOf(claims, i.options.UserClaim); err == nil && person != "" {
+		return fsm.Principal{Kind: fsm.ByIssuer, ID: name, Person: person}
+	}
+	return fsm.Principal{}
+}
+
+// personOf is empty if the claim names nobody who could have seats.
+func personOf(claims map[string]any, name string) string {
+	if user, err := userOf(claims, name); err == nil && fsm.CheckLine("user", user) == nil {
+		return user
+	}
+	return ""
 }
 
 // roleless is the error of a token that is good, and of no use here.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
+	"golang.org/x/oauth2"
 )
 
 const (
@@ -50,6 +51,9 @@ type trust struct {
 	keys       []jose.JSONWebKey
 	algorithms []jose.SignatureAlgorithm
 	since      time.Time
+	// endpoint and scopes are for signing in with a browser.
+	endpoint oauth2.Endpoint
+	scopes   []string
 }
 
 // fetch asks the issuer for its discovery document and its keys.
@@ -61,6 +65,7 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	}
 	var document struct {
 		Keys       string                    `json:"jwks_uri"`
+		Scopes     any                       `json:"scopes_supported"`
 		Algorithms []jose.SignatureAlgorithm `json:"id_token_signing_alg_values_supported"`
 	}
 	if err := provider.Claims(&document); err != nil {
@@ -74,6 +79,7 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	if len(t.algorithms) == 0 {
 		return nil, fmt.Errorf("it signs with none of %v", algorithms)
 	}
+	t.endpoint, t.scopes = provider.Endpoint(), texts(document.Scopes)
 	t.keys, err = i.fetchKeys(ctx, document.Keys)
 	return t, err
 }

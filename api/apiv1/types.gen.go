@@ -1283,11 +1283,11 @@ type ContractUsage struct {
 
 // Conversion Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":42,"product":"review-mono","project":"bridge"}
 type Conversion struct {
-	// Handle The secret that came with a lease or ticket (rule K6).
-	Handle Handle `json:"handle"`
+	// Handle The secret handle of that lease.
+	Handle Handle `json:"handle,omitempty"`
 
-	// Lease A connection to the project.
-	Lease uint64 `json:"lease"`
+	// Lease A connection to the project. Whoever manages the pool may leave out both this and the handle.
+	Lease uint64 `json:"lease,omitempty"`
 
 	// Product The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Product Name `json:"product"`
@@ -1812,6 +1812,43 @@ type MissedMember struct {
 // Model How a product's seats are counted.
 type Model string
 
+// MyPool defines model for MyPool.
+type MyPool struct {
+	// Name The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
+	Name     Name        `json:"name"`
+	Products []MyProduct `json:"products"`
+}
+
+// MyPoolList Example: {"pools":[{"name":"design","products":[{"free":true,"name":"cad","used":2,"waiting":0}]}]}
+type MyPoolList struct {
+	// Next The `after` of the next page; absent on the last one.
+	Next  string   `json:"next,omitempty"`
+	Pools []MyPool `json:"pools"`
+}
+
+// MyProduct defines model for MyProduct.
+type MyProduct struct {
+	// Free You would get a seat at once. Seats that are reserved for groups do not count.
+	Free bool `json:"free"`
+
+	// Name The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
+	Name    Name   `json:"name"`
+	Used    uint64 `json:"used"`
+	Waiting uint64 `json:"waiting"`
+}
+
+// MySeats Example: {"leases":[],"more":false,"tickets":[],"user":"ann@acme.example"}
+type MySeats struct {
+	Leases []Lease `json:"leases"`
+
+	// More You have more than the 1,000 leases or tickets that are listed.
+	More    bool     `json:"more"`
+	Tickets []Ticket `json:"tickets"`
+
+	// User The name under which you have seats.
+	User string `json:"user"`
+}
+
 // Name The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 type Name = string
 
@@ -2175,6 +2212,9 @@ type Principal struct {
 
 	// Kind How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token.
 	Kind PrincipalKind `json:"kind"`
+
+	// Person The name under which you have seats; absent: you are no person.
+	Person string `json:"person,omitempty"`
 
 	// Pools For the role client, sorted.
 	Pools []Name `json:"pools,omitempty"`
@@ -3116,6 +3156,9 @@ type Month = string
 // NoticeOfDelivery defines model for NoticeOfDelivery.
 type NoticeOfDelivery = uint64
 
+// OnlyFull defines model for OnlyFull.
+type OnlyFull = bool
+
 // OutcomeFilter defines model for OutcomeFilter.
 type OutcomeFilter = string
 
@@ -3140,11 +3183,23 @@ type Prove = bool
 // Reason A text of one line without control characters, at most 254 bytes of UTF-8.
 type Reason = Line
 
+// Renewals defines model for Renewals.
+type Renewals = bool
+
 // RequestFilter A request id.
 type RequestFilter = RequestID
 
 // Row defines model for Row.
 type Row = uint64
+
+// RowLease defines model for RowLease.
+type RowLease = uint64
+
+// RowPool The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
+type RowPool = Name
+
+// RowUser A text of one line without control characters, at most 254 bytes of UTF-8.
+type RowUser = Line
 
 // ScimArea The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 type ScimArea = Name
@@ -3166,6 +3221,9 @@ type ScimID = string
 
 // ScimStartIndex defines model for ScimStartIndex.
 type ScimStartIndex = int
+
+// Search A text of one line without control characters, at most 254 bytes of UTF-8.
+type Search = Line
 
 // Seen defines model for Seen.
 type Seen = uint64
@@ -3519,11 +3577,23 @@ type ListAuditParams struct {
 	// Kind Lists the writes of this kind only.
 	Kind *KindFilter `form:"kind,omitempty" json:"kind,omitempty"`
 
-	// Outcome Lists the writes with this outcome only, `ok` or the code of a refusal.
+	// Outcome Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
 	Outcome *OutcomeFilter `form:"outcome,omitempty" json:"outcome,omitempty"`
 
 	// RequestID Lists the write with this request id only.
 	RequestID *RequestFilter `form:"request_id,omitempty" json:"request_id,omitempty"`
+
+	// Pool Lists only rows that name this pool. The row of a lease's end names the lease alone.
+	Pool *RowPool `form:"pool,omitempty" json:"pool,omitempty"`
+
+	// User Lists only rows that name this user or account.
+	User *RowUser `form:"user,omitempty" json:"user,omitempty"`
+
+	// Lease Lists only rows that name this lease.
+	Lease *RowLease `form:"lease,omitempty" json:"lease,omitempty"`
+
+	// Renewals With false, leaves out the rows that only keep a lease or a ticket alive.
+	Renewals *Renewals `form:"renewals,omitempty" json:"renewals,omitempty"`
 
 	// Row Also returns `row`. A page then ends after 4 MiB of rows.
 	Row *ListAuditParamsRow `form:"row,omitempty" json:"row,omitempty"`
@@ -3858,7 +3928,7 @@ type FollowEventsParams struct {
 	// Kind Lists the writes of this kind only.
 	Kind *KindFilter `form:"kind,omitempty" json:"kind,omitempty"`
 
-	// Outcome Lists the writes with this outcome only, `ok` or the code of a refusal.
+	// Outcome Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
 	Outcome *OutcomeFilter `form:"outcome,omitempty" json:"outcome,omitempty"`
 
 	// LastEventID The id of the last event that you got; the stream continues after it. It overrides `after`, so that a browser can repeat the URL.
@@ -3939,6 +4009,9 @@ type ResizeInstanceParams struct {
 
 // ListAccountsParams defines parameters for ListAccounts.
 type ListAccountsParams struct {
+	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	Search *Search `form:"search,omitempty" json:"search,omitempty"`
+
 	// After Lists the accounts after this name; use `next` of the previous page.
 	After *AfterAccount `form:"after,omitempty" json:"after,omitempty"`
 
@@ -4194,6 +4267,9 @@ type ListLeasesParams struct {
 	// Project Lists the connections to this project only.
 	Project *ProjectFilter `form:"project,omitempty" json:"project,omitempty"`
 
+	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	Search *Search `form:"search,omitempty" json:"search,omitempty"`
+
 	// After Lists the leases after this id; use `next` of the previous page.
 	After *AfterLease `form:"after,omitempty" json:"after,omitempty"`
 
@@ -4267,6 +4343,60 @@ type ReturnLeaseParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ReturnMyLeaseParams defines parameters for ReturnMyLease.
+type ReturnMyLeaseParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListMyPoolsParams defines parameters for ListMyPools.
+type ListMyPoolsParams struct {
+	// After Lists the pools after this name; use `next` of the previous page.
+	After *AfterPool `form:"after,omitempty" json:"after,omitempty"`
+
+	// Limit The maximum length of a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetMySeatsParams defines parameters for GetMySeats.
+type GetMySeatsParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// LeaveMyTicketParams defines parameters for LeaveMyTicket.
+type LeaveMyTicketParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListNoticesParams defines parameters for ListNotices.
 type ListNoticesParams struct {
 	// After Lists the entries after this number; use `next` of the previous page.
@@ -4301,6 +4431,12 @@ type TestNoticeParams struct {
 type ListPoolsParams struct {
 	// Contract Lists the pools of this contract only.
 	Contract *PoolContractFilter `form:"contract,omitempty" json:"contract,omitempty"`
+
+	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	Search *Search `form:"search,omitempty" json:"search,omitempty"`
+
+	// Full Lists only pools that are full, or in which somebody waits.
+	Full *OnlyFull `form:"full,omitempty" json:"full,omitempty"`
 
 	// After Lists the pools after this name; use `next` of the previous page.
 	After *AfterPool `form:"after,omitempty" json:"after,omitempty"`

@@ -20,9 +20,13 @@ func (d *dev) explain() error {
 	type node struct{ ID, URL, Log string }
 	var nodes []node
 	var urls []string
+	console := ""
 	for i, site := range devSites {
 		url := d.configs[i].HTTP.Advertise
 		nodes, urls = append(nodes, node{site, url, d.path(site + ".log")}), append(urls, url)
+		if console == "" && d.configs[i].HTTP.Console {
+			console = url
+		}
 	}
 	text, err := template.New("dev").Parse(devText)
 	if err != nil {
@@ -31,7 +35,7 @@ func (d *dev) explain() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return text.Execute(d.out, map[string]any{
-		"Nodes": nodes, "Endpoints": strings.Join(urls, ","), "Token": strings.TrimSpace(string(token)), "Dir": d.dir, "Licet": d.shown(),
+		"Console": console, "Nodes": nodes, "Endpoints": strings.Join(urls, ","), "Token": strings.TrimSpace(string(token)), "Dir": d.dir, "Licet": d.shown(),
 	})
 }
 

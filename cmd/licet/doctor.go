@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/config"
 )
@@ -158,6 +159,11 @@ func (d *doctor) examineCluster(o client.Options) {
 	} else {
 		d.ok("cluster", "%s", whole.summary)
 	}
+	d.examineParts(c, nodes, members)
+}
+
+// examineParts looks at each node that was asked, at the members, and at what the cluster holds.
+func (d *doctor) examineParts(c *client.Client, nodes []seen, members []apiv1.Member) {
 	d.examineAnswers(nodes)
 	if members == nil {
 		d.warn("members", "Solve the problem above first.", "no node knows the members, so licet could not check quorum, versions and clocks")

@@ -67,7 +67,7 @@ var noTable = map[string]string{
 	"tls check": "TestTLSFromElsewhere", "gossip key make": "TestGossipKeyMake", "config check": "TestConfig", "config example": "TestConfig",
 	"report usage": "TestReportsPage", "report denials": "TestReportsPage", "report holders": "TestReportsPage", "report forecast": "TestReportsPage", "report what-if": "TestReportsPage",
 	"notice test": "TestNoticesSurviveTheLeader of e2e", "notice resend": "TestNoticesSurviveTheLeader of e2e", "webhook test": "TestNoticesSurviveTheLeader of e2e",
-	"cluster leave": "it shows nothing", "cluster replace": "TestReplace",
+	"cluster leave": "it shows nothing", "cluster replace": "TestReplace", "mine": "TestConsoleWithIssuer of e2e",
 	"cluster recover": "TestDisaster of e2e", "backup": "TestDisaster of e2e", "restore": "TestDisaster of e2e",
 	"debug backup": "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }

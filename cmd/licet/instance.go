@@ -288,6 +288,9 @@ func activate(s *session) error {
 	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.Activate(ctx, key, active)
 	})
+	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
+		s.note("%s holds no license key; one begins with %s", s.String("key"), signed.LicenseKeyKind)
+	}
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ const manual = "../../docs/cli.md"
 // parts are the tables of docs/cli.md with the commands that each has.
 var parts = map[string][]string{
 	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
-	"pools":     {"pool", "import", "checkout", "run", "explain", "lease", "borrow", "project", "queue"},
+	"pools":     {"pool", "import", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
 	"records":   {"audit", "events", "report"},
 	"cluster":   {"status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
 	"access":    {"token", "keys", "vendor-key", "tls"},

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/issuer"
 )
 
-// issuedTokens verifies tokens of the issuer that the configuration names; nil if it names none. It does not ask the issuer.
-func issuedTokens(c config.OIDC, log hclog.Logger) (func(context.Context, string) (fsm.Principal, error), error) {
+// newIssuer verifies tokens of the issuer that the configuration names; nil if it names none. It does not ask the issuer.
+func newIssuer(c config.OIDC, log hclog.Logger) (*issuer.Issuer, error) {
 	if c.Issuer == "" {
 		return nil, nil
 	}
@@ -25,17 +25,26 @@ func issuedTokens(c config.OIDC, log hclog.Logger) (func(context.Context, string
 		return nil, err
 	}
 	o.Log = log
-	i, err := issuer.New(o)
-	if err != nil {
-		return nil, err
+	return issuer.New(o)
+}
+
+// issuedBy is how the API asks an issuer, if there is one.
+func issuedBy(i *issuer.Issuer) func(context.Context, string) (fsm.Principal, error) {
+	if i == nil {
+		return nil
 	}
-	return i.Principal, nil
+	return i.Principal
 }
 
 // issuerOptions reads what the configuration only names, and what it does not understand.
 func issuerOptions(c config.OIDC) (issuer.Options, error) {
-	o := issuer.Options{Name: c.Issuer, Audience: c.Audience, Claim: c.GroupClaim}
+	o := issuer.Options{Name: c.Issuer, Audience: c.Audience, Claim: c.GroupClaim, UserClaim: c.UserClaim}
 	var err error
+	if c.ClientSecretFile != "" {
+		if o.Secret, err = readSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {
+			return o, err
+		}
+	}
 	if o.Authorities, err = readAuthorities("oidc.ca", c.CA); err != nil {
 		return o, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/sheet"
 	"github.com/licet/licet/text"
 )
 
@@ -62,7 +63,7 @@ func (s *session) print(p *page) error {
 		}
 	}
 	if file := s.String("output"); p.sheet && isWorkbook(file) {
-		packed, err := workbook(p.rows)
+		packed, err := sheet.Workbook(p.rows)
 		if err != nil {
 			return err
 		}
@@ -71,7 +72,7 @@ func (s *session) print(p *page) error {
 	for _, row := range p.rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = harmless(cell)
+			cells[i] = sheet.Harmless(cell)
 		}
 		fmt.Fprintln(p, text.Row(cells))
 	}

@@ -134,7 +134,10 @@ func queueClaim(s *session) error {
 }
 
 func queueLeave(s *session) error {
-	a, err := changeTicket(s, (*client.Client).LeaveQueue)
+	return s.printLeft(changeTicket(s, (*client.Client).LeaveQueue))
+}
+
+func (s *session) printLeft(a *client.Answer[apiv1.TicketLeft], err error) error {
 	if err != nil {
 		return err
 	}

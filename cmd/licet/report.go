@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -13,12 +12,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	reports "github.com/licet/licet/report"
+	"github.com/licet/licet/report/remote"
 	"github.com/licet/licet/trail"
 )
 
@@ -234,47 +231,7 @@ func (r *reading) open(s *session, at time.Time) error {
 	if err != nil {
 		return err
 	}
-	var pools []*fsmpb.PoolRecord
-	for p, err := range c.AllPools(s.context(), "", options...) {
-		if err != nil {
-			return err
-		}
-		if p.Created.Before(at) {
-			pools = append(pools, poolRecord(p))
-		}
-	}
-	var leases []reports.Lease
-	for x, err := range c.AllLeases(s.context(), client.LeasePage{Pool: r.Pool}, options...) {
-		if err != nil {
-			return err
-		}
-		if x.Since.Before(at) {
-			leases = append(leases, reports.Lease{
-				ID: x.ID, Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Seats: x.Count,
-				Since: x.Since, Ends: x.Ends, Renewals: x.Renewals, Borrowed: x.Borrow,
-			})
-		}
-	}
-	r.ledger.Open(at, pools, leases)
-	return nil
-}
-
-// poolRecord is a pool as rows have it, without restrictions: who was barred is told by the rows.
-func poolRecord(p apiv1.Pool) *fsmpb.PoolRecord {
-	d := p.Definition
-	out := &fsmpb.Pool{
-		Name: d.Name, Contract: d.Contract, Size: d.Size, Shared: d.Shared, Linger: d.Linger, QueueLimit: d.QueueLimit, QueueLimitEach: d.QueueLimitEach, OfferTtl: d.OfferTTL,
-		TicketTtl: d.TicketTTL, TtlMin: d.TTLMin, TtlMax: d.TTLMax, TtlDefault: d.TTLDefault, Site: d.Site,
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
-		x := d.Products[name]
-		product := &fsmpb.PoolProduct{Name: name, Cap: x.Cap, MaxCheckoutDays: x.MaxCheckoutDays, LowWater: x.LowWater}
-		for _, r := range x.Reservations {
-			product.Reservations = append(product.Reservations, &fsmpb.Reservation{Name: r.Name, Seats: r.Seats, Users: r.Users, Domains: r.Domains, Groups: r.Groups})
-		}
-		out.Products = append(out.Products, product)
-	}
-	return &fsmpb.PoolRecord{Pool: out, Active: p.State == apiv1.PoolStateActive, CreatedMs: p.Created.UnixMilli()}
+	return remote.Open(s.context(), c, r.ledger, r.Pool, at, options...)
 }
 
 // notes says what the numbers lack.

@@ -51,7 +51,8 @@ func readNode(t *testing.T, c config.Config) string {
 	_, err = newCourier(c)
 	add(nil, err)
 	add(readPassword("mail.password_file", c.Mail.PasswordFile))
-	_, err = issuerOptions(c.OIDC)
+	signsIn, err := issuerOptions(c.OIDC)
+	all = append(all, signsIn.Secret)
 	add(nil, err)
 	_, err = newSyslog(c)
 	add(nil, err)
@@ -85,7 +86,7 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 		"gossip.key_file": {"gossip.key", &c.Gossip.KeyFile}, "tls.ca": {"ca.pem", &c.TLS.CA}, "tls.cert": {"paris.pem", &c.TLS.Cert}, "tls.key": {"paris-key.pem", &c.TLS.Key},
 		"cluster.join_token_file": {"join", &c.Cluster.JoinTokenFile}, "cluster.vendor_keys": {"vendor.pub", new(string)},
 		"auth.operator_token_file": {"operator", &c.Auth.OperatorTokenFile}, "auth.metrics_token_file": {"metrics", &c.Auth.MetricsTokenFile},
-		"oidc.ca": {"ca.pem", &c.OIDC.CA}, "audit.copy_syslog_ca": {"ca.pem", &c.Audit.CopySyslogCA},
+		"oidc.ca": {"ca.pem", &c.OIDC.CA}, "oidc.client_secret_file": {"metrics", &c.OIDC.ClientSecretFile}, "audit.copy_syslog_ca": {"ca.pem", &c.Audit.CopySyslogCA},
 		"mail.password_file": {"password", &c.Mail.PasswordFile}, "mail.ca": {"ca.pem", &c.Mail.CA}, "webhooks.ca": {"ca.pem", &c.Webhooks.CA},
 	}
 	var all config.Config

@@ -103,7 +103,7 @@ func runServer(ctx context.Context, c config.Config, read func() (config.Config,
 	if err != nil {
 		return err
 	}
-	issued, err := issuedTokens(c.OIDC, log.Named("oidc"))
+	signsIn, err := newIssuer(c.OIDC, log.Named("oidc"))
 	if err != nil {
 		return err
 	}
@@ -137,10 +137,9 @@ func runServer(ctx context.Context, c config.Config, read func() (config.Config,
 	serving := node.Node{Node: running, Left: left, APICertificate: served.NotAfter, Copies: copies}
 	measured.Watch(serving.Sample)
 	handler, err := api.New(api.Options{
-		Node: serving, Tokens: tokens, Certified: certified, Issued: issued, Meter: measured, Tracer: traces.tracer(),
+		Node: serving, Tokens: tokens, Certified: certified, Issued: issuedBy(signsIn), Meter: measured, Tracer: traces.tracer(),
 		Log: log.Named("api"), MaxBody: int64(c.Limits.BodyBytes), RequestTimeout: c.Limits.RequestTimeout,
-		Rates: ratesOf(c.Limits), MaxWaits: c.Limits.Waits, MaxWaitsEach: c.Limits.WaitsEach,
-		Profiling: c.HTTP.Profiling,
+		Rates: ratesOf(c.Limits), MaxWaits: c.Limits.Waits, MaxWaitsEach: c.Limits.WaitsEach, Profiling: c.HTTP.Profiling,
 	})
 	if err != nil {
 		return errors.Join(err, listener.Close(), running.Stop(ctx))
@@ -152,7 +151,8 @@ func runServer(ctx context.Context, c config.Config, read func() (config.Config,
 	go watchExpiry(ctx, log, all...)
 	defer stopReloads()
 	log.Info("started", "version", version(), "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	return serve(ctx, running, listener, handler, api.Server(handler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
+	front := withConsole(ctx, c.HTTP, handler, running, signsIn, log.Named("console"))
+	return serve(ctx, running, listener, handler, api.Server(front, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
 }
 
 // serve answers until ctx ends or the node fails. Then it refuses what is new, while it is still there to say so,

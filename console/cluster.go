@@ -1,0 +1,111 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+)
+
+func clusterPage(v *visit) (*page, error) {
+	a, err := v.api.Status(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &page{Title: "Cluster", Live: true}
+	p.Lead = either(a.Value.Leader == "", "No leader is known, so nothing can be changed.", "The leader is "+a.Value.Leader+".") + " The cluster's id is " + a.Value.Cluster + "."
+	p.Actions = append([]link{
+		{Text: "Check its health", To: "/cluster/checks"},
+		{Text: "Tokens", To: "/cluster/tokens"},
+		{Text: "Keys", To: "/cluster/keys"},
+		{Text: "Messages", To: "/cluster/deliveries"},
+		{Text: "Download a backup", To: "/cluster/backup"},
+	}, v.offer(fsm.MayAdminister, link{Text: "Restore a backup", To: "/cluster/restore"})...)
+	s := p.table("Sites", "", "Server", "Site", "Role", "State", "Version")
+	members, err := v.members()
+	s.failed(err)
+	for _, m := range members {
+		s.add(cell{Text: m.ID, To: m.HTTP}, m.Site, either(m.Leader, "leader", either(m.Voter, "follower", "does not vote")), either(m.Healthy, "answers", "is away"), m.Version)
+	}
+	s = p.table("Settings", "")
+	if f, err := changeSettings(v); !s.failed(err) {
+		for _, x := range f.Fields {
+			s.fact(x.Label, cmp.Or(x.Value, "none"))
+		}
+	}
+	s.Actions = v.offer(fsm.MayAdminister, link{Text: "Change the settings", To: "/cluster/settings"})
+	return p, nil
+}
+
+func checksPage(v *visit) (*page, error) {
+	ctx, cancel := context.WithTimeout(v.ctx, 5*catchUpTime)
+	defer cancel()
+	if v.cutOff {
+		ctx, cancel = context.WithTimeout(ctx, catchUpTime)
+		defer cancel()
+	}
+	p := &page{Title: "The cluster is well", Lead: "This is what licet doctor says through " + v.seen.Node + ". Each server checks its own disk and certificates on this page."}
+	for _, x := range v.Examine(ctx, v.api) {
+		if p.note(x.Result, nil, "%s. %s", strings.TrimSuffix(x.Detail, "."), x.Next); x.Result != "ok" {
+			p.Title = "The cluster needs attention"
+		}
+	}
+	return p, nil
+}
+
+func changeSettings(v *visit) (*form, error) {
+	a, err := v.api.Settings(v.ctx, local)
+	if err != nil {
+		return nil, err
+	}
+	x := &a.Value
+	f := &form{Title: "Change the settings", Verb: "Save", Back: "/cluster"}
+	f.line("operator_address", "Address for warnings about servers", &x.OperatorAddress)
+	number(f, "warn_percent", "First warning at this percentage of use", &x.WarnPercent).required()
+	number(f, "alarm_percent", "Second warning at this percentage of use", &x.AlarmPercent).required()
+	number(f, "offline_hours", "Hours for which applications work offline", &x.OfflineHours).required()
+	number(f, "usage_hours", "Hours for which usage is kept", &x.UsageHours).required()
+	number(f, "usage_limit", "Most rows of usage", &x.UsageLimit).required()
+	number(f, "request_ttl_seconds", "Seconds for which requests are remembered", &x.RequestTTLSeconds).required()
+	number(f, "request_limit", "Most requests that are remembered", &x.RequestLimit).required()
+	number(f, "request_bytes", "Most bytes of remembered requests", &x.RequestBytes).required()
+	f.do = func(ctx context.Context) (string, error) {
+		_, err := v.api.UpdateSettings(ctx, apiv1.SettingsChange{
+			OperatorAddress: &x.OperatorAddress, WarnPercent: &x.WarnPercent, AlarmPercent: &x.AlarmPercent, OfflineHours: &x.OfflineHours, UsageHours: &x.UsageHours,
+			UsageLimit: &x.UsageLimit, RequestTTLSeconds: &x.RequestTTLSeconds, RequestLimit: &x.RequestLimit, RequestBytes: &x.RequestBytes,
+		})
+		return "The settings are saved.", err
+	}
+	return f, nil
+}
+
+func deliveriesPage(v *visit) (*page, error) {
+	p := &page{Title: "Messages", Lead: "licet sends warnings by mail and to webhooks, and tries again for a while if that fails.", Live: true}
+	for _, part := range []struct{ state, title string }{{"dead", "Given up"}, {"waiting", "On their way"}, {"delivered", "Delivered"}} {
+		s := p.table(part.title, "None.", "About", "To", "Since", "What went wrong", "")
+		a, err := v.api.Deliveries(v.ctx, client.DeliveryPage{State: part.state, NumberPage: client.NumberPage{After: v.after(part.state), Limit: pageRows}}, local)
+		if s.failed(err) {
+			continue
+		}
+		for _, x := range a.Value.Deliveries {
+			s.add(spoken(x.Kind), cmp.Or(x.Address, x.Webhook), v.moment(x.Since), x.Reason,
+				v.offer(fsm.MayAdminister, link{Text: "Send again", To: address("cluster", "deliveries", x.ID, "resend"), Of: fmt.Sprint("message ", x.ID)}))
+		}
+		s.Actions = paging(v, part.state, a.Value.Next)
+	}
+	return p, nil
+}
+
+func resend(v *visit) (*form, error) {
+	return &form{
+		Title: fmt.Sprintf("Send message %d again?", v.id()), Verb: "Send again", Back: "/cluster/deliveries",
+		do: func(ctx context.Context) (string, error) {
+			_, err := v.api.ResendDelivery(ctx, v.id())
+			return "The message is on its way.", err
+		},
+	}, nil
+}

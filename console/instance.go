@@ -1,0 +1,217 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+)
+
+const siteHint = "Optional. The people who look after this site may then change it."
+
+func instancesPage(v *visit) (*page, error) {
+	contract := v.query.Get("contract")
+	a, err := v.api.Instances(v.ctx, client.InstancePage{Contract: contract, After: v.after("after"), Limit: pageRows}, local)
+	if err != nil {
+		return nil, err
+	}
+	p := &page{Title: "Instances", Lead: "An instance is one installation of an application. It gets a share of a contract's users.", Live: true}
+	p.Actions = v.offer(fsm.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + asking("contract", contract)})
+	s := p.table(joined(" of ", "All instances", contract), "There is no instance yet.", "Instance", "Contract", "Users", "Active accounts", "State", "Site")
+	for _, x := range a.Value.Instances {
+		var users, active uint64
+		for _, area := range x.Areas {
+			users, active = users+area.Allocation, active+activeIn(area)
+		}
+		s.add(cell{Text: x.Name, To: address("instances", x.Serial)}, x.Contract, users, active, instanceState(x), x.Site)
+	}
+	s.Actions = paging(v, "after", a.Value.Next)
+	return p, nil
+}
+
+func activeIn(area apiv1.InstanceArea) uint64 { return *cmp.Or(area.Active, new(uint64)) }
+
+func instanceState(x apiv1.Instance) string {
+	return either(x.State == apiv1.InstanceStateOverAllocation, "over its limit", spoken(x.State))
+}
+
+// excess says in which areas an instance has too many accounts.
+func excess(x apiv1.Instance) (list []string) {
+	for _, name := range sorted(x.Areas) {
+		if area := x.Areas[name]; area.MustRemove > 0 && x.State != apiv1.InstanceStateRemoved {
+			list = append(list, fmt.Sprintf("%s must go: %s has %d active in %s, and may have %d.", count(area.MustRemove, "account"), x.Name, activeIn(area), name, area.Allocation))
+		}
+	}
+	return list
+}
+
+// instance is the one in the path.
+func (v *visit) instance() (apiv1.Instance, error) {
+	a, err := v.api.Instance(v.ctx, v.id(), local)
+	if err != nil {
+		return apiv1.Instance{}, err
+	}
+	return a.Value, nil
+}
+
+func instancePage(v *visit) (*page, error) {
+	x, err := v.instance()
+	if err != nil {
+		return nil, err
+	}
+	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
+	p.Lead = joined(" ", fmt.Sprintf("Instance %d of contract %s is %s.", x.Serial, x.Contract, instanceState(x)), x.Note)
+	if x.State == apiv1.InstanceStateRemoved {
+		return p, nil
+	}
+	for _, words := range excess(x) {
+		p.note("fail", nil, "%s", words)
+	}
+	p.Actions = slices.Concat(v.offer(fsm.MayReadKey, link{Text: "License key", To: here + "/key"}),
+		v.offer(fsm.MayManageInstances, link{Text: "Change", To: here + "/change"}, link{Text: "Remove", To: here + "/remove"}))
+	s := p.table("Users", "It has no users.", "Area", "Active", "Blocked")
+	for _, name := range sorted(x.Areas) {
+		area := x.Areas[name]
+		s.add(name, bar(activeIn(area), area.Allocation), area.Blocked)
+		if area.Allocation > 0 && activeIn(area) == area.Allocation {
+			p.note("warn", v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + asking("contract", x.Contract, "area", name), Of: name}),
+				"Area %s is full. Nobody can be added or unblocked there.", name)
+		}
+	}
+	v.accountTable(p, x.Serial)
+	return p, nil
+}
+
+func keyPage(v *visit) (*page, error) {
+	a, err := v.api.InstanceKey(v.ctx, v.id(), local)
+	if err != nil {
+		return nil, err
+	}
+	if v.query.Has("download") {
+		return v.download(fmt.Sprintf("instance-%d.key", v.id()), []byte(a.Value.Key+"\n"))
+	}
+	return &page{
+		Title: fmt.Sprint("License key of instance ", v.id()), Lead: "Enter it in the application. The key changes when the instance's users change.",
+		Actions: []link{{Text: "Download", To: v.with("download", "true")}, {Text: "Back to the instance", To: address("instances", v.id())}},
+		Copy:    &field{Label: "License key", Value: a.Value.Key},
+	}, nil
+}
+
+// allocation adds a field for each area, and returns what reads the numbers that were changed.
+func (f *form) allocation(c *apiv1.Contract, has map[string]apiv1.InstanceArea) func() apiv1.Quantities {
+	users := map[string]*uint64{}
+	for _, name := range slices.Concat(sorted(c.Areas), sorted(has)) {
+		if users[name] != nil {
+			continue
+		}
+		users[name] = new(has[name].Allocation)
+		x := number(f, "allocation."+name, "Users in "+name, users[name]).about(apiv1.CodeContractExhausted)
+		x.subject = name
+		if area, known := c.Areas[name]; known {
+			x.Hint = fmt.Sprintf("%d of the contract's %d are free.", area.Free, area.Max)
+		}
+	}
+	// Who may not read the contract types the area's name.
+	other, many := "", uint64(0)
+	if c.Revision == 0 {
+		f.line("area", either(len(has) > 0, "Another area", "Area"), &other).about(apiv1.CodeAreaNotFound).hint("As the contract names it, such as primary.")
+		number(f, "users", "Users in that area", &many).about(apiv1.CodeContractExhausted)
+	}
+	return func() apiv1.Quantities {
+		if other != "" || many > 0 {
+			users[other] = &many
+		}
+		changed := apiv1.Quantities{}
+		for name, n := range users {
+			if *n != has[name].Allocation {
+				changed[name] = *n
+			}
+		}
+		return changed
+	}
+}
+
+func createInstance(v *visit) (*form, error) {
+	c, err := v.chosenContract()
+	if c == nil {
+		return nil, err
+	}
+	x := apiv1.InstanceCreation{Contract: c.ID, Site: v.who.Site}
+	f := &form{Title: "Create an instance", Lead: "It gets its users from contract " + c.ID + ".", Verb: "Create the instance", Back: "/instances"}
+	f.line("name", "Name", &x.Name).required().about(apiv1.CodeInstanceExists).hint(nameHint)
+	allocation := f.allocation(c, nil)
+	if v.who.Site == "" {
+		f.line("site", "Site", &x.Site).hint(siteHint)
+	}
+	f.line("note", "Note", &x.Note)
+	f.do = func(ctx context.Context) (string, error) {
+		if x.Allocation = allocation(); len(x.Allocation) == 0 {
+			return "", wrong(either(len(c.Areas) > 0, f.Fields[1].Name, "area"), "An instance needs at least one user of the contract.")
+		}
+		a, err := v.api.CreateInstanceFor(ctx, x)
+		if err != nil {
+			return "", err
+		}
+		f.next = address("instances", a.Value.Serial)
+		return x.Name + " is created. Enter its license key in the application.", nil
+	}
+	return f, nil
+}
+
+func changeInstance(v *visit) (*form, error) {
+	x, err := v.instance()
+	if err != nil {
+		return nil, err
+	}
+	c, err := v.contractNamed(x.Contract)
+	if err != nil {
+		return nil, err
+	}
+	f := &form{Title: "Change " + x.Name, Verb: "Save", Back: address("instances", x.Serial)}
+	allocation, change := f.allocation(c, x.Areas), apiv1.InstanceChange{Note: &x.Note}
+	if v.who.Site == "" {
+		change.Site = &x.Site
+		f.line("site", "Site", change.Site).hint(siteHint)
+	}
+	f.line("note", "Note", change.Note)
+	f.try = func(dry context.Context) ([]string, error) {
+		change.Allocation = allocation()
+		a, err := v.api.ChangeInstance(dry, x.Serial, change)
+		if err != nil {
+			return nil, err
+		}
+		return excess(a.Value), nil
+	}
+	f.do = func(ctx context.Context) (string, error) {
+		change.Allocation = allocation()
+		_, err := v.api.ChangeInstance(ctx, x.Serial, change)
+		return x.Name + " is changed." + either(len(change.Allocation) > 0, " It has a new license key.", ""), err
+	}
+	return f, nil
+}
+
+func removeInstance(v *visit) (*form, error) {
+	x, err := v.instance()
+	if err != nil {
+		return nil, err
+	}
+	f := &form{Title: "Remove " + x.Name + "?", Verb: "Remove the instance", Back: address("instances", x.Serial), next: "/instances", atOnce: true}
+	f.try = func(dry context.Context) ([]string, error) {
+		words := []string{"Its license key stops working for good."}
+		for _, name := range sorted(x.Areas) {
+			area := x.Areas[name]
+			words = append(words, fmt.Sprintf("Contract %s gets back %s in %s, where the instance has %s.", x.Contract, count(area.Allocation, "user"), name, count(activeIn(area), "active account")))
+		}
+		_, err := v.api.RemoveInstance(dry, x.Serial)
+		return words, err
+	}
+	f.do = func(ctx context.Context) (string, error) {
+		_, err := v.api.RemoveInstance(ctx, x.Serial)
+		return x.Name + " is removed.", err
+	}
+	return f, nil
+}

@@ -1,0 +1,128 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+)
+
+const accessRule = "An address beats a domain. As soon as you allow somebody, all others are kept out. *.acme.example stands for the subdomains of acme.example."
+
+func accessPage(v *visit) (*page, error) {
+	x, err := v.pool()
+	if err != nil {
+		return nil, err
+	}
+	d, here := x.Definition, address("pools", x.Definition.Name)
+	p := &page{Title: "Who may use pool " + d.Name, Lead: accessRule, Actions: []link{{Text: "Back to the pool", To: here}}}
+	v.tryCheckout(p, d)
+	s := p.table("Lists", "", "For", "Allowed", "Kept out", "")
+	add := func(name, product string, r *apiv1.Restriction) {
+		r = cmp.Or(r, new(apiv1.Restriction))
+		s.add(name, cmp.Or(joined(", ", slices.Concat(r.IncludeDomains, r.IncludeEmails)...), either(product == "", "everybody", "as the pool")),
+			joined(", ", slices.Concat(r.ExcludeDomains, r.ExcludeEmails)...),
+			v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/access/change" + asking("product", product), Of: name}))
+	}
+	add("the whole pool", "", d.Restriction)
+	reserved := p.table("Reserved seats", "No seats are reserved.", "Reservation", "Product", "Seats", "For", "")
+	reserved.Actions = v.offer(fsm.MayManagePools, link{Text: "Reserve seats", To: here + "/reserve"})
+	for _, name := range sorted(d.Products) {
+		add(name, name, d.Products[name].Restriction)
+		for _, r := range d.Products[name].Reservations {
+			reserved.add(r.Name, name, r.Seats, some(slices.Concat(r.Groups, r.Domains, r.Users)),
+				v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/reserve" + asking("product", name, "name", r.Name), Of: r.Name}))
+		}
+	}
+	return p, nil
+}
+
+// tryCheckout asks whether somebody would get a seat, and takes none.
+func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
+	ask, group := apiv1.Checkout{Pool: d.Name, Client: "any-machine"}, ""
+	f := &form{Verb: "Would they get a seat?"}
+	f.line("user", "Person", &ask.User)
+	f.choice("product", "Product", &ask.Product, sorted(d.Products)...)
+	f.line("project", "Project, if any", &ask.Project)
+	f.line("groups", "Group, if any", &group)
+	if p.Filter = f; !f.choose(v.query) || ask.User == "" {
+		return
+	}
+	ask.Groups = strings.Fields(group)
+	a, err := v.api.Explain(v.ctx, ask, local)
+	switch {
+	case err != nil:
+		f.blame(err)
+	case a.Value.Granted:
+		p.note("ok", nil, "Yes, %s would get a seat of %s.", ask.User, ask.Product)
+	default:
+		for _, c := range a.Value.Conditions {
+			if c.Outcome == apiv1.ConditionOutcomeFails {
+				p.note("fail", nil, "No, %s would get no seat of %s. %s", ask.User, ask.Product, c.Detail)
+			}
+		}
+	}
+}
+
+func changeAccess(v *visit) (*form, error) {
+	x, err := v.pool()
+	if err != nil {
+		return nil, err
+	}
+	d, name := &x.Definition, v.query.Get("product")
+	product, has := d.Products[name]
+	lists := &d.Restriction
+	if has {
+		lists = &product.Restriction
+	} else if name != "" {
+		return nil, errNoPage
+	}
+	r := cmp.Or(*lists, new(apiv1.Restriction))
+	f := &form{Title: "Who may use " + joined(" of ", name, "pool "+d.Name), Lead: accessRule + " Write one on each line.", Back: address("pools", d.Name, "access")}
+	f.list("include_domains", "Allowed domains", &r.IncludeDomains)
+	f.list("exclude_domains", "Domains that are kept out", &r.ExcludeDomains)
+	f.list("include_emails", "Allowed addresses", &r.IncludeEmails)
+	f.list("exclude_emails", "Addresses that are kept out", &r.ExcludeEmails)
+	return v.replacing(f, x, func() error {
+		if *lists = r; has {
+			d.Products[name] = product
+		}
+		return nil
+	}), nil
+}
+
+func reserve(v *visit) (*form, error) {
+	x, err := v.pool()
+	if err != nil {
+		return nil, err
+	}
+	d, name, r := &x.Definition, v.query.Get("product"), apiv1.Reservation{}
+	f := &form{Title: "Reserve seats of pool " + d.Name, Lead: "Nobody else gets these seats, even while they are free.", Back: address("pools", d.Name, "access")}
+	old := d.Products[name]
+	i := slices.IndexFunc(old.Reservations, func(r apiv1.Reservation) bool { return r.Name == v.query.Get("name") })
+	if i >= 0 {
+		r = old.Reservations[i]
+	} else {
+		f.choice("product", "Product", &name, sorted(d.Products)...)
+	}
+	f.line("name", "Name of the reservation", &r.Name).required().hint(nameHint)
+	number(f, "seats", "Seats", &r.Seats).required().hint(either(i >= 0, "0 ends the reservation.", ""))
+	f.list("users", "For these people", &r.Users).hint("One on each line.")
+	f.list("domains", "For these domains", &r.Domains)
+	f.list("groups", "For these groups", &r.Groups)
+	return v.replacing(f, x, func() error {
+		product := d.Products[name]
+		switch {
+		case i < 0:
+			product.Reservations = append(product.Reservations, r)
+		case r.Seats == 0:
+			product.Reservations = slices.Delete(product.Reservations, i, i+1)
+		default:
+			product.Reservations[i] = r
+		}
+		d.Products[name] = product
+		return nil
+	}), nil
+}

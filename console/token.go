@@ -1,0 +1,72 @@
+package console
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+)
+
+func tokensPage(v *visit) (*page, error) {
+	a, err := v.api.Tokens(v.ctx, client.NumberPage{After: v.after("after"), Limit: pageRows}, local)
+	if err != nil {
+		return nil, err
+	}
+	p := &page{Title: "Tokens", Lead: "A token lets a person or a program in, with a role.", Actions: v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"})}
+	s := p.table("All tokens", "There is no token yet.", "Name", "In the audit trail", "Role", "Only for", "Last used", "Ends", "")
+	for _, x := range a.Value.Tokens {
+		scope := joined(", ", x.Site, either(x.Instance > 0, fmt.Sprint("instance ", x.Instance), ""), some(x.Pools), x.User, either(x.ReadOnly, "reading", ""))
+		s.add(x.Name, fmt.Sprint("token-", x.ID), string(x.Role), scope, v.momentOr(x.Used, "not yet"), v.momentOr(x.Expires, "never"),
+			v.offer(fsm.MayMakeTokens, link{Text: "Revoke", To: address("cluster", "tokens", x.ID, "revoke"), Of: x.Name}))
+	}
+	s.Actions = paging(v, "after", a.Value.Next)
+	return p, nil
+}
+
+func createToken(v *visit) (*form, error) {
+	var x apiv1.TokenCreation
+	f := &form{Title: "Create a token", Verb: "Create the token", Back: "/cluster/tokens"}
+	f.line("name", "Name", &x.Name).required().hint(nameHint)
+	f.choice("role", "Role", (*string)(&x.Role), "client", "instance", "site-operator", "auditor", "operator", "vendor").
+		hint("A client takes seats. An instance keeps its accounts. A site-operator manages one site. An auditor reads everything. An operator manages everything. A vendor loads contracts.")
+	f.lastDay("expires", "Valid until", v.zone, &x.Expires).hint("Empty: it does not end.")
+	f.heading("For a client")
+	f.list("pools", "Pools", &x.Pools).about(apiv1.CodePoolNotFound).hint("One on each line.")
+	f.line("user", "Only for this person", &x.User)
+	f.heading("For an instance")
+	number(f, "instance", "Number of the instance", &x.Instance).about(apiv1.CodeInstanceNotFound)
+	f.tick("read_only", "It may only read", &x.ReadOnly)
+	f.heading("For a site-operator")
+	f.line("site", "Site", &x.Site)
+	f.do = func(ctx context.Context) (string, error) {
+		a, err := v.api.CreateToken(ctx, x)
+		if err == nil {
+			f.result = &page{
+				Title: "Token " + x.Name + " is created", Lead: "Copy it now. It is shown only this once.",
+				Actions: []link{{Text: "Back to the tokens", To: f.Back}}, Copy: &field{Label: "Token", Value: a.Value.Token},
+			}
+		}
+		return "", err
+	}
+	return f, nil
+}
+
+func revokeToken(v *visit) (*form, error) {
+	return &form{
+		Title: "Revoke this token?", Verb: "Revoke", Back: "/cluster/tokens", atOnce: true,
+		try: func(dry context.Context) ([]string, error) {
+			a, err := v.api.RevokeToken(dry, v.id())
+			if err != nil {
+				return nil, err
+			}
+			own := v.who.Token != nil && v.who.Token.ID == v.id()
+			return []string{fmt.Sprintf("Whoever uses token %s (%s) is locked out at once.%s", a.Value.Name, a.Value.Role, either(own, " You have signed in with it yourself.", ""))}, nil
+		},
+		do: func(ctx context.Context) (string, error) {
+			_, err := v.api.RevokeToken(ctx, v.id())
+			return "The token is revoked.", err
+		},
+	}, nil
+}

@@ -1,0 +1,211 @@
+//go:build browser
+
+package e2e
+
+import (
+	"flag"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// overviewPicture is for README.
+var overviewPicture = flag.String("overview", "", "save a picture of the overview in this file")
+
+// manager has signed in as an operator, and loaded a contract from a file.
+func manager(t *testing.T, c *Cluster, n *Node, contract string) *browser {
+	t.Helper()
+	b := newBrowser(t).signIn(n, c.tokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
+	b.sees("No contract is loaded").click("Load a contract").fill("File", c.write("sent.contract", c.sign(contract))).click("Load the contract").sees("Nothing has changed yet")
+	if a, err := c.http.Contracts(t.Context(), client.ContractPage{}); err != nil || len(a.Value.Contracts) > 0 {
+		t.Fatalf("after the dry run: %v, %v", a, err)
+	}
+	return b.click("Confirm: Load the contract").sees("The contract is loaded")
+}
+
+func (b *browser) createInstance(name, users string) *browser {
+	b.t.Helper()
+	return b.click("Instances", "Create an instance").fill("Name", name, "Users in primary", users).click("Create the instance")
+}
+
+func (b *browser) startPool() *browser {
+	b.t.Helper()
+	return b.click("Create the pool", "Start giving out seats", "Confirm: Start giving out seats")
+}
+
+// Without JavaScript, and the leader dies in the middle.
+func TestBrowserThemis(t *testing.T) {
+	c := startCluster(t, setup{})
+	first := c.Leader()
+	b := manager(t, c, first, contractYAML("themis", 1, 30)).withoutScripts()
+	key := b.createInstance("Bordeaux", "15").click("License key").value("License key")
+	b.createInstance("Lyon", "10").createInstance("Paris", "5")
+	b.createInstance("Nantes", "one").complains("Users in primary", "whole number")
+	b.fill("Users in primary", "1").click("Create the instance").complains("Users in primary", "0")
+	if got := b.value("Name"); got != "Nantes" {
+		t.Errorf("the form has forgotten the name: %q", got)
+	}
+	b.fill("Name", "Le Havre").click("Create the instance").complains("Name", "Le Havre")
+	b.must(c.http.Activate(t.Context(), key, apiv1.Quantities{"primary": 12}))
+
+	other := c.Follower()
+	b.open(other.URL()).click("Instances", "Bordeaux", "Change").fill("Users in primary", "10").click("Save").sees("Nothing has changed yet", "2 accounts must go")
+	killed := c.Leader()
+	if killed == other {
+		killed = first // a busy machine has caused an election
+	}
+	killed.Kill()
+	b.click("Confirm: Save").sees("Bordeaux is changed", "12 of 10", "reports only their number")
+	b.click("Overview").sees("things need you", "2 accounts must go", "Server "+killed.id+" is away")
+	b.click("See what to do: " + killed.id).sees("2 of 3 voters are well")
+	b.click("Instances", "Lyon", "Remove").sees("gets back 10 users").click("Confirm: Remove the instance")
+	b.createInstance("Nantes", "15").click("Contracts", "themis").sees("30 of 30")
+}
+
+func TestBrowserClaromentis(t *testing.T) {
+	c := startCluster(t, setup{})
+	b := manager(t, c, c.Follower(), contractYAML("intranet", 1, 3)+"  extranet: 5\n").createInstance("portal", "3")
+	b.click("Import a list").fill("File", c.write("twice.csv", "name,area\nann,primary\nann,primary\n")).click("Import").complains("File", "Line 3")
+	b.fill("File", c.write("staff.csv", "\ufeffName;Area\r\nann;primary\r\nbob;primary\r\nZoë;primary\r\n")).click("Import").sees("3 active").click("Confirm: Import")
+	b.sees("3 of 3", "Area primary is full").click("Add an account").fill("Name", "dan").click("Add the account").complains("Area", "3")
+	b.click("Cancel", "Import a list").fill("File", c.write("more.csv", "name,area\nann,primary\ndan,primary\n"), "Treat it like a directory", "on")
+	b.click("Import").sees("1 added as blocked").click("Confirm: Import").sees("dan primary blocked")
+	b.downloads("Download the list", "account state", "Zoë", "No")
+	b.click("Block: bob", "Confirm: Block", "Unblock: dan", "Confirm: Unblock", "Delete: bob", "Confirm: Delete").sees("dan primary active", "not bob primary")
+	b.types("Find an account", "zo").sees("Zoë", "not ann primary")
+
+	b.click("Ask for more: primary").fill("How many?", "4").click("Send the request").complains("How many?", "5")
+	b.fill("How many?", "5").click("Send the request").sees("5 more users in primary", "none yet")
+	b.click("Ask for more").fill("What do you need?", "users in primary", "How many?", "2", "Move them from another area?", "extranet").click("Send the request")
+	b.click("Withdraw: 2 users moved from extranet to primary", "Withdraw").sees("withdrawn")
+	b.click("Contracts", "Load a contract").fill("Or paste its text", "Dear customer").click("Load the contract").complains("Or paste its text", "signed document")
+	b.fill("Or paste its text", c.sign(contractYAML("intranet", 2, 8)+"  extranet: 5\nanswers: [1]\n")).click("Load the contract").sees("8 users instead of 3")
+	b.click("Confirm: Load the contract").sees("answered by revision 2")
+	b.click("Change the address").fill("E-mail address", "it").click("Save").complains("E-mail address", "address")
+	b.fill("E-mail address", "it@acme.example").click("Save").sees("go to it@acme.example")
+	b.click("Audit").fill("Person", "Bob").click("Find").sees("block account bob", "delete account bob", "not dan")
+}
+
+func TestBrowserNitroLM(t *testing.T) {
+	id := startOpenID(t)
+	c := startCluster(t, id.setup())
+	b := manager(t, c, c.Follower(), contractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
+	b.click("Create a pool").fill("Name", "ab", "Seats", "11").click("Create the pool").complains("Lend a", "at least one product")
+	b.fill("Lend a", "on", "Lend b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").click("Create the pool").complains("Days for which a may be borrowed", "3650")
+	b.fill("Days for which a may be borrowed", "7").click("Create the pool").complains("Seats", "10")
+	b.fill("Seats", "10", "People who may wait", "9", "Seconds to take a seat that is offered", "600", "Valid until", "2090-06-30").startPool().sees("until 1 Jul 2090, 00:00", "Europe/Paris", "for 7 days")
+	b.click("Who may use it", "Change: the whole pool").fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "no domain")
+	b.fill("Allowed domains", "acme.example", "Allowed addresses", "guest@other.example").click("Save")
+	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {
+		b.fill("Person", user).click("Would they get a seat?").sees(answer + ", " + user)
+	}
+	b.click("Reserve seats").fill("Product", "b", "Name of the reservation", "night", "Seats", "2", "For these groups", "batch").click("Save").sees("night b 2 batch")
+	b.click("Change: night").fill("Seats", "0").click("Save").sees("No seats are reserved")
+
+	b.click("Back to the pool")
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Client: "home-pc", Count: 3}, "")
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "bob@acme.example"}, apiv1.CodeCapReached)
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example", Client: "=1+1", Count: 6}, "")
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example"}, "")
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "cid@acme.example", Queue: true}, "")
+	b.sees("10 of 10 seats in use", "1 cid@acme.example").types("Find a person or machine", "home").sees("ann@", "not bob@")
+	b.click("Overview").sees("Pool ab is full. 1 person waits, first cid@acme.example")
+	b.click("Reports", "Idle seats").sees("has since taken a seat on ws").downloads("Download as a spreadsheet", "=1+1")
+	b.click("End: bob@acme.example on =1+1").sees("loses b (6 seats)").fill("Reason", "went home").click("Confirm: End the seat").sees("a seat is offered")
+	b.click("Who was refused").sees("not ann@").click(b.eval(`document.querySelector("td a.button").ariaLabel`)).sees("Why bob@acme.example was refused", "3 of 3")
+	b.click("Would it work now?").sees("No, bob@acme.example")
+	b.click("Audit").fill("Person", "bob@acme.example").click("Find", "2").sees("end a seat", "take a seat")
+	b.click("Reports", "Usage").sees("ab 10").click("ab").downloads("Download as a spreadsheet", "Time (Europe/Paris)", "10")
+	b.click("Reports", "Refusals").sees("cap reached 1 1").click("Reports", "Forecast").sees("No whole day")
+	b.click("Reports", "What if").fill("Pool", "ab", "Also try this many seats", "8").click("Show").sees("8 -2 5", "20 10 5")
+	b.click("Pools", "ab", "Who may use it", "Change: a").fill("Addresses that are kept out", "ann@acme.example").click("Save").sees("Nothing has changed yet", "in use: ann@")
+
+	// ann has no role. She has left a program open at home, and waits for it at her desk.
+	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Queue: true}, "")
+	id.signsIn(t, "ann", "staff", nil)
+	b.click("Sign out", "Sign in with your company account").sees("You have 3 seats", "not bob", "not Pools")
+	b.click("Stop waiting: a", "Stop waiting").sees("You wait for nothing")
+	b.click("What is free").sees("a ab no seat is free", "b ab a seat is free")
+	b.click("My seats", "Give back: a on home-pc", "Confirm: Give back").sees("You have no seat")
+}
+
+func TestBrowserREVEN(t *testing.T) {
+	c := startCluster(t, setup{})
+	n := c.Follower()
+	b := manager(t, c, n, contractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
+	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Lend team", "on", "Most seats of team", "1", "Lend mono", "on", "Most seats of mono", "2").startPool()
+	for _, x := range [][3]string{{"ann", "team", "A"}, {"bob", "team", "A"}, {"eve", "mono", "B"}, {"fay", "mono", "C"}} {
+		c.takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
+	}
+	// The rest is up to whoever looks after Lyon.
+	b.click("Cluster", "Tokens", "Create a token").fill("Name", "lyon", "Role", "site-operator").click("Create the token").complains("Site", "needs one")
+	lyon := b.fill("Site", "lyon").click("Create the token").value("Token")
+	b.click("Sign out").signIn(n, lyon).sees("not Cluster", "not Contracts").click("reven").sees("A team 2", "B mono 1", "C mono 1").click("Who may use it")
+	for _, x := range [][3]string{{"team", "A", "Yes"}, {"mono", "B", "No"}, {"mono", "C", "No"}, {"mono", "D", "No"}} {
+		b.fill("Person", "hal", "Product", x[0], "Project, if any", x[1]).click("Would they get a seat?").sees(x[2] + ", hal")
+	}
+	b.click("Back to the pool", "End: fay on ws", "Confirm: End the seat", "Convert: A", "Convert").complains("New token", "2")
+	b.click("Cancel", "End: bob on ws", "Confirm: End the seat", "Convert: A", "Convert").sees("A mono 1")
+	c.takes(apiv1.Checkout{Pool: "reven", User: "hal", Product: "team", Project: "D"}, "")
+	b.sees("D team 1").click("Change").fill("Note", "For analysts.").click("Save").sees("Pool reven is changed", "For analysts.")
+	b.click("Stop giving out seats", "Confirm: Stop giving out seats", "Delete").sees("3 seats in use").click("Confirm: Delete").sees("No pool is found")
+	b.click("Instances", "Create an instance").fill("Name of the contract", "reven").click("Continue")
+	b.fill("Name", "lab", "Area", "primary", "Users in that area", "2").click("Create the instance").sees("0 of 2")
+}
+
+func TestBrowserCluster(t *testing.T) {
+	// A restore needs the leader, which therefore must stay on a busy machine.
+	c := startCluster(t, setup{set: map[string]string{"raft.heartbeat_timeout": "3s", "raft.election_timeout": "3s"}})
+	c.putContract("acme", 30)
+	n := c.Follower()
+	b := newBrowser(t).open(n.URL()+"/cluster").types("Token", token)
+	b.load(chromedp.KeyEvent("\t\r")).sees("The leader is " + c.Leader().id)
+	saved := c.write("saved.backup", string(b.download("Download a backup")))
+	b.click("Change the settings").fill("First warning at this percentage of use", "5").click("Save").complains("First warning at this percentage of use", "20")
+	b.fill("First warning at this percentage of use", "70").click("Save").sees("percentage of use 70")
+	b.click("Restore a backup", "Go on at "+c.Leader().id).fill("File", c.path("token")).click("Restore").complains("File", "damaged")
+	b.fill("File", saved).click("Restore").sees("is lost").click("Confirm: Restore").sees("percentage of use 80")
+
+	old := b.click("Keys").eval(`document.querySelectorAll("tbody")[1].querySelector("td").textContent`)
+	b.click("Replace: the signing key", "Replace the key", "Retire: "+old, "Confirm: Retire the key").sees("not " + old)
+	c.tokenFor(apiv1.TokenCreation{Name: "visitor", Role: "auditor"})
+	b.click("Cluster", "Tokens", "Revoke: visitor", "Confirm: Revoke").sees("There is no token")
+	b.click("Overview").sees("Nothing needs you")
+	// These nodes have no mail server.
+	b.must(c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: "it@acme.example"}))
+	b.sees("A message to it@acme.example could not be delivered").click("See the messages", "Send again: message 1", "Send again").sees("on its way")
+
+	b.open(n.URL()).createInstance("Bordeaux", "15")
+	c.Kill(slices.DeleteFunc(c.up(), func(other *Node) bool { return other == n })...)
+	b.sees("You see what it knew", "0 of 15").click("Overview").sees("can't find out how the other sites are").click("Instances")
+	n.Stop()
+	b.sees("This server does not answer. You see what it said at", "Bordeaux")
+}
+
+func TestBrowserOverview(t *testing.T) {
+	c := startCluster(t, setup{})
+	b := newBrowser(t)
+	b.must(c.http.PutContract(t.Context(), c.sign("id: acme\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: "+time.Now().AddDate(0, 0, 21).Format(time.DateOnly)+
+		"\nproducts:\n  modeller: {model: floating, quantity: 20}\n  editor: {model: floating, quantity: 30}\n  solver: {model: floating, quantity: 10}\n")))
+	for _, x := range []struct {
+		pool, product string
+		size, used    uint64
+	}{{"cad", "modeller", 20, 20}, {"design", "editor", 30, 16}, {"simulation", "solver", 10, 3}} {
+		b.must(c.http.CreatePool(t.Context(), apiv1.PoolDefinition{Name: x.pool, Contract: "acme", Size: x.size, QueueLimit: 9, Products: map[string]apiv1.PoolProduct{x.product: {}}}))
+		b.must(c.http.ActivatePool(t.Context(), x.pool))
+		c.takes(apiv1.Checkout{Pool: x.pool, Product: x.product, User: "bob@acme.example", Count: x.used}, "")
+	}
+	c.takes(apiv1.Checkout{Pool: "cad", Product: "modeller", User: "ann@acme.example", Queue: true}, "")
+	b.open(c.nodes[0].URL()+"/sign-in?token="+token).sees("things need you", "Its renewal is not loaded", "16 of 30", "Europe/Paris")
+	if size := inBrowser(b, chromedp.Evaluate[int](`performance.getEntries().filter(e => e.initiatorType !== "fetch").reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`)); size < 5000 || size > 100_000 {
+		t.Errorf("the first page has %d bytes", size)
+	}
+	if *overviewPicture != "" {
+		b.picture(*overviewPicture)
+	}
+}

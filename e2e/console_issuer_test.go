@@ -1,0 +1,98 @@
+package e2e
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/pem"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func (p *openID) setup() setup {
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.Certificate().Raw})
+	return setup{
+		prepare: func(n *Node) { n.c.write("id-ca.pem", string(authority)) },
+		set:     map[string]string{"oidc.issuer": p.URL, "oidc.audience": "licet", "oidc.ca": "id-ca.pem", "oidc.roles": yamlList([]string{"operator ops"})},
+	}
+}
+
+// signsIn has the issuer take every browser for a subject. It insists on PKCE. Its code is the request that it answers.
+func (p *openID) signsIn(t *testing.T, subject, group string, more map[string]any) {
+	p.browsers.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/auth" {
+			http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+url.Values{"state": {r.FormValue("state")}, "code": {r.URL.RawQuery}}.Encode(), http.StatusFound)
+			return
+		}
+		asked, _ := url.ParseQuery(r.FormValue("code"))
+		sum := sha256.Sum256([]byte(r.FormValue("code_verifier")))
+		w.Header().Set("Content-Type", "application/json")
+		if asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(sum[:]) || r.FormValue("client_id") != "licet" {
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"error":"invalid_grant"}`)
+			return
+		}
+		claims := map[string]any{"nonce": asked.Get("nonce")}
+		maps.Copy(claims, more)
+		fmt.Fprintf(w, `{"access_token":"unused","token_type":"Bearer","id_token":%q}`, p.token(t, subject, group, claims))
+	})))
+}
+
+func TestConsoleWithIssuer(t *testing.T) {
+	t.Parallel()
+	p := startOpenID(t)
+	c := consoleCluster(t, p.setup())
+	n := c.Follower()
+	for _, x := range []struct {
+		group   string
+		claims  map[string]any
+		altered string
+		status  int
+		words   string
+	}{
+		{"ops", map[string]any{"long": strings.Repeat("x", 5000)}, "", 200, "ann@acme.example · operator"},
+		{"ops", map[string]any{"long": strings.Repeat("x", 8000)}, "", 400, "fewer groups"},
+		{"staff", nil, "", 200, "You have 2 seats"},
+		{"staff", map[string]any{"email_verified": false}, "", 403, "no role"},
+		{"ops", map[string]any{"aud": "other"}, "", 401, "not one that"},
+		{"ops", nil, "state", 401, "not begun in this browser"},
+		{"ops", nil, "nonce", 401, "another sign-in"},
+		{"ops", nil, "code_challenge", 401, "invalid_grant"},
+	} {
+		p.signsIn(t, "ann", x.group, x.claims)
+		v := newVisitor(n)
+		v.Transport = p.Client().Transport
+		v.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
+			if q := r.URL.Query(); q.Has(x.altered) {
+				q.Set(x.altered, "another")
+				r.URL.RawQuery = q.Encode()
+			}
+			return nil
+		}
+		v.wants(x.status, x.words, "/sign-in/issuer", "")
+	}
+
+	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + p.token(t, "Ann", "staff", nil)}
+	for _, x := range []struct {
+		args  string
+		code  int
+		words string
+	}{
+		{"mine", 0, `(?m)^3 .*of-paris`},
+		{"mine --free", 0, "of-lyon +cad +no +2 +1"},
+		{"mine --return 2", 3, "not yours"},
+		{"lease list", 3, "no role"},
+		{"mine --leave 1", 0, "Ticket 1 is gone"},
+		{"mine --return 1", 0, "Lease 1 has ended"},
+		{"mine --return 1", 0, "had ended before"},
+		{"mine --free", 0, "of-lyon +cad +yes +1 +0"},
+	} {
+		if code, out, errs := runLicet(t, env, strings.Fields(x.args)...); code != x.code || !regexp.MustCompile(x.words).MatchString(out+errs) {
+			t.Errorf("licet %s: exit code %d: %s%s", x.args, code, out, errs)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package fsm
+
+import "github.com/licet/licet/fsm/fsmpb"
+
+// SeatsOf returns up to limit leases and tickets of a person in the pools that count, by pool. Users are the spellings of the name (rule N1).
+// It costs a lookup for each pool, however many leases there are.
+func (v *View) SeatsOf(users []string, counts func(pool string) bool, limit int) (leases []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus) {
+	f := LeaseFilter{Users: normalList(users), Limit: limit}
+	v.pools.rows.Scan(func(name string, p *Pool) bool {
+		if !counts(name) {
+			return true
+		}
+		for _, l := range v.leasesOf(p, &f) {
+			if _, refusal := v.lease(l.ID); refusal == nil && len(leases) < limit {
+				leases = append(leases, v.statusOf(l))
+			}
+		}
+		for _, user := range f.Users {
+			tickets = append(tickets, v.ticketsOfUser(p, user, limit-len(tickets))...)
+		}
+		return true
+	})
+	return leases, tickets
+}
+
+func (v *View) ticketsOfUser(p *Pool, user string, limit int) (list []*fsmpb.TicketStatus) {
+	from := userTicket{p.ID, hash64(user), 0}
+	v.ticketUsers.keys.Ascend(from, func(k userTicket) bool {
+		if k.pool != from.pool || k.user != from.user || len(list) >= limit {
+			return false
+		}
+		if x, refusal := v.ticket(k.id); refusal == nil && x.Ask.User == user {
+			list = append(list, v.ticketStatus(x))
+		}
+		return true
+	})
+	return list
+}
+
+// Holder is what a command must show for a lease or else a ticket; nil if there is none. A node uses it for whoever may act without the handle.
+func (v *View) Holder(lease, ticket uint64) []byte {
+	if l, ok := v.leases.get(lease); ok {
+		return l.Holder[:]
+	}
+	if t, ok := v.tickets.get(ticket); ok {
+		return t.Ask.Holder
+	}
+	return nil
+}
