@@ -180,12 +180,12 @@ func (f *form) document(kind string, codes ...apiv1.Code) func() (string, error)
 			used, file, chosen.Value = typed, []byte(pasted), ""
 		}
 		used.about(append(codes, apiv1.CodeDocumentInvalid)...)
-		if len(file) == 0 {
-			return "", wrong(used.Name, "Choose the file that the vendor sent, or paste its text.")
-		}
 		document, err := signed.Received(string(text.Decode(file)), kind)
 		if err != nil {
 			return "", wrong(used.Name, "%s", sentence(err.Error()))
+		}
+		if !strings.HasPrefix(document, "licet-") {
+			return "", wrong(used.Name, "Choose the signed document that the vendor sent, or paste its text. It has a line that begins with %s.", kind)
 		}
 		return document, nil
 	}

@@ -58,7 +58,7 @@ func (v *visit) fill(f *form) (*page, error) {
 	p := &page{Title: f.Title, Lead: f.Lead, Form: f}
 	f.ID = rand.Text()
 	if v.r.Method != http.MethodPost {
-		if f.atOnce {
+		if f.atOnce && !v.cutOff {
 			return p, f.dryRun(v.ctx)
 		}
 		return p, nil

@@ -42,7 +42,7 @@ func instanceState(x apiv1.Instance) string {
 // excess says in which areas an instance has too many accounts.
 func excess(x apiv1.Instance) (list []string) {
 	for _, name := range sorted(x.Areas) {
-		if area := x.Areas[name]; area.MustRemove > 0 && x.State != apiv1.InstanceStateRemoved {
+		if area := x.Areas[name]; area.MustRemove > 0 {
 			list = append(list, fmt.Sprintf("%s must go: %s has %d active in %s, and may have %d.", count(area.MustRemove, "account"), x.Name, activeIn(area), name, area.Allocation))
 		}
 	}
@@ -65,9 +65,6 @@ func instancePage(v *visit) (*page, error) {
 	}
 	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
 	p.Lead = joined(" ", fmt.Sprintf("Instance %d of contract %s is %s.", x.Serial, x.Contract, instanceState(x)), x.Note)
-	if x.State == apiv1.InstanceStateRemoved {
-		return p, nil
-	}
 	for _, words := range excess(x) {
 		p.note("fail", nil, "%s", words)
 	}

@@ -57,6 +57,8 @@ func (v *visit) serve(x route) (*page, error) {
 		return nil, err
 	case x.right != "" && !v.may(x.right):
 		return nil, refuse(http.StatusForbidden, "Your role does not allow this. Ask whoever looks after the licenses.")
+	case v.r.PathValue("id") != "" && v.id() == 0:
+		return nil, errNoPage
 	case x.page != nil:
 		return x.page(v)
 	}
@@ -126,7 +128,7 @@ func (v *visit) linked(right fsm.Right, name, to string) cell {
 	return cell{Text: name}
 }
 
-// id is the number in the path. What is no number is 0, which the API refuses.
+// id is the number in the path. What is no number is 0.
 func (v *visit) id() uint64 {
 	n, _ := strconv.ParseUint(v.r.PathValue("id"), 10, 64)
 	return n

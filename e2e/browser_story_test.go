@@ -173,6 +173,9 @@ func TestBrowserCluster(t *testing.T) {
 
 	old := b.click("Keys").eval(`document.querySelectorAll("tbody")[1].querySelector("td").textContent`)
 	b.click("Replace: the signing key", "Replace the key", "Retire: "+old, "Confirm: Retire the key").sees("not " + old)
+	mustRun(t, "vendor", "keygen", "--dir", c.path("second"))
+	mustRun(t, "vendor", "endorse", "--key", c.path("vendor.key"), "--adds", c.path("second/vendor.pub"), "--name", "reseller", "--out", c.path("statement"))
+	b.click("Add or revoke a key").fill("File", c.path("statement")).click("Apply the statement", "Confirm: Apply the statement").sees("reseller in force")
 	c.tokenFor(apiv1.TokenCreation{Name: "visitor", Role: "auditor"})
 	b.click("Cluster", "Tokens", "Revoke: visitor", "Confirm: Revoke").sees("There is no token")
 	b.click("Overview").sees("Nothing needs you")
