@@ -25,7 +25,7 @@ type route struct {
 
 // write tells whether the route takes a request id and a dry run.
 func (r route) write() bool {
-	return r.method != "GET" && !strings.HasPrefix(r.path, "/v1/cluster/") && r.path != "/v1/checkouts/explain" && r.path != "/v1/restore"
+	return r.method != "GET" && !strings.HasPrefix(r.path, "/v1/cluster/") && r.path != "/v1/checkouts/explain" && r.path != "/v1/restore" && !strings.HasSuffix(r.path, "/logins")
 }
 
 // routes are all of them; TestRoutesComplete holds that against the node's own document.

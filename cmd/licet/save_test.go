@@ -97,6 +97,11 @@ func TestSaveIntoAPipe(t *testing.T) {
 	if err := save(ctx, pipe, []byte("new"), secretMode); err == nil || !strings.Contains(err.Error(), "deadline") {
 		t.Errorf("without a reader: %v", err)
 	}
+	// Another pipe: the attempt that was given up still waits at the first, and would end its reader's input.
+	pipe += "-with-reader"
+	if err := unix.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	got := make(chan string, 1)
 	go func() {
 		text, err := os.ReadFile(pipe)
