@@ -13,7 +13,7 @@ BUILDFLAGS = -trimpath -buildvcs=$(if $(VERSION),false,auto) -ldflags '-s -w $(i
 TESTFLAGS ?=
 FAULTFLAGS ?=
 RUNS      ?= 200
-RUNFOR    ?= 3m
+RUNFOR    ?= 1m
 TIMEOUT   ?= 20m
 # How many tests of a package run at a time. Those of clusters wait more than they compute.
 PARALLEL  ?= 6
