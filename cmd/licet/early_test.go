@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -15,7 +16,9 @@ import (
 )
 
 // A machine's clock can be behind when it starts, so that certificates are not valid yet: the node waits for the clock to be set.
-func TestNodeWaitsForItsCertificate(t *testing.T) {
+func TestNodeWaitsForItsCertificate(t *testing.T) { synctest.Test(t, waitsForItsCertificate) }
+
+func waitsForItsCertificate(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name) }
 	authority, err := transport.NewAuthority("test", transport.Validity{For: 2 * time.Hour})
