@@ -5,7 +5,7 @@ version: "2"
 
 run:
   timeout: 20m
-  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, vuln, ldap, browser]
+  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, vuln, ldap, browser, size]
 
 linters:
   default: none

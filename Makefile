@@ -3,7 +3,10 @@
 
 # Raft and memberlist send their metrics to github.com/hashicorp/go-metrics only with this tag.
 TAGS := hashicorpmetrics
-export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS))
+# With -trimpath everywhere, tests and the program share what is compiled.
+export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath)
+# The linter's cache holds paths, which would be wrong in another clone.
+export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
 # The last release and the commits since; before the first release the program names its commit itself.
 VERSION ?= $(patsubst v%,%,$(shell git describe --tags --match 'v[0-9]*' --dirty 2>/dev/null))
@@ -36,7 +39,7 @@ UNIT     = $(filter-out $(E2E),$(PACKAGES))
 BIN := $(CURDIR)/.bin
 
 .DEFAULT_GOAL := build
-.PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million cover vuln formats promises runbook openssl prometheus ldap browser console-picture upgrade \
+.PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser console-picture upgrade \
          image docker-up docker-down docker-test manifests package package-test reproducible vagrant-up ci clean
 
 help: ## list the targets
@@ -89,7 +92,7 @@ $(BIN)/sim.test:
 	fi
 
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
-BUSY := TestAuditCopies|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
+BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # It leaves these out: they take longest, and one thing happens after the other.
 CALM := TestBadInput|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
@@ -135,6 +138,9 @@ hostile: ## measure a well-behaved client beside hostile ones; for a machine tha
 
 million: ## measure three nodes with a million live leases: minutes, and 4 GB of memory
 	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
+
+size: ## compare a node of the usual size with one of ten times that; HISTORY=10 gives that one five million rows
+	go test -tags '$(TAGS) size' -run '^TestSize$$' -count=1 -v -timeout 60m ./e2e -longer $(or $(HISTORY),1)
 
 cover: ## test with coverage, across packages, into cover.out
 	go test -timeout $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out $(UNIT)

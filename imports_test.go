@@ -75,8 +75,12 @@ var rules = map[string]rule{
 		ours: []string{"fsm/...", "text"}, others: []string{"google.golang.org/protobuf/..."},
 		why: "the audit trail is verified offline, without a node",
 	},
+	"pace": {
+		ours: nothing, others: nothing,
+		why: "whatever takes long can be paced, so it knows none of it",
+	},
 	"report": {
-		ours: []string{"fsm/..."}, others: []string{"google.golang.org/protobuf/proto"},
+		ours: []string{"fsm/...", "text", "trail"}, others: []string{"google.golang.org/protobuf/proto"},
 		why: "reports are computed from rows, wherever these come from, without a node or a clock",
 	},
 	"backup": {
@@ -84,7 +88,7 @@ var rules = map[string]rule{
 		why: "a backup is read and verified offline, without a node",
 	},
 	"cluster": {
-		ours: []string{"backup", "fsm/...", "metrics", "names", "text", "transport", "trail", "cluster/clusterpb"},
+		ours: []string{"backup", "fsm/...", "metrics", "pace", "names", "text", "transport", "trail", "cluster/clusterpb"},
 		why:  "the node knows the state machine and the port, and neither its API nor its configuration",
 	},
 	"cluster/clusterpb": {
@@ -96,7 +100,7 @@ var rules = map[string]rule{
 		why: "the port carries Raft and RPC without knowing either",
 	},
 	"api": {
-		ours: []string{"accounts", "fsm/...", "api/apiv1", "names", "text"}, others: []string{
+		ours: []string{"accounts", "fsm/...", "api/apiv1", "pace", "report", "trail", "names", "text"}, others: []string{
 			"github.com/go-json-experiment/json/jsontext", "github.com/hashicorp/go-hclog", "github.com/hashicorp/golang-lru/v2/simplelru", "github.com/oklog/ulid/v2", "golang.org/x/time/rate", "google.golang.org/protobuf/...",
 			otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/trace",
 		},
@@ -124,7 +128,7 @@ var rules = map[string]rule{
 		why:    "the console is a client, not a back door: it knows neither the node nor the inside of the API",
 	},
 	"report/remote": {
-		ours: []string{"api/apiv1", "client", "fsm/...", "names", "report", "text"}, others: nothing,
+		ours: []string{"api/apiv1", "client", "fsm/...", "names", "report", "text", "trail"}, others: nothing,
 		why: "the command line and the console read a cluster for reports in the same way, through its API",
 	},
 	"sheet": {
@@ -148,17 +152,21 @@ var rules = map[string]rule{
 		why: "files are read the same way by nodes, the command line and clients",
 	},
 	"node": {
-		ours: []string{"accounts", "api/...", "backup", "cluster/...", "fsm/...", "metrics", "names", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "cluster/...", "fsm/...", "metrics", "pace", "report", "names", "text", "trail", "transport"},
 		why:  "the interface and the cluster know nothing of each other; this is where they meet",
 	},
 	"cmd/licet": {
-		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "notify", "report/...", "sheet", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
 		why:  "the program wires the packages together, and no test of theirs",
 	},
 	"examples": example, "examples/intranet": example, "examples/dashboard": example,
 	"e2e": {
 		ours: []string{"api/apiv1", "client", "e2e/history", "fsm/signed"},
 		why:  "a black-box test that knew the server's inside would not be one",
+	},
+	"e2e/fill": {
+		ours: []string{"backup", "cluster/...", "config", "fsm/...", "metrics", "names", "pace", "text", "trail", "transport"},
+		why:  "history is made by a node's own code, without the time that HTTP takes",
 	},
 	"e2e/history": {
 		ours: []string{"fsm/..."}, others: []string{"github.com/anishathalye/porcupine"},

@@ -52,7 +52,7 @@ func TestRefusals(t *testing.T) {
 		"an old workbook":         {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", 0, "(.xls)"},
 		"a LibreOffice document":  {string(packed(t, map[string]string{"mimetype": "", "content.xml": "application/vnd.oasis.opendocument.spreadsheet"})), 0, "ZIP"},
 		"a web page called .xls":  {"\ufeff <html><table>", 0, "HTML"},
-		"more than a list may be": {"name,area\n" + strings.Repeat("ann,primary\n", fsm.MaxListed+1), 0, "50001 accounts are more than the 50000"},
+		"more than a list may be": {"name,area\n" + strings.Repeat("ann,primary\n", fsm.MaxListed+1), 0, "250001 accounts are more than the 250000"},
 	} {
 		list, err := Read([]byte(test.file))
 		var faults Faults
@@ -144,8 +144,8 @@ func TestCost(t *testing.T) {
 			return float64(after.TotalAlloc - before.TotalAlloc)
 		}
 		cost(10)
-		if short, long := cost(fsm.MaxListed/10), cost(fsm.MaxListed); long > 12*short {
-			t.Errorf("%s: %d accounts take %.1f times the memory of a tenth of them", name, fsm.MaxListed, long/short)
+		if short, long := cost(fsm.MaxInline/10), cost(fsm.MaxInline); long > 12*short {
+			t.Errorf("%s: %d accounts take %.1f times the memory of a tenth of them", name, fsm.MaxInline, long/short)
 		}
 	}
 }

@@ -78,7 +78,8 @@ func (s *service) exportAccounts(c *call) (*answer, error) {
 	if _, refused := v.Accounts(n, "", 1); refused != nil {
 		return nil, refusal(refused)
 	}
-	return ok(stream{"text/csv; charset=utf-8", func(w io.Writer) error { return writeAccounts(w, v, n) }}), nil
+	s.noteAccess(c, fsm.AccessAccounts, fmt.Sprint("instance ", n))
+	return ok(stream{"text/csv; charset=utf-8", func(w io.Writer) error { return writeAccounts(s.Node.Pacer().Writer(w), v, n) }}), nil
 }
 
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {

@@ -4,8 +4,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -34,11 +37,7 @@ func (s *service) importStaged(c *call) (*answer, error) {
 }
 
 func (s *service) decideImport(c *call, command *fsmpb.ImportAccounts) (*answer, error) {
-	var err error
-	if command.Staged, err = s.respelled(c, command.Serial, command.Staged); err != nil {
-		return nil, err
-	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}})
+	o, err := s.decideList(c, command.Serial, &command.Staged, &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}})
 	if err != nil {
 		return nil, err
 	}
@@ -74,14 +73,10 @@ func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, err
 	if areas := c.query.name("areas", checkAreas); areas != "" {
 		command.Areas = strings.Split(areas, ",")
 	}
-	err := c.query.done()
-	if err == nil {
-		command.Staged, err = s.respelled(c, command.Serial, command.Staged)
-	}
-	if err != nil {
+	if err := c.query.done(); err != nil {
 		return nil, err
 	}
-	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}})
+	o, err := s.decideList(c, command.Serial, &command.Staged, &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}})
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +90,44 @@ func (s *service) decideSync(c *call, command *fsmpb.SyncAccounts) (*answer, err
 		out.Results[i] = strings.ToLower(strings.TrimPrefix(fsmpb.SyncResult(b).String(), "SYNC_RESULT_"))
 	}
 	return ok(out), nil
+}
+
+// decideList decides an import or a sync. A staged list stays only for the real request after a dry run, for its
+// missing parts, for a sync that asks to be confirmed, and while the outcome is unknown: few lists can be staged at once.
+func (s *service) decideList(c *call, serial uint64, staged **fsmpb.StagedList, body *fsmpb.Body) (o *fsmpb.Outcome, err error) {
+	sent := *staged
+	if *staged, err = s.respelled(c, serial, sent); err == nil {
+		o, err = s.decide(c, body)
+	}
+	if sent == nil {
+		return o, err
+	}
+	keep := c.dryRun
+	if err != nil {
+		p := problemOf(err)
+		if p.status() >= http.StatusInternalServerError || p.code == apiv1.CodeForbidden {
+			return nil, err
+		}
+		keep = keep || slices.Contains([]apiv1.Code{apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing, apiv1.CodeIdempotencyMismatch}, p.code)
+	}
+	if keep {
+		s.dropLists(c, serial, respelledAs(sent))
+	} else {
+		s.dropLists(c, serial, respelledAs(sent), sent.Staging)
+	}
+	return o, err
+}
+
+// dropLists drops the staged lists that are there. If that fails, they go after an hour.
+func (s *service) dropLists(c *call, serial uint64, lists ...string) {
+	v, _, err := s.Node.Read(c.ctx, Read{})
+	for _, name := range lists {
+		if err == nil && len(v.Staged(serial, name)) > 0 {
+			beside := *c
+			beside.dryRun, beside.requestKey, beside.header = false, ulid.Make().String(), http.Header{}
+			_, err = s.decide(&beside, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}})
+		}
+	}
 }
 
 // checkAreas refuses what is no list of areas, separated by commas.
@@ -149,6 +182,9 @@ func (s *service) stageAccounts(c *call) (*answer, error) {
 	command := &fsmpb.StageAccounts{Serial: n, Staging: name, Part: uint32(part), Accounts: list} //nolint:gosec // G115: it was held to its bounds when it was read
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
 	if err != nil {
+		if p := problemOf(err); p.code == apiv1.CodeStagingLimitReached && !c.dryRun {
+			s.dropLists(c, n, name)
+		}
 		return nil, err
 	}
 	x := o.GetStaged()
@@ -178,8 +214,8 @@ func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
 	value, _ := f.take("accounts")
 	items, isList := value.([]any)
-	if !isList || len(items) < least || len(items) > fsm.MaxListed {
-		f.fault("accounts", "accounts: %d to %d are wanted in a list", least, fsm.MaxListed)
+	if !isList || len(items) < least || len(items) > fsm.MaxInline {
+		f.fault("accounts", "accounts: %d to %d are wanted in a list", least, fsm.MaxInline)
 		return nil
 	}
 	list := make([]*fsmpb.ListedAccount, 0, len(items))

@@ -202,6 +202,7 @@ func TestAccountRules(t *testing.T) {
 	area := &fsmpb.ListedAccount{Name: "a", Area: "support"}
 	f.send("POST", "/v1/instances/2/syncs/staged", stagedAs("twice", 1, both...)).want(409).refused(apiv1.CodeAccountTwice)
 	f.send("POST", "/v1/instances/2/syncs/staged", stagedAs("area", 1, area)).want(404).refused(apiv1.CodeAreaNotFound)
+	stage("area", `{"name":"a","area":"support","line":7}`)
 	p := f.send("POST", "/v1/instances/2/imports/staged", stagedAs("area", 1, area)).want(409).refused(apiv1.CodeImportRefused)
 	if got := fmt.Sprint(p.Rows); got != "[{area_not_found 7}]" {
 		t.Errorf("rows %s", got)
@@ -217,12 +218,13 @@ func TestAccountRules(t *testing.T) {
 	if !strings.Contains(p.Detail, "line 7001: name") {
 		t.Errorf("%s does not name the line", p.Detail)
 	}
+	stage("area", `{"name":"a","area":"support"}`)
 	for _, use := range []string{"imports", "syncs"} {
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("nothing", 1)).want(404).refused(apiv1.CodeStagingNotFound)
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("area", 2, area)).want(409).refused(apiv1.CodeStagingIncomplete)
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("area", 1)).want(409).refused(apiv1.CodeStagingMismatch)
 	}
-	for n := range fsm.MaxStagings - 3 {
+	for n := range fsm.MaxStagings - 2 {
 		stage(fmt.Sprint("s", n), `{"name":"a","area":"primary"}`)
 	}
 	f.do(request{method: "PUT", path: "/v1/instances/2/stagings/more/1", body: `{"accounts":[{"name":"a","area":"primary"}]}`}).want(409).refused(apiv1.CodeStagingLimitReached)

@@ -74,6 +74,8 @@ type service struct {
 	uses    uses
 	// backups has a place for each backup that is written.
 	backups chan struct{}
+	// readings has a place for each report, or search for a person, that is being made.
+	readings chan struct{}
 	// scrapes bounds those that are being answered.
 	scrapes chan struct{}
 	// profiles has a place for the one that is being taken.
@@ -139,7 +141,7 @@ func New(o Options) (*Handler, error) {
 	}
 	s := &service{
 		Options: o, drained: make(chan struct{}),
-		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), profiles: make(chan struct{}, 1),
+		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), readings: make(chan struct{}, maxReadings), profiles: make(chan struct{}, 1),
 	}
 	s.maxBody.Store(o.MaxBody)
 	s.limits.Store(newLimits(o.Rates))

@@ -1,9 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,13 +16,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/names"
+	"github.com/licet/licet/trail"
 )
 
 const (
 	// maxScan is how many rows one request looks at, so that a filter that fits none costs no more than a moment.
 	maxScan = 20_000
-	// scanRows is how many are taken at once.
-	scanRows = 1000
+	// scanRows is how many are taken at once: a block of the index.
+	scanRows = trail.Block
 	// maxRowBytes is how much rows of one page may hold before it ends, where they are given whole.
 	maxRowBytes = 4 << 20
 )
@@ -62,13 +66,16 @@ type auditScan struct {
 	whole bool
 	bytes int
 	read  func(after uint64, limit int) ([]*fsm.Write, error)
+	index *trail.Index
+	yield func() error
+	view  *fsm.View
 	// oldest and last are those of the view.
 	oldest, last uint64
 
 	rows    []*fsm.Write
 	missing []apiv1.AuditRange
 	// scanned is how many rows were looked at; begin and end are the first and the last of the part that was.
-	scanned    int
+	scanned    uint64
 	begin, end uint64
 }
 
@@ -76,7 +83,12 @@ type auditScan struct {
 func (s *auditScan) forward(after uint64) error {
 	s.begin, s.end = after+1, after
 	for s.end < s.last && s.scanned < maxScan {
-		rows, err := s.read(s.end, scanRows)
+		rest := scanRows - s.end%scanRows
+		if s.lacks(s.end + 1) {
+			s.end = min(s.end+rest, s.last)
+			continue
+		}
+		rows, err := s.read(s.end, int(rest))
 		if err != nil {
 			return err
 		}
@@ -101,13 +113,18 @@ func (s *auditScan) backward(before uint64) error {
 	s.end = min(before-1, s.last)
 	s.begin = s.end + 1
 	for s.begin > 1 && s.scanned < maxScan && !s.full() {
-		from := s.begin - min(s.begin-1, scanRows)
+		from := (s.begin-2)/scanRows*scanRows + 1
+		if s.lacks(from) {
+			s.begin = from
+			continue
+		}
 		rows, err := s.read(from-1, int(s.begin-from)) //nolint:gosec // G115: it was held to its bounds when it was read
 		if err != nil {
 			return err
 		}
-		for len(rows) > 0 && rows[len(rows)-1].Seq >= s.begin {
-			rows = rows[:len(rows)-1]
+		rows = slices.DeleteFunc(rows, func(w *fsm.Write) bool { return w.Seq >= s.begin })
+		if len(rows) == 0 {
+			from = s.lastBefore(from) + 1
 		}
 		for i := len(rows) - 1; i >= 0 && !s.full(); i-- {
 			s.gap(rows[i].Seq+1, s.begin-1)
@@ -118,18 +135,29 @@ func (s *auditScan) backward(before uint64) error {
 			s.gap(from, s.begin-1)
 			s.begin = from
 		}
-		// A window without any row counts too: there may be millions of them.
-		s.scanned += scanRows - len(rows)
+
 	}
-	reverse(s.rows)
-	reverse(s.missing)
+	slices.Reverse(s.rows)
+	slices.Reverse(s.missing)
 	return nil
 }
 
-func reverse[T any](list []T) {
-	for i, j := 0, len(list)-1; i < j; i, j = i+1, j-1 {
-		list[i], list[j] = list[j], list[i]
+// lacks reports that the index knows of no fitting row in the block of a row. It has neither groups of outcomes, nor
+// the actor that erasing leaves.
+func (s *auditScan) lacks(row uint64) bool {
+	f := s.filter
+	return s.index.Lacks(row, f.requestID, f.kind, strings.TrimPrefix(f.actor, "forgotten"), strings.TrimPrefix(f.outcome, "refused"))
+}
+
+// lastBefore is the last row before one that the node has: millions may be missing in between.
+func (s *auditScan) lastBefore(row uint64) uint64 {
+	switch w, err := trail.LastBefore(math.MaxInt64, row-1, s.read); {
+	case err != nil:
+		return row - 1 // the next read reports it
+	case w != nil:
+		return w.Seq
 	}
+	return 0
 }
 
 func (s *auditScan) take(w *fsm.Write) {
@@ -157,9 +185,10 @@ func (s *auditScan) gap(from, to uint64) {
 func (s *service) listAudit(c *call) (*answer, error) {
 	after := c.query.number("after", 0, maxSerial, 0)
 	before := c.query.number("before", 1, maxSerial, maxSerial)
-	forward := c.query.values.Has("after")
+	from := c.query.moment("from", time.Time{})
+	forward := c.query.values.Has("after") || !from.IsZero()
 	if forward && c.query.values.Has("before") {
-		c.query.fault("before", "before: it does not go together with after")
+		c.query.fault("before", "before: it does not go together with after or from")
 	}
 	scan := &auditScan{
 		limit:  c.query.limit(),
@@ -176,7 +205,21 @@ func (s *service) listAudit(c *call) (*answer, error) {
 	}
 	last, chain, _ := v.Chain()
 	scan.oldest, scan.last = v.OldestWrite(), last
-	scan.read = func(after uint64, limit int) ([]*fsm.Write, error) { return s.Node.Trail(c.ctx, v, after, limit) }
+	scan.view, scan.index, scan.yield = v, s.Node.TrailIndex(), s.Node.Pacer().Job(c.ctx)
+	scan.read = func(after uint64, limit int) ([]*fsm.Write, error) {
+		rows, err := s.Node.Trail(c.ctx, v, after, limit)
+		return rows, cmp.Or(err, scan.yield())
+	}
+	if !from.IsZero() {
+		earlier, err := trail.LastBefore(from.UnixMilli(), last, scan.read)
+		if err != nil {
+			return nil, err
+		}
+		if earlier != nil {
+			after = max(after, earlier.Seq)
+		}
+	}
+	s.noteRows(c, scan.whole)
 	if forward {
 		err = scan.forward(after)
 	} else {
@@ -189,14 +232,14 @@ func (s *service) listAudit(c *call) (*answer, error) {
 }
 
 func (s *auditScan) page(chain string) (*answer, error) {
-	page := apiv1.AuditList{Rows: make([]apiv1.AuditRow, 0, len(s.rows)), Last: s.last, Chain: chain, Oldest: s.oldest, Missing: s.missing}
+	page := apiv1.AuditList{Rows: make([]apiv1.AuditRow, 0, len(s.rows)), Last: s.last, Chain: chain, Oldest: s.oldest, Missing: s.missing, Searched: s.scanned}
 	show := auditRowOf
 	if s.topic != (topic{}) {
 		show = eventOf
 	}
 	for _, w := range s.rows {
-		row, err := show(w, s.oldest)
-		if err != nil {
+		row, err := show(w, s.view)
+		if err := cmp.Or(err, s.yield()); err != nil {
 			return nil, err
 		}
 		if s.whole {
@@ -247,7 +290,8 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 	if len(rows) == 0 || rows[0].Seq != seq {
 		return nil, problemf(apiv1.CodeAuditRowNotFound, "Node %s no longer has row %d: the state has rows from %d on, and the files of this node don't have it.", s.Node.ID(), seq, v.OldestWrite())
 	}
-	row, err := auditRowOf(rows[0], v.OldestWrite())
+	s.noteRows(c, false)
+	row, err := auditRowOf(rows[0], v)
 	if err != nil {
 		return nil, err
 	}
@@ -255,19 +299,22 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 }
 
 // auditRowOf shows a row, and why it was refused if it was.
-func auditRowOf(w *fsm.Write, oldest uint64) (apiv1.AuditRow, error) {
+func auditRowOf(w *fsm.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	o, err := w.Decided()
 	if err != nil {
 		return apiv1.AuditRow{}, err
 	}
 	row := apiv1.AuditRow{
 		Seq: w.Seq, Index: w.Index, Time: time.UnixMilli(w.WallMs).UTC(), Actor: w.Actor(), RequestID: w.RequestID(),
-		Kind: w.KindName(), Outcome: outcomeName(o.GetRefusal().GetCode()), Chain: hex.EncodeToString(w.Chain[:]), Source: apiv1.AuditSourceState,
+		Kind: w.KindName(), Outcome: outcomeName(o.GetRefusal().GetCode()), Chain: hex.EncodeToString(w.Chain[:]), Source: apiv1.AuditSourceState, Erased: w.Erased(),
+	}
+	if token := v.TokenOf(row.Actor); token != nil {
+		row.ActorName = token.Name
 	}
 	if row.Kind == "" {
 		row.Kind = "kind " + strconv.FormatUint(uint64(w.Kind), 10)
 	}
-	if w.Seq < oldest {
+	if w.Seq < v.OldestWrite() {
 		row.Source = apiv1.AuditSourceFile
 	}
 	if o.Refusal != nil {

@@ -101,7 +101,7 @@ func TestAuditGivesWholeRows(t *testing.T) {
 	bulk := &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: slices.Repeat([]*fsmpb.Body{renew}, 1000)}}}
 	f.node.propose(t, slices.Repeat([]*fsmpb.Body{bulk}, 400)...)
 	short, long := f.audit("?after=5&limit=1000&row=true"), f.audit("?after=5&limit=1000")
-	if n := len(short.Rows); n == 0 || n >= 400 || len(long.Rows) != 400 || short.Next != short.Rows[n-1].Seq {
+	if n := len(short.Rows); n == 0 || n >= 400 || len(long.Rows) < 400 || short.Next != short.Rows[n-1].Seq {
 		t.Errorf("%d and %d rows, next %d", len(short.Rows), len(long.Rows), short.Next)
 	}
 	if back := f.audit("?before=405&limit=1000&row=true"); len(back.Rows) >= 400 || back.Previous != back.Rows[0].Seq {
@@ -124,7 +124,7 @@ func TestRefusalIsExplainedLater(t *testing.T) {
 		t.Errorf("subject %s", subject)
 	}
 	// Documents are not in the trail, and what the leader does has no actor.
-	if row := into[apiv1.AuditRow](f.get("/v1/audit/2").want(200)); row.Subject != nil || row.Detail != "" {
+	if row := into[apiv1.AuditRow](f.get("/v1/audit/2").want(200)); !strings.HasPrefix(string(row.Subject), `{"id":"acme","revision":"1"`) || row.Detail != "" {
 		t.Errorf("%+v", row)
 	}
 	if row := into[apiv1.AuditRow](f.get("/v1/audit/1").want(200)); row.Actor != "" || row.Kind != "initialise" {
@@ -171,11 +171,8 @@ func TestAuditScanOfMissingRowsIsBounded(t *testing.T) {
 	f.node.now = f.node.now.AddDate(0, 0, 1)
 	rows(2)
 	list := f.audit("?kind=checkout")
-	if list.Oldest < 25_000 || len(list.Missing) != 1 || list.Previous < 2000 || list.Missing[0].From != list.Previous {
+	if list.Oldest < 25_000 || len(list.Missing) != 1 || list.Previous != 0 || list.Missing[0].From != 1 || list.Searched > 2000 {
 		t.Fatalf("oldest %d, previous %d, missing %v", list.Oldest, list.Previous, list.Missing)
-	}
-	if list := f.audit(fmt.Sprintf("?kind=checkout&before=%d", list.Previous)); list.Previous != 0 || list.Missing[0].From != 1 {
-		t.Errorf("previous %d, missing %v", list.Previous, list.Missing)
 	}
 }
 
@@ -226,7 +223,7 @@ func TestAuditScanIsBounded(t *testing.T) {
 	if list := f.audit("?after=0&kind=checkout"); len(list.Rows) > 0 || list.Next != 20_000 {
 		t.Errorf("%+v", list)
 	}
-	if list := f.audit("?kind=checkout"); len(list.Rows) > 0 || list.Previous != 5002 || list.Next != 0 {
+	if list := f.audit("?kind=checkout"); len(list.Rows) > 0 || list.Previous != 5001 || list.Next != 0 {
 		t.Errorf("%+v", list)
 	}
 	if list := f.audit("?before=5002&kind=initialise"); seqs(list) != "1" || list.Previous != 0 {

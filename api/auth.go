@@ -228,6 +228,8 @@ func (s *service) authorise(c *call, rt *route) error {
 	switch rt.names {
 	case "pool":
 		reach.Pool = id
+	case "id":
+		reach.Contract = id
 	default:
 		// What is no number is refused by the handler; until then it is nobody's.
 		n, _ := strconv.ParseUint(id, 10, 64)
@@ -266,9 +268,6 @@ func forbidden(p fsm.Principal, reason string) *problem {
 	out.challenge = challengeScope
 	return out
 }
-
-// sees reports whether a list shows what belongs to a site to the caller.
-func (c *call) sees(site string) bool { return !c.principal.Scoped() || site == c.principal.Scope.Site }
 
 // visible collects up to limit+1 rows that the caller sees, a page at a time.
 func visible[K, T any](after K, limit int, page func(after K, n int) []T, key func(T) K, sees func(T) bool) []T {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -42,6 +43,7 @@ func (s *service) getBackup(c *call) (*answer, error) {
 		p.next, p.retryAfter = "Try again when they are done, or through another node.", 10*time.Second
 		return nil, p
 	}
+	s.noteAccess(c, fsm.AccessBackup, s.Node.ID())
 	return ok(stream{backupType, func(w io.Writer) error {
 		defer func() { <-s.backups }()
 		return s.Node.Backup(&paced{w: w, connection: http.NewResponseController(c.writer)}, v, withKey)

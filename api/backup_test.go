@@ -12,8 +12,8 @@ import (
 
 func TestBackupIsOfTheViewThatWasRead(t *testing.T) {
 	f := newFixture(t)
-	a := f.get("/v1/backup").want(200)
-	if want := "backup of " + f.node.view().Digest().String(); string(a.body) != want || a.header.Get("Licet-Index") != "1" {
+	want := "backup of " + f.node.view().Digest().String()
+	if a := f.get("/v1/backup").want(200); string(a.body) != want || a.header.Get("Licet-Index") != "1" {
 		t.Errorf("%q, %v", a.body, a.header)
 	}
 }

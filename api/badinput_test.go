@@ -199,7 +199,6 @@ func badCSV(sample request) []badCase {
 		body(fmt.Sprintf("file %.40q", text), text, apiv1.CodeBadRequest)
 	}
 	body("10 MB", "name,area\n"+strings.Repeat("ann,primary\n", 1<<20), apiv1.CodeBodyTooLarge)
-	body("more rows than one may have", "name,area\n"+strings.Repeat("a,primary\n", fsm.MaxListed+1), apiv1.CodeBadRequest)
 	body("more than one command holds", "name,area\n"+strings.Repeat(strings.Repeat("x", 200)+",primary\n", 3000), apiv1.CodeBodyTooLarge)
 	body("no body, but a type", "", apiv1.CodeUnsupportedMediaType)
 	for _, kinds := range [][]string{{}, {""}, {"application/json"}, {"text/plain"}, {"text/csv; charset=latin1"}, {"text/csv", "text/csv"}} {

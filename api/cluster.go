@@ -94,7 +94,11 @@ func (s *service) createJoinToken(c *call) (*answer, error) {
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
-	token, expires, err := s.Node.SignJoinToken(c.ctx, node, time.Duration(ttl)*time.Second)
+	lasts := time.Duration(ttl) * time.Second
+	if end := c.principal.ExpiryMs; end != 0 {
+		lasts = min(lasts, time.UnixMilli(end).Sub(s.Node.Wall()))
+	}
+	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lasts)
 	if err != nil {
 		return nil, err
 	}

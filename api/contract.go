@@ -22,8 +22,11 @@ func (s *service) listContracts(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	found := visible(after, limit, v.Contracts, func(x fsm.ContractStatus) string { return x.Doc.ID }, func(x fsm.ContractStatus) bool {
+		return v.MayReach(c.principal, fsm.Reach{Right: fsm.MayReadContracts, Contract: x.Doc.ID})
+	})
 	var page apiv1.ContractList
-	page.Contracts, page.Next = pageOf(v.Contracts(after, limit+1), limit, func(x fsm.ContractStatus) apiv1.Contract { return contractOf(v, x, false) }, func(x apiv1.Contract) string { return x.ID })
+	page.Contracts, page.Next = pageOf(found, limit, func(x fsm.ContractStatus) apiv1.Contract { return contractOf(v, x, false) }, func(x apiv1.Contract) string { return x.ID })
 	return ok(page), nil
 }
 
@@ -38,7 +41,7 @@ func (s *service) getContract(c *call) (*answer, error) {
 	}
 	x, found := v.Contract(id)
 	if !found {
-		return nil, refusal(&fsmpb.Refusal{Code: string(fsm.ContractNotFound), Facts: []*fsmpb.Fact{{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}}})
+		return nil, noContract(id)
 	}
 	return ok(contractOf(v, x, true)), nil
 }
@@ -125,4 +128,8 @@ func contractOf(v *fsm.View, c fsm.ContractStatus, whole bool) apiv1.Contract {
 		x.Document = c.Document
 	}
 	return x
+}
+
+func noContract(id string) error {
+	return refusal(&fsmpb.Refusal{Code: string(fsm.ContractNotFound), Facts: []*fsmpb.Fact{{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}}})
 }

@@ -37,7 +37,7 @@ func (s *service) listDeliveries(c *call) (*answer, error) {
 func deliveryOf(x *fsm.Delivery, v *fsm.View) apiv1.Delivery {
 	out := apiv1.Delivery{
 		ID: x.ID, Notice: x.Notice, Address: x.Address, Webhook: x.Webhook, State: x.StateName(), Attempts: x.Attempts,
-		Since: time.UnixMilli(x.SinceMs).UTC(), Done: momentOf(x.DoneMs), Reason: x.Reason,
+		Since: time.UnixMilli(x.SinceMs).UTC(), Done: momentOf(x.DoneMs), Reason: fsm.HostsOnly(x.Reason),
 	}
 	if n := v.Notices(x.Notice-1, 1); len(n) == 1 {
 		out.Kind = string(n[0].Kind)

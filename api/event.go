@@ -51,8 +51,8 @@ func eventName(kind string, o *fsmpb.Outcome) string {
 }
 
 // eventOf is a row as an event has it.
-func eventOf(w *fsm.Write, oldest uint64) (row apiv1.AuditRow, err error) {
-	if row, err = auditRowOf(w, oldest); err != nil {
+func eventOf(w *fsm.Write, v *fsm.View) (row apiv1.AuditRow, err error) {
+	if row, err = auditRowOf(w, v); err != nil {
 		return row, err
 	}
 	o, err := w.Decided()

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -60,6 +59,7 @@ func (s *service) followEvents(c *call) (*answer, error) {
 	if full != nil {
 		return nil, full
 	}
+	s.noteRows(c, false)
 	return ok(stream{eventType, func(w io.Writer) error {
 		defer giveBack()
 		if err := e.write(w); !errors.Is(err, errOver) {
@@ -89,12 +89,6 @@ func (e *events) read() (after uint64, resumes bool, err error) {
 
 // begin finds where the stream begins, by a view that has all that was decided before it was asked for.
 func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
-	// What lasts is the stream, not the wait for its beginning.
-	whole := e.c.ctx
-	ctx, cancel := context.WithTimeout(whole, e.s.RequestTimeout)
-	defer cancel()
-	e.c.ctx = ctx
-	defer func() { e.c.ctx = whole }()
 	v, err := e.s.view(e.c)
 	if err != nil {
 		return nil, err
@@ -109,7 +103,7 @@ func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
 		p.next = "Was that another cluster's? Read the state anew, and follow the events without an id."
 		return nil, p
 	}
-	rows, err := e.s.Node.Trail(ctx, v, after, 1)
+	rows, err := e.s.Node.Trail(e.c.ctx, v, after, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -160,13 +154,13 @@ func (e *events) pass(w io.Writer, v *fsm.View) (more bool, err error) {
 		return false, err
 	}
 	e.seen.after = v
-	oldest := v.OldestWrite()
+
 	for _, row := range rows {
 		if row.Seq != e.at+1 || e.ended() {
 			// Whoever comes again for a row that is not there is told so.
 			return false, errOver
 		}
-		if err := e.send(w, row, oldest); err != nil {
+		if err := e.send(w, row, v); err != nil {
 			return false, err
 		}
 		e.at = row.Seq
@@ -191,12 +185,12 @@ func (e *events) lookedAt(v *fsm.View) {
 	}
 }
 
-func (e *events) send(w io.Writer, row *fsm.Write, oldest uint64) error {
+func (e *events) send(w io.Writer, row *fsm.Write, v *fsm.View) error {
 	fits, err := e.filter.fits(row, &e.seen)
 	if err != nil || !fits {
 		return err
 	}
-	x, err := eventOf(row, oldest)
+	x, err := eventOf(row, v)
 	if err != nil {
 		return err
 	}
@@ -228,8 +222,23 @@ func (e *events) beat(w io.Writer) error {
 	return e.say(w, ": alive\nid: %d\n\n", e.at)
 }
 
-// ended: nobody reads any more, the time is up, or the node is about to stop.
-func (e *events) ended() bool { return e.c.ctx.Err() != nil || e.s.draining() }
+// ended: nobody reads any more, the time is up, the node is about to stop, or the reader's API token has ended.
+func (e *events) ended() bool {
+	if e.c.principal.Kind == fsm.ByToken {
+		if x := e.s.Node.View().TokenOf(e.c.actor); x == nil || x.RevokedMs != 0 || x.Expired(e.s.Node.Wall().UnixMilli()) {
+			return true
+		}
+	}
+	return e.c.ctx.Err() != nil || e.s.draining()
+}
+
+// expiry tells when the reader's token expires; nil if it does not.
+func (e *events) expiry() <-chan time.Time {
+	if e.c.principal.ExpiryMs == 0 {
+		return nil
+	}
+	return time.After(time.UnixMilli(e.c.principal.ExpiryMs).Sub(e.s.Node.Wall()))
+}
 
 // wait returns when there are further rows, or it is time to say something.
 func (e *events) wait() error {
@@ -251,6 +260,7 @@ func (e *events) wait() error {
 		case <-time.After(time.Until(e.pulse.Add(eventPulse))):
 		case <-e.c.ctx.Done():
 		case <-e.s.drained:
+		case <-e.expiry():
 		}
 	}
 	if e.ended() {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"regexp"
 	"runtime/debug"
 	"strconv"
 	"time"
@@ -80,7 +81,7 @@ func (s *service) observed(next http.Handler) http.Handler {
 			if !s.Log.IsDebug() {
 				return
 			}
-			s.Log.Debug("request", "request_id", x.id, "method", r.Method, "path", r.URL.Path, "status", x.status,
+			s.Log.Debug("request", "request_id", x.id, "method", r.Method, "path", loggedPath(r), "status", x.status,
 				"code", x.code, "bytes", x.bytes, "actor", x.actor, "remote", r.RemoteAddr, "took", time.Since(began))
 		}()
 		defer s.recovered(x, r)
@@ -97,7 +98,7 @@ func (s *service) recovered(x *exchange, r *http.Request) {
 	if err, ok := fault.(error); ok && errors.Is(err, http.ErrAbortHandler) {
 		panic(fault)
 	}
-	s.Log.Error("a handler panicked", "request_id", x.id, "method", r.Method, "path", r.URL.Path, "panic", fault, "stack", string(debug.Stack()))
+	s.Log.Error("a handler panicked", "request_id", x.id, "method", r.Method, "path", loggedPath(r), "panic", fault, "stack", string(debug.Stack()))
 	if x.status != 0 {
 		// Half an answer must not look whole.
 		panic(http.ErrAbortHandler)
@@ -192,7 +193,7 @@ func (s *service) logFault(r *http.Request, x *exchange, p *problem) {
 	case errors.As(p.cause, &known):
 		level = hclog.Debug
 	}
-	s.Log.Log(level, "request failed", "request_id", x.id, "method", r.Method, "path", r.URL.Path, "code", p.code, "error", p.cause)
+	s.Log.Log(level, "request failed", "request_id", x.id, "method", r.Method, "path", loggedPath(r), "code", p.code, "error", p.cause)
 }
 
 func send(w http.ResponseWriter, status int, text []byte) {
@@ -210,3 +211,9 @@ func encode(body any) ([]byte, error) {
 	err := e.Encode(body)
 	return text.Bytes(), err
 }
+
+// personInPath finds the name, or the id, of an account.
+var personInPath = regexp.MustCompile(`(/accounts/|/Users/).+`)
+
+// loggedPath names no person: logs are out of reach when somebody is forgotten.
+func loggedPath(r *http.Request) string { return personInPath.ReplaceAllString(r.URL.Path, "$1*") }

@@ -118,6 +118,14 @@ func (f *form) number(name string, least, most uint64) uint64 {
 	return f.whole(name, name, value, least, most)
 }
 
+// given is number where 0 has a meaning; nil if it is not there.
+func (f *form) given(name string, least, most uint64) *uint64 {
+	if !f.has(name) {
+		return nil
+	}
+	return new(f.number(name, least, most))
+}
+
 // small reads a number of 32 bits.
 func (f *form) small(name string, least, most uint32) uint32 {
 	return uint32(f.number(name, uint64(least), uint64(most))) //nolint:gosec // G115: it was held to its bounds when it was read

@@ -2,6 +2,9 @@ package api
 
 import (
 	"crypto/sha256"
+	"crypto/subtle"
+	"fmt"
+	"regexp"
 
 	"github.com/licet/licet/fsm"
 )
@@ -26,4 +29,20 @@ func (c *call) shown(handle string) string {
 		return ""
 	}
 	return handle
+}
+
+const handleHeader = "Licet-Handle"
+
+var handleForm = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
+
+func (c *call) checkHandle() {
+	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handleForm.MatchString(all[0]) {
+		c.query.fault(handleHeader, fmt.Sprintf("%s: it is not one handle of 1 to %d letters, digits, - and _", handleHeader, maxHandle))
+	}
+}
+
+// knowsWhose reports whether the caller may learn whose a lease or ticket is. An application's token for any user is
+// on everybody's desktop, so it must show the handle.
+func (c *call) knowsWhose(held []byte) bool {
+	return c.principal.Role != fsm.OfClient || c.principal.Scope.User != "" || subtle.ConstantTimeCompare(holder(c.Header.Get(handleHeader)), held) == 1
 }

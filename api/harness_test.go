@@ -44,6 +44,7 @@ func init() {
 	})
 	openapi3filter.RegisterBodyDecoder("application/vnd.licet.backup", openapi3filter.FileBodyDecoder)
 	openapi3filter.RegisterBodyDecoder("application/scim+json", openapi3filter.JSONBodyDecoder)
+	openapi3filter.RegisterBodyDecoder("application/x-ndjson", openapi3filter.FileBodyDecoder)
 	openapi3filter.RegisterBodyDecoder("text/event-stream", openapi3filter.FileBodyDecoder)
 	var err error
 	if spec, err = openapi3.NewLoader().LoadFromData(api.OpenAPI); err != nil {

@@ -22,7 +22,7 @@ func (s *service) listInstances(c *call) (*answer, error) {
 	}
 	found := visible(after, limit, func(after uint64, n int) []fsm.InstanceStatus { return v.Instances(contract, after, n) },
 		func(x fsm.InstanceStatus) uint64 { return x.Serial },
-		func(x fsm.InstanceStatus) bool { return c.sees(x.Site) })
+		func(x fsm.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) })
 	var page apiv1.InstanceList
 	page.Instances, page.Next = pageOf(found, limit, instanceOf, func(x apiv1.Instance) uint64 { return x.Serial })
 	return ok(page), nil
@@ -88,6 +88,7 @@ func (s *service) getInstanceKey(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.noteAccess(c, fsm.AccessKey, fmt.Sprint("instance ", x.Serial))
 	return ok(apiv1.LicenseKey{Serial: x.Serial, Revision: x.KeyRevision, Key: key, Proof: proof}), nil
 }
 

@@ -24,13 +24,15 @@ func (s *service) listLeases(c *call) (*answer, error) {
 	if err := c.query.done(); err != nil {
 		return nil, err
 	}
-	if c.principal.Scoped() {
-		// It names one of its pools, or sees none.
-		c.reach = &fsm.Reach{Right: fsm.MayList, Pool: f.Pool}
+	if c.principal.Scoped() && f.Pool != "" {
+		c.reach = &fsm.Reach{Right: fsm.MayListSeats, Pool: f.Pool}
 	}
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
+	}
+	if c.principal.Scoped() {
+		f.InPool = func(pool string) bool { return v.CoversPool(c.principal, pool) }
 	}
 	var page apiv1.LeaseList
 	page.Leases, page.Next = pageOf(v.Leases(f), limit, leaseOf, func(x apiv1.Lease) uint64 { return x.ID })
@@ -47,6 +49,7 @@ func pathID(c *call, name string) (uint64, error) {
 }
 
 func (s *service) getLease(c *call) (*answer, error) {
+	c.checkHandle()
 	id, err := pathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -58,6 +61,11 @@ func (s *service) getLease(c *call) (*answer, error) {
 	x, refused := v.Lease(id)
 	if refused != nil {
 		return nil, refusal(refused)
+	}
+	if !c.knowsWhose(v.Holder(id, 0)) {
+		p := forbidden(c.principal, "a token for any user reads a lease only with its handle")
+		p.next = "Send the handle in the header Licet-Handle, or use --handle-file."
+		return nil, p
 	}
 	return ok(leaseOf(x)), nil
 }

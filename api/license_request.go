@@ -25,11 +25,13 @@ func (s *service) listRequests(c *call) (*answer, error) {
 			contract = cmp.Or(contract, own.Contract)
 		}
 	}
-	if err := c.readsRequests(v, contract); err != nil {
+	if err := c.readsRequests(v, contract); err != nil && (contract != "" || c.principal.Scope.Customer == "") {
 		return nil, err
 	}
+	found := visible(after, limit, func(after uint64, n int) []*fsm.LicenseRequest { return v.LicenseRequests(contract, after, n) },
+		func(x *fsm.LicenseRequest) uint64 { return x.ID }, func(x *fsm.LicenseRequest) bool { return c.readsRequests(v, x.Contract) == nil })
 	var page apiv1.LicenseRequestList
-	page.Requests, page.Next = pageOf(v.LicenseRequests(contract, after, limit+1), limit, licenseRequestOf, func(x apiv1.LicenseRequest) uint64 { return x.ID })
+	page.Requests, page.Next = pageOf(found, limit, licenseRequestOf, func(x apiv1.LicenseRequest) uint64 { return x.ID })
 	return ok(page), nil
 }
 

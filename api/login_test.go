@@ -90,9 +90,8 @@ func TestLicenseKeysAndReadOnlyTokens(t *testing.T) {
 
 		reads := strings.Contains(access[id], "i") && (op.method == "GET" && id != "getInstanceKey" || id == "logIn")
 		readOnly := f.token(fmt.Sprintf(`"name":"t","role":"instance","instance":%d,"read_only":true`, serial)).Token
-		r := &rolesFixture{fixture: f}
-		r.check(sample, readOnly, fsm.OfInstance, op, reads)
-		r.check(sample, f.keyOf(serial), fsm.Licensee, op, slices.Contains(byKey, id))
+		f.checkAccess(sample, readOnly, fsm.OfInstance, op, reads)
+		f.checkAccess(sample, f.keyOf(serial), fsm.Licensee, op, slices.Contains(byKey, id))
 	})
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/pace"
+	"github.com/licet/licet/trail"
 )
 
 // Node is what the interface needs of the node that serves it. All methods are
@@ -35,6 +37,12 @@ type Node interface {
 	// Trail returns up to limit rows of the audit trail that come after a number: from the view, or from the node's
 	// files if the view has forgotten them. Rows that the node has not are left out.
 	Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*fsm.Write, error)
+	// History returns the directory of the audit trail, once it has all rows of a view.
+	History(ctx context.Context, v *fsm.View) (string, error)
+	// TrailIndex says which rows a search can pass over.
+	TrailIndex() *trail.Index
+	// Pacer has long work yield to the node's writes.
+	Pacer() *pace.Pacer
 	// SignLicenseKey signs with the cluster's key.
 	SignLicenseKey(ctx context.Context, k *signed.LicenseKey) (string, error)
 	// SignBorrow signs with the cluster's key (rule K4).

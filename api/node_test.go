@@ -20,6 +20,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/pace"
+	"github.com/licet/licet/trail"
 )
 
 // Keys with fixed seeds, so that documents are the same in every run.
@@ -41,6 +43,8 @@ var epoch = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // fakeNode is a cluster of one replica: real rules, no Raft.
 type fakeNode struct {
+	// dir makes a directory for the trail.
+	dir       func() string
 	mu        sync.Mutex
 	state     *fsm.State
 	index     uint64
@@ -73,7 +77,7 @@ type fakeNode struct {
 
 func newNode(t testing.TB) *fakeNode {
 	t.Helper()
-	n := &fakeNode{state: fsm.New(), now: epoch, changed: make(chan struct{}), members: apiv1.MemberList{Leader: "lyon", Members: []apiv1.Member{
+	n := &fakeNode{dir: t.TempDir, state: fsm.New(), now: epoch, changed: make(chan struct{}), members: apiv1.MemberList{Leader: "lyon", Members: []apiv1.Member{
 		{ID: "bordeaux", Address: "127.0.0.1:7101", Voter: true, Healthy: true},
 		{ID: "lyon", Address: "127.0.0.1:7102", Voter: true, Leader: true, Healthy: true},
 	}}}
@@ -434,3 +438,16 @@ func (e codedError) Error() string             { return e.text }
 func (e codedError) Code() string              { return e.code }
 func (e codedError) Next() string              { return "Do something." }
 func (e codedError) RetryAfter() time.Duration { return e.after }
+
+func (n *fakeNode) History(ctx context.Context, v *fsm.View) (string, error) {
+	w, _, err := trail.Open(trail.Options{Dir: n.dir(), Node: n.ID(), FileBytes: 1 << 20, TotalBytes: 1 << 30})
+	if err != nil {
+		return "", err
+	}
+	_, err = w.Append(v)
+	return w.Dir, errors.Join(err, w.Close(), n.fault(ctx, "trail"))
+}
+
+func (n *fakeNode) TrailIndex() *trail.Index { return new(trail.Index) }
+
+func (n *fakeNode) Pacer() *pace.Pacer { return nil }

@@ -951,6 +951,7 @@ paths:
         - $ref: "#/components/parameters/RowLease"
         - $ref: "#/components/parameters/Renewals"
         - $ref: "#/components/parameters/WholeRow"
+        - {name: from, in: query, description: "Begin with the first row from this time on, as with `after`.", schema: {$ref: "#/components/schemas/Time"}}
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinIndex"
         - $ref: "#/components/parameters/Timeout"
@@ -1234,7 +1235,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found]
-        "409": [contract_ended, contract_exhausted, instance_exists]
+        "409": [contract_ended, contract_exhausted, instance_exists, share_exceeded]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -1339,7 +1340,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [instance_not_found]
-        "409": [contract_ended, contract_exhausted]
+        "409": [contract_ended, contract_exhausted, share_exceeded]
         "410": [instance_removed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -3280,7 +3281,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found]
-        "409": [contract_ended, contract_exhausted, pool_exists, product_not_granted]
+        "409": [contract_ended, contract_exhausted, pool_exists, product_not_granted, share_exceeded]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -3386,7 +3387,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found, pool_not_found]
-        "409": [contract_ended, contract_exhausted, contract_not_started, pool_exists, product_not_granted]
+        "409": [contract_ended, contract_exhausted, contract_not_started, pool_exists, product_not_granted, share_exceeded]
         "412": [pool_changed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -3923,6 +3924,7 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - $ref: "#/components/parameters/LeaseID"
+        - {name: Licet-Handle, in: header, description: "The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.", schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}}
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinIndex"
         - $ref: "#/components/parameters/Timeout"
@@ -4221,6 +4223,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/TicketID"
         - $ref: "#/components/parameters/Wait"
+        - {name: Licet-Handle, in: header, description: "The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.", schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}}
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinIndex"
         - $ref: "#/components/parameters/Timeout"
@@ -4436,6 +4439,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/AfterToken"
         - $ref: "#/components/parameters/Limit"
+        - {name: revoked, in: query, description: "List revoked tokens instead.", schema: {type: boolean, default: false}}
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinIndex"
         - $ref: "#/components/parameters/Timeout"
@@ -4705,6 +4709,332 @@ paths:
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
         "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    patch:
+      operationId: limitToken
+      tags: [tokens]
+      summary: Changes the limits of a client's token.
+      description: >-
+        What the token holds beyond a new limit stays. What it took while it had no limit does not count.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [token_not_found]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/TokenID"
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TokenLimits"}
+      responses:
+        "200":
+          description: The token.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Token"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/contracts/{id}/shares:
+    get:
+      operationId: listShares
+      tags: [contracts]
+      summary: Lists what sites may have of a contract, and what they have.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [contract_not_found]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/ContractID"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: The shares, by site.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ShareList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/contracts/{id}/shares/{site}:
+    put:
+      operationId: putShare
+      tags: [contracts]
+      summary: Limits what the instances and pools of a site may have of a contract (rule P8).
+      description: >-
+        The site gets nothing of what the share does not name. If it has more already, it keeps that.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [contract_not_found]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/ContractID"
+        - {name: site, in: path, required: true, description: "The site.", schema: {$ref: "#/components/schemas/Name"}}
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ShareChange"}
+      responses:
+        "200":
+          description: The share.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Share"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    delete:
+      operationId: removeShare
+      tags: [contracts]
+      summary: Removes a site's limit.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [contract_not_found]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/ContractID"
+        - {name: site, in: path, required: true, description: "The site.", schema: {$ref: "#/components/schemas/Name"}}
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: Contract and site.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Share"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/search:
+    post:
+      operationId: showPerson
+      tags: [audit]
+      summary: Returns all that is stored about a person (rule R4).
+      description: >-
+        The node searches its whole audit trail, and sends the answer as it goes. Other people's names are left out. The name is in the body, so that proxies don't log it.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PersonName"}
+      responses:
+        "200":
+          description: What is stored.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PersonFile"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/forget:
+    post:
+      operationId: forgetPerson
+      tags: [audit]
+      summary: Erases a person's name everywhere (rule R4).
+      description: >-
+        The state forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "409": [person_has_seats]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - $ref: "#/components/parameters/DryRun"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PersonName"}
+      responses:
+        "200":
+          description: What was erased.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PersonForgotten"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/reports/{report}:
+    get:
+      operationId: getReport
+      tags: [audit]
+      summary: Makes a report from this node's audit trail.
+      description: >-
+        The answer is lines of JSON, each with `percent`. Some have parts of `points` or `holders`. The last one has `answer`, or `fault` with `code` and `detail`. docs/reports.md explains the figures.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {name: report, in: path, required: true, description: "The report.", schema: {type: string, enum: [usage, denials, holders, forecast, what-if]}}
+        - {name: pool, in: query, description: "Only this pool; required for what-if.", schema: {$ref: "#/components/schemas/Name"}}
+        - {name: product, in: query, description: "Only this product.", schema: {$ref: "#/components/schemas/Name"}}
+        - {name: from, in: query, description: "The first moment.", schema: {$ref: "#/components/schemas/Time"}}
+        - {name: to, in: query, description: "The first moment that is too late.", schema: {$ref: "#/components/schemas/Time"}}
+        - {name: by, in: query, description: "For usage: day, hour or all. For denials: any but all.", schema: {type: string, enum: [day, hour, all, reason, user, pool, product, site]}}
+        - {name: per, in: query, description: "For usage, and without site for forecast.", schema: {type: string, enum: [pool, product, site]}}
+        - {name: within, in: query, description: "Seconds within which asking again is the same need; default 600.", schema: {type: integer, minimum: 1, maximum: 31622400}}
+        - {name: idle, in: query, description: "Seconds after which a seat seems idle; default 43200.", schema: {type: integer, minimum: 1, maximum: 31622400}}
+        - {name: seats, in: query, description: "For what-if: up to nine numbers of further seats, with commas.", schema: {type: string, minLength: 1, maxLength: 120, pattern: "^[0-9,-]+$"}}
+        - {name: names, in: query, description: "Show names in place of pseudonyms (rule R5).", schema: {type: boolean, default: false}}
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinIndex"
+        - $ref: "#/components/parameters/Timeout"
+      responses:
+        "200":
+          description: The report.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/x-ndjson:
+              schema: {type: string, format: binary}
+              example: '{"percent":40}'
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
@@ -6153,6 +6483,7 @@ components:
         http_certificate_ends: {type: string, format: date-time, description: The same for the certificate of this interface; absent with plain HTTP.}
         clock: {$ref: "#/components/schemas/ClockStatus"}
         set_back: {type: string, format: date-time, description: When a client noticed last that the cluster had gone on from an older copy of its data.}
+        erased: {type: integer, format: uint64, minimum: 0, description: "The index of the last erasure that is done on this node's disk.", x-go-type-skip-optional-pointer: true}
       example:
         id: bordeaux
         site: bordeaux
@@ -6249,6 +6580,105 @@ components:
       description: The role of a token, certificate or user.
       type: string
       enum: [operator, site-operator, auditor, instance, client, vendor]
+    TokenLimits:
+      type: object
+      additionalProperties: false
+      minProperties: 1
+      properties:
+        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit.}
+        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit.}
+      example: {max_leases: 500000}
+    MadeToken:
+      type: object
+      additionalProperties: false
+      required: [id, name, role]
+      properties:
+        id: {type: integer, format: uint64, minimum: 0}
+        name: {type: string}
+        role: {type: string}
+      example: {id: 9, name: farm, role: client}
+    ShareChange:
+      type: object
+      additionalProperties: false
+      required: [areas, products]
+      properties:
+        areas: {$ref: "#/components/schemas/Quantities"}
+        products: {$ref: "#/components/schemas/Quantities"}
+      example: {areas: {primary: 100}, products: {cad: 20}}
+    ShareLine:
+      type: object
+      additionalProperties: false
+      required: [of, name, share, taken]
+      properties:
+        of: {type: string, description: area or product.}
+        name: {type: string}
+        share: {type: integer, format: uint64, minimum: 0}
+        taken: {type: integer, format: uint64, minimum: 0}
+      example: {of: product, name: cad, share: 20, taken: 12}
+    Share:
+      type: object
+      additionalProperties: false
+      required: [contract, site, lines]
+      properties:
+        contract: {type: string}
+        site: {type: string}
+        lines: {type: array, items: {$ref: "#/components/schemas/ShareLine"}}
+      example: {contract: acme, site: lyon, lines: []}
+    ShareList:
+      type: object
+      additionalProperties: false
+      required: [shares]
+      properties:
+        shares: {type: array, items: {$ref: "#/components/schemas/Share"}}
+      example: {shares: []}
+    PersonName:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {type: string, minLength: 1, maxLength: 254, description: A login or an e-mail address.}
+      example: {name: ann@acme.example}
+    PersonRecord:
+      type: object
+      additionalProperties: false
+      required: [kind]
+      properties:
+        kind: {type: string}
+        row: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
+        time: {type: string, format: date-time}
+        outcome: {type: string, x-go-type-skip-optional-pointer: true}
+        data: {description: What is stored or was asked., x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+        result: {description: What came of it., x-go-type: json.RawMessage, x-go-type-skip-optional-pointer: true}
+      example: {kind: account, data: {name: ann@acme.example}}
+    PersonFile:
+      type: object
+      additionalProperties: false
+      required: [name, node, made, stored, history, missing]
+      properties:
+        name: {type: string}
+        node: {type: string}
+        made: {type: string, format: date-time}
+        stored: {type: array, items: {$ref: "#/components/schemas/PersonRecord"}}
+        history: {type: array, items: {$ref: "#/components/schemas/PersonRecord"}}
+        missing: {type: array, items: {$ref: "#/components/schemas/AuditRange"}, description: Rows that this node does not have.}
+      example: {name: ann@acme.example, node: lyon, made: "2026-09-01T08:00:00Z", stored: [], history: [], missing: []}
+    TakenBackup:
+      type: object
+      additionalProperties: false
+      required: [time, actor, node]
+      properties:
+        time: {type: string, format: date-time}
+        actor: {type: string}
+        node: {type: string}
+      example: {time: "2026-09-01T08:00:00Z", actor: token-3, node: lyon}
+    PersonForgotten:
+      type: object
+      additionalProperties: false
+      required: [records, backups]
+      properties:
+        records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
+        backups: {type: array, items: {$ref: "#/components/schemas/TakenBackup"}, description: "Those that were taken before, and may hold the name."}
+      example: {records: 2, backups: []}
     TokenCreation:
       type: object
       additionalProperties: false
@@ -6267,9 +6697,12 @@ components:
           items: {$ref: "#/components/schemas/Name"}
           x-go-type-skip-optional-pointer: true
         user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any.", x-go-type-skip-optional-pointer: true}
-        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many leases the role client can have at a time; 0 is no limit. Absent: 10,000."}
-        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many tickets the role client can have at a time; 0 is no limit. Absent: 1,000."}
+        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many leases the role client can have at a time; 0 is no limit. Absent: 250,000."}
+        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many tickets the role client can have at a time; 0 is no limit. Absent: 25,000."}
         read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
       example: {name: render-farm, role: client, pools: [design], expires: "2027-01-01T00:00:00Z"}
     TokenBootstrap:
       type: object
@@ -6305,6 +6738,12 @@ components:
         leases: {type: integer, format: uint64, minimum: 0, description: Leases taken with it that have not ended. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
         tickets: {type: integer, format: uint64, minimum: 0, description: Tickets taken with it that are not gone. Only for tokens with a limit., x-go-type-skip-optional-pointer: true}
         read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
+        maker: {type: string, description: "The actor who made it.", x-go-type-skip-optional-pointer: true}
+        revoked: {type: string, format: date-time, description: "When it was revoked."}
+        made: {type: array, items: {$ref: "#/components/schemas/MadeToken"}, description: "In the answer to a revocation: the tokens in force that it made, also through other tokens.", x-go-type-skip-optional-pointer: true}
       example: {id: 7, name: render-farm, role: client, pools: [design], created: "2026-09-01T09:00:00Z", expires: "2027-01-01T00:00:00Z", state: active}
     TokenList:
       type: object
@@ -6335,6 +6774,9 @@ components:
         issuer: {type: string, description: "The OpenID Connect issuer, for the kind oidc.", x-go-type-skip-optional-pointer: true}
         subject: {type: string, description: "The user's id at the issuer (sub), for the kind oidc.", x-go-type-skip-optional-pointer: true}
         token: {$ref: "#/components/schemas/Token"}
+        customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests.", x-go-type-skip-optional-pointer: true}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator.", x-go-type-skip-optional-pointer: true}
+        names: {type: boolean, description: It may see names in reports., x-go-type-skip-optional-pointer: true}
       example: {kind: token, actor: token-7, role: client, pools: [design]}
     JoinToken:
       type: object
@@ -6416,6 +6858,8 @@ components:
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
         operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.", x-go-type-skip-optional-pointer: true}
         offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7)., x-go-type-skip-optional-pointer: true}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "After how many days history is deleted; 36500 is never (rule R3).", x-go-type-skip-optional-pointer: true}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "After how many days reports show pseudonyms; 0 is always (rule R5).", x-go-type-skip-optional-pointer: true}
       example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
     SettingsChange:
       description: Settings that you leave out stay as they are.
@@ -6432,6 +6876,8 @@ components:
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100}
         operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices."}
         offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500}
       example: {request_ttl_seconds: 7200}
 
     AuditRow:
@@ -6474,6 +6920,8 @@ components:
           x-go-type-skip-optional-pointer: true
         row: {type: string, format: byte, description: "The whole row as nodes store it in files, to compute the chain from; only if you ask for it.", x-go-type-skip-optional-pointer: true}
         source: {$ref: "#/components/schemas/AuditSource"}
+        actor_name: {type: string, description: "The name of the API token that the actor stands for.", x-go-type-skip-optional-pointer: true}
+        erased: {type: boolean, description: Names were taken out of the row., x-go-type-skip-optional-pointer: true}
       example:
         seq: 42
         index: 1742
@@ -6517,6 +6965,7 @@ components:
           x-go-type-skip-optional-pointer: true
         next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent if there is none., x-go-type-skip-optional-pointer: true}
         previous: {type: integer, format: uint64, minimum: 1, description: The `before` of the previous page; absent if there is none., x-go-type-skip-optional-pointer: true}
+        searched: {type: integer, format: uint64, minimum: 0, description: "How many rows the node read for this page.", x-go-type-skip-optional-pointer: true}
       example:
         rows: []
         last: 42
@@ -7130,6 +7579,7 @@ components:
         hours:
           type: array
           items: {$ref: "#/components/schemas/UsageHour"}
+        kept_from: {type: string, format: date-time, description: "If earlier hours were asked for and are forgotten: the first hour that is known."}
       example:
         pool: design
         hours: [{hour: "2026-09-01T08:00:00Z", high_water: 9, denials: {}}, {hour: "2026-09-01T09:00:00Z", high_water: 10, denials: {pool_full: 4}}]
@@ -7817,6 +8267,7 @@ components:
         node: {type: string, description: "A node of the cluster.", x-go-type-skip-optional-pointer: true}
         since: {type: string, format: date-time, description: Since when the node has been silent.}
         ticket: {type: integer, format: uint64, minimum: 0, description: "The ticket that has an offer.", x-go-type-skip-optional-pointer: true}
+        token: {type: integer, format: uint64, minimum: 0, description: "The API token that expires.", x-go-type-skip-optional-pointer: true}
       example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free seat (primary), detail: "Somebody could not become active.", next: "Block accounts.", contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
     NoticeTest:
       description: Either an address or a webhook.
@@ -7864,7 +8315,7 @@ components:
         kinds:
           description: The kinds of notices that it gets; all if you name none.
           type: array
-          maxItems: 11
+          maxItems: 12
           items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
           x-go-type-skip-optional-pointer: true
       example: {url: "https://hooks.acme.example/licet", kinds: [node_lost]}
@@ -8035,6 +8486,7 @@ components:
         - not_ticket_holder
         - outcome_unknown
         - overloaded
+        - person_has_seats
         - pool_changed
         - pool_ended
         - pool_exists
@@ -8068,6 +8520,7 @@ components:
         - route_not_found
         - seat_limit_reached
         - seats_reserved
+        - share_exceeded
         - shutting_down
         - signing_key_in_use
         - signing_key_limit_reached

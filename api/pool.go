@@ -20,7 +20,7 @@ func (s *service) listPools(c *call) (*answer, error) {
 	found := visible(after, limit, func(after string, n int) []fsm.PoolStatus { return v.Pools(contract, after, n) },
 		func(x fsm.PoolStatus) string { return x.Name },
 		func(x fsm.PoolStatus) bool {
-			return c.sees(x.Site) && matches(x.Name) && (!full || x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0)
+			return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0)
 		})
 	var page apiv1.PoolList
 	page.Pools, page.Next = pageOf(found, limit, poolStatusOf, func(x apiv1.Pool) string { return x.Definition.Name })
@@ -59,7 +59,23 @@ func (s *service) getPool(c *call) (*answer, error) {
 		return nil, err
 	}
 	c.header.Set("ETag", etag(x.Revision))
-	return ok(poolStatusOf(x)), nil
+	pool := poolStatusOf(x)
+	if c.principal.Lacks(fsm.MayReadUse) != "" {
+		hidePeople(&pool.Definition)
+	}
+	return ok(pool), nil
+}
+
+// hidePeople is for an application's token, which is on everybody's desktop.
+func hidePeople(d *apiv1.PoolDefinition) {
+	d.Restriction = nil
+	for name, product := range d.Products {
+		product.Restriction = nil
+		for i := range product.Reservations {
+			product.Reservations[i].Users = nil
+		}
+		d.Products[name] = product
+	}
 }
 
 func (s *service) createPool(c *call) (*answer, error) {

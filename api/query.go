@@ -73,6 +73,16 @@ func (q *query) name(name string, check func(field, text string) error) string {
 	return text
 }
 
+// moment reads a time.
+func (q *query) moment(name string, absent time.Time) time.Time {
+	at := absent
+	q.name(name, func(field, text string) (err error) {
+		at, err = parseTime(field, text)
+		return err
+	})
+	return at
+}
+
 // limit reads the length of a page.
 func (q *query) limit() int {
 	return int(q.number("limit", 1, maxLimit, defaultLimit)) //nolint:gosec // G115: it was held to its bounds when it was read

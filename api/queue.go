@@ -24,6 +24,7 @@ func (s *service) listTickets(c *call) (*answer, error) {
 }
 
 func (s *service) getTicket(c *call) (*answer, error) {
+	c.checkHandle()
 	wait := c.query.wait("wait", 0, 0)
 	if err := c.query.done(); err != nil {
 		return nil, err
@@ -47,7 +48,12 @@ func (s *service) getTicket(c *call) (*answer, error) {
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	return ok(ticketOf(x)), nil
+	ticket := ticketOf(x)
+	if !c.knowsWhose(v.Holder(0, id)) {
+		// Older clients wait without showing the handle, so they still learn how far the ticket is.
+		ticket.User, ticket.Client, ticket.Project = "withheld", "withheld", ""
+	}
+	return ok(ticket), nil
 }
 
 // aheadAfter is how long at least a request waits that is answered because the number ahead has changed. Each seat that is offered changes it for

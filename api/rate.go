@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"net/http"
@@ -129,19 +130,43 @@ func PrefixOf(remote string) netip.Prefix {
 	return prefix
 }
 
-// rated refuses addresses that ask too often, before anything else is looked at. Whether the node is well is always told.
+// rated refuses addresses that ask too often, and connections that are too many, before anything else is looked at.
+// Operators always get through, and whether the node is well is always told.
 func (s *service) rated(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		l := s.limits.Load()
-		from := PrefixOf(r.RemoteAddr)
-		if !from.Addr().IsLoopback() && r.URL.Path != "/healthz" && r.URL.Path != "/readyz" {
-			if wait, ok := l.addresses.take(from, 1, time.Now()); !ok {
-				s.fail(w, r, s.tooMany(refusedAddress, "Address "+from.String(), l.Address, wait))
-				return
-			}
+		conn, _ := r.Context().Value(connKey{}).(*boundConn)
+		if conn != nil && conn.crowded() {
+			w.Header().Set("Connection", "close")
+		}
+		if refused := s.admit(r, conn); refused != nil {
+			s.fail(w, r, refused)
+			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+func (s *service) admit(r *http.Request, conn *boundConn) *problem {
+	switch l, from := s.limits.Load(), PrefixOf(r.RemoteAddr); {
+	case r.URL.Path == "/healthz" || r.URL.Path == "/readyz":
+	case conn != nil && conn.beyond != "":
+		if !s.fromOperator(r) {
+			return conn.refusal()
+		}
+		conn.release()
+	case !from.Addr().IsLoopback():
+		if wait, ok := l.addresses.take(from, 1, time.Now()); !ok && !s.fromOperator(r) {
+			return s.tooMany(refusedAddress, "Address "+from.String(), l.Address, wait)
+		}
+	}
+	return nil
+}
+
+func (s *service) fromOperator(r *http.Request) bool {
+	ctx, cancel := context.WithTimeout(r.Context(), catchUpTime)
+	defer cancel()
+	p, err := s.rateUnknown(&call{Request: r, ctx: ctx})
+	return err == nil && p.Lacks(fsm.MayAdminister) == ""
 }
 
 // rateUnknown finds out who asks, but refuses addresses that too often asked without proof. Secrets of API tokens are 256 random

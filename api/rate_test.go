@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -238,66 +239,50 @@ func TestAllocationsOfLimits(t *testing.T) {
 	}
 }
 
-// Connections beyond the bounds are closed at once; those that end make room.
+// Beyond the bound an application learns the cause, and an operator is served.
 func TestConnectionsAreBounded(t *testing.T) {
+	f := newFixture(t)
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	meter := new(fakeMeter)
-	const most, each = 3, 2
-	l := api.Connections{Most: most, Each: each, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner)
-	t.Cleanup(func() { _ = l.Close() })
-	accepted := make(chan net.Conn, 10)
+	server := api.Server(f.handler, api.Timeouts{Header: time.Hour}, nil)
+	defer server.Close()
 	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			accepted <- c
-		}
+		_ = server.Serve(api.Connections{Most: 16, Each: 4, Meter: meter, Log: hclog.NewNullLogger()}.Listen(inner))
 	}()
-	dial := func(from string) net.Conn {
-		t.Helper()
-		d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: 10 * time.Second}
-		c, err := d.Dial("tcp", inner.Addr().String())
+	dial := func() net.Conn {
+		conn, err := net.Dial("tcp", inner.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = c.Close() })
-		return c
+		t.Cleanup(func() { conn.Close() })
+		return conn
 	}
-	admitted := func(c net.Conn) net.Conn {
+	// ask returns when the server has closed the connection.
+	ask := func(token, want string) {
 		t.Helper()
-		select {
-		case there := <-accepted:
-			return there
-		case <-time.After(10 * time.Second):
-			t.Fatalf("%s is not accepted", c.LocalAddr())
-			return nil
+		conn := dial()
+		fmt.Fprintf(conn, "GET /v1/status HTTP/1.1\r\nHost: licet\r\nAuthorization: Bearer %s\r\n\r\n", token)
+		if text, _ := io.ReadAll(conn); !strings.Contains(string(text), want) {
+			t.Errorf("no %q in %s", want, text)
 		}
 	}
-	refused := func(c net.Conn, kind string) {
-		t.Helper()
-		if err := c.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {
-			t.Fatal(err)
-		}
-		if n, err := c.Read(make([]byte, 1)); n != 0 || err == nil || strings.Contains(err.Error(), "timeout") {
-			t.Fatalf("%d bytes, %v", n, err)
-		}
-		if got := meter.last(); got != kind {
-			t.Errorf("refused as %q instead of %q", got, kind)
-		}
+	auditor := f.issue("ann", fsm.Auditor, fsm.Scope{})
+	dial()
+	dial()
+	for range 10 {
+		ask(auditor, "200 OK")
 	}
-	first := admitted(dial("127.0.0.1"))
-	admitted(dial("127.0.0.1"))
-	refused(dial("127.0.0.1"), "connections_of_address")
-	admitted(dial("127.0.0.2"))
-	refused(dial("127.0.0.3"), "connections")
-	for range 2 {
-		_ = first.Close()
+	dial()
+	dial()
+	ask(auditor, "has 4 connections, which is the maximum (limits.connections_each)")
+	ask(token, "200 OK")
+	if got := meter.last(); got != "connections_of_address" {
+		t.Errorf("the meter was told of %q", got)
 	}
-	admitted(dial("127.0.0.3"))
-	refused(dial("127.0.0.4"), "connections")
+	if _, err := io.ReadAll(dial()); err != nil {
+		t.Errorf("a silent guest: %v", err)
+	}
 }

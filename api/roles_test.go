@@ -20,101 +20,94 @@ import (
 // updateDocs has TestRolesDocument and TestCodesDocument write what they compare.
 var updateDocs = flag.Bool("update", false, "write the table of docs/roles.md and the codes of openapi.yaml")
 
-// letters stand for roles in the table below, in the order of the document's columns.
-var letters = []struct {
-	letter string
-	role   fsm.Role
-}{
-	{"o", fsm.Operator}, {"s", fsm.SiteOperator}, {"a", fsm.Auditor}, {"i", fsm.OfInstance}, {"c", fsm.OfClient}, {"v", fsm.Vendor}, {"m", fsm.Scraper},
+// letters stand for roles in the table below, and for the scopes that change what a role may do.
+var letters = []holder{
+	{letter: "o", role: fsm.Operator},
+	{"s", fsm.SiteOperator, "", fsm.Scope{Site: "lyon"}, fsm.Scope{Site: "nantes"}},
+	{"u", fsm.SiteOperator, "customer's administrator", fsm.Scope{Customer: "Acme SA"}, fsm.Scope{Customer: "Umbrella"}},
+	{"h", fsm.SiteOperator, "help desk", fsm.Scope{Only: fsm.OnlyHelpDesk}, fsm.Scope{Only: fsm.OnlyHelpDesk, Site: "nantes"}},
+	{letter: "a", role: fsm.Auditor},
+	{"r", fsm.Auditor, "reader of reports", fsm.Scope{Only: fsm.OnlyReports}, fsm.Scope{Only: fsm.OnlyReports, Site: "nantes"}},
+	{"i", fsm.OfInstance, "", fsm.Scope{Instance: 1}, fsm.Scope{Instance: strangeInstance}},
+	{"c", fsm.OfClient, "", fsm.Scope{Pools: []string{"design", "tokens"}}, fsm.Scope{Pools: []string{"strange"}}},
+	{letter: "v", role: fsm.Vendor},
+	{letter: "m", role: fsm.Scraper},
 }
+
+// holder is somebody with a role. The samples are within its own scope, and outside the other one.
+type holder struct {
+	letter     string
+	role       fsm.Role
+	title      string
+	own, other fsm.Scope
+}
+
+const strangeInstance = 3
 
 // access says which roles may use which operation. It is written by hand, and docs/roles.md is made from it: a route that has no row
 // here fails TestEveryRouteWithEveryRole, and so does one that is served to anybody else. Root, the token of a node's configuration, may use all.
 var access = map[string]string{
-	"getMetrics": "oam", "getStatus": "osaicv", "getKeys": "osaicv", "getPrincipal": "osaicv",
+	"getMetrics": "oam", "getStatus": "osuharicv", "getKeys": "osuharicv", "getPrincipal": "osuharicv",
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
+	"limitToken": "o", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "o", "getReport": "osuar",
 	"listTokens": "oa", "getToken": "oa", "createToken": "o", "bootstrapTokens": "o", "revokeToken": "o",
-	"listContracts": "oav", "getContract": "oav", "getContractTotals": "oav", "getContractUsage": "oav", "getResponsible": "oav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
+	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav", "getResponsible": "ouav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
-	"logIn": "osi", "getPermit": "osai", "addReported": "osi", "forgetReport": "osi",
-	"listRequests": "oaiv", "getRequest": "oaiv", "openRequest": "oi", "closeRequest": "ov",
-	"listInstances": "osa", "getInstance": "osai", "getInstanceKey": "osai", "getInstanceTotals": "osai", "createInstance": "os", "resizeInstance": "os", "removeInstance": "os",
-	"listAccounts": "osai", "getAccount": "osai", "exportAccounts": "osai", "createAccount": "osi", "changeAccount": "osi", "deleteAccount": "osi",
-	"importAccounts": "osi", "importStaged": "osi", "stageAccounts": "osi", "dropStaged": "osi", "syncAccounts": "osi", "syncStaged": "osi", "activate": "osi",
-	"getScimConfig": "osai", "listScimTypes": "osai", "listScimSchemas": "osai", "getScimType": "osai", "getScimSchema": "osai", "listScimGroups": "osai", "listScimUsers": "osai", "getScimUser": "osai",
-	"createScimUser": "osi", "replaceScimUser": "osi", "changeScimUser": "osi", "deleteScimUser": "osi",
-	"listPools": "osa", "getPool": "osac", "getUsage": "osa", "listProjects": "osa", "listTickets": "osa", "listLeases": "osa",
-	"createPool": "os", "replacePool": "os", "deletePool": "os", "activatePool": "os", "deactivatePool": "os", "revokeLease": "os",
-	"checkout": "osc", "explainCheckout": "osac", "renewLease": "osc", "returnLease": "osc", "returnBorrow": "osc", "bulk": "osc", "convertProject": "osc",
+	"logIn": "osui", "getPermit": "osuai", "addReported": "osui", "forgetReport": "osui",
+	"listRequests": "ouaiv", "getRequest": "ouaiv", "openRequest": "oui", "closeRequest": "ouv",
+	"listInstances": "osua", "getInstance": "osuai", "getInstanceKey": "osuai", "getInstanceTotals": "osuai", "createInstance": "osu", "resizeInstance": "osu", "removeInstance": "osu",
+	"listAccounts": "osuai", "getAccount": "osuai", "exportAccounts": "osuai", "createAccount": "osui", "changeAccount": "osui", "deleteAccount": "osui",
+	"importAccounts": "osui", "importStaged": "osui", "stageAccounts": "osui", "dropStaged": "osui", "syncAccounts": "osui", "syncStaged": "osui", "activate": "osui",
+	"getScimConfig": "osuai", "listScimTypes": "osuai", "listScimSchemas": "osuai", "getScimType": "osuai", "getScimSchema": "osuai", "listScimGroups": "osuai", "listScimUsers": "osuai", "getScimUser": "osuai",
+	"createScimUser": "osui", "replaceScimUser": "osui", "changeScimUser": "osui", "deleteScimUser": "osui",
+	"listPools": "osua", "getPool": "osuac", "getUsage": "osua", "listProjects": "osua", "listTickets": "osua", "listLeases": "osuha",
+	"createPool": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu", "deactivatePool": "osu", "revokeLease": "osuh",
+	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc", "returnBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
 	// No role opens these, only being a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",
-	"getLease": "osac", "getTicket": "osac", "keepTicket": "osc", "claimOffer": "osc", "leaveQueue": "osc",
+	"getLease": "osuhac", "getTicket": "osuhac", "keepTicket": "osuc", "claimOffer": "osuc", "leaveQueue": "osuc",
 }
 
 // unscoped are the operations that have nothing to do with a scope: whoever has the role may use them, whatever its scope is.
 var unscoped = []string{"getStatus", "getKeys", "getPrincipal"}
 
 // filtered are the lists of which each shows what is within the caller's scope.
-var filtered = []string{"listInstances", "listPools"}
+var filtered = []string{"listInstances", "listPools", "listContracts"}
 
 // proofs are the ways to prove that one has a role.
 var proofs = []fsm.Proof{fsm.ByToken, fsm.ByIssuer}
-
-// rolesFixture is a server with what belongs to site lyon, and a token of each role with its own scope and with another's.
-type rolesFixture struct {
-	*fixture
-	own, other map[fsm.Role]string
-}
 
 func (f *fixture) token(fields string) apiv1.Token {
 	f.t.Helper()
 	return into[apiv1.Token](f.do(request{method: "POST", path: "/v1/tokens", body: "{" + fields + "}"}).want(201))
 }
 
-func newRolesFixture(f *fixture, op operation, proof fsm.Proof) *rolesFixture {
+// prepareRoles gives the samples' instances to site lyon, and adds what is nobody's.
+func (f *fixture) prepareRoles() {
 	f.t.Helper()
-	serial, stranger := 1, 3
-	if strings.Contains(op.path, "/instances/{serial}/") && !strings.HasSuffix(op.path, "/key") && f.node.view().Instances("acme", 1, 1) != nil {
-		serial = 2
-	}
 	f.putContract("strange", 1, map[string]uint64{"primary": 2})
-	for n := len(f.node.view().Instances("", 0, 10)); n < stranger; n++ {
+	for n := len(f.node.view().Instances("", 0, 10)); n < strangeInstance; n++ {
 		f.create("strange", fmt.Sprint("more-", n), 1).want(201)
 	}
-	for n := 1; n < stranger; n++ {
+	for n := 1; n < strangeInstance; n++ {
 		f.do(request{method: "PATCH", path: fmt.Sprint("/v1/instances/", n), body: `{"site":"lyon"}`}).want(200)
 	}
 	f.pool(`{"name":"strange","contract":"acme","size":1,"shared":true,"products":{"cad":{}}}`)
-	r := &rolesFixture{fixture: f, own: map[fsm.Role]string{fsm.Scraper: scrapeToken}, other: map[fsm.Role]string{}}
-	for _, x := range []struct {
-		role       fsm.Role
-		own, other fsm.Scope
-	}{
-		{role: fsm.Operator},
-		{role: fsm.Auditor},
-		{role: fsm.Vendor},
-		{fsm.SiteOperator, fsm.Scope{Site: "lyon"}, fsm.Scope{Site: "nantes"}},
-		{fsm.OfInstance, fsm.Scope{Instance: uint64(serial)}, fsm.Scope{Instance: uint64(stranger)}},
-		{fsm.OfClient, fsm.Scope{Pools: []string{"design", "tokens"}}, fsm.Scope{Pools: []string{"strange"}}},
-	} {
-		r.own[x.role] = f.proved(proof, x.role, x.own)
-		if x.other.Proto() != nil {
-			r.other[x.role] = f.proved(proof, x.role, x.other)
-		}
-	}
-	return r
 }
 
 // proved makes a token with which somebody proves to have a role.
 func (f *fixture) proved(proof fsm.Proof, role fsm.Role, x fsm.Scope) string {
 	f.t.Helper()
+	if role == fsm.Scraper {
+		return scrapeToken
+	}
 	if proof == fsm.ByIssuer {
 		return f.issue("ann", role, x)
 	}
 	return into[apiv1.Token](f.send("POST", "/v1/tokens", apiv1.TokenCreation{
-		Name: "t", Role: apiv1.AccessRole(role), Site: x.Site, Instance: x.Instance, Pools: x.Pools,
+		Name: "t", Role: apiv1.AccessRole(role), Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, Customer: x.Customer, Only: x.Only, Names: x.Names,
 	}).want(201)).Token
 }
 
@@ -134,55 +127,68 @@ func TestEveryRouteWithEveryRole(t *testing.T) {
 		if !listed {
 			t.Fatal("no row of the table says who may use it")
 		}
+		var used *fixture
 		for _, x := range letters {
 			for _, proof := range proofs {
-				checkRole(t, op, x.role, proof, strings.Contains(may, x.letter))
+				// What was refused, or only read, leaves the server as good as new.
+				allowed := strings.Contains(may, x.letter)
+				if used == nil {
+					fresh, all := op.fixture(t)
+					used, sample = fresh, all[op.OperationID]
+					used.prepareRoles()
+				}
+				if used.checkRole(op, sample, x, proof, allowed); allowed && op.method != "GET" {
+					used = nil
+				}
 			}
 		}
 	})
 }
 
-// checkRole tries an operation on a fresh server with a role, about what is its own and what is another's.
-func checkRole(t *testing.T, op operation, role fsm.Role, proof fsm.Proof, may bool) {
-	t.Helper()
-	if role == fsm.Scraper && proof == fsm.ByIssuer {
-		return // the role of a token of the configuration alone
+// checkRole tries an operation with a role, about what is its own and what is another's.
+func (f *fixture) checkRole(op operation, sample request, x holder, proof fsm.Proof, may bool) {
+	f.t.Helper()
+	if x.role == fsm.OfInstance && strings.Contains(sample.path, "/instances/2") {
+		x.own.Instance = 2
 	}
-	f, all := op.fixture(t)
-	r, sample := newRolesFixture(f, op, proof), all[op.OperationID]
-	if op.OperationID == "resizeInstance" && role == fsm.SiteOperator {
+	own := f.proved(proof, x.role, x.own)
+	switch id := op.OperationID; {
+	case id == "resizeInstance" && x.role == fsm.SiteOperator:
 		// To give a site is the operators'.
-		f.do(bearer(sample, r.own[role])).want(403)
+		f.do(bearer(sample, own)).want(403)
 		sample.body = `{"allocation":{"primary":10}}`
-	}
-	if op.OperationID == "bootstrapTokens" && role == fsm.Operator && proof == fsm.ByToken {
-		f.do(bearer(sample, r.own[role])).refused(apiv1.CodeAlreadyBootstrapped)
+	case id == "closeRequest" && x.letter == "u":
+		sample.body = `{"as":"rejected"}`
+		f.do(bearer(sample, own)).want(403)
+		sample.body = `{"as":"withdrawn"}`
+	case id == "bootstrapTokens" && x.role == fsm.Operator && proof == fsm.ByToken:
+		f.do(bearer(sample, own)).refused(apiv1.CodeAlreadyBootstrapped)
 		return
 	}
-	if other := r.other[role]; other != "" && !slices.Contains(unscoped, op.OperationID) {
-		r.check(sample, other, role, op, may && slices.Contains(filtered, op.OperationID))
+	if x.other.Proto() != nil && !slices.Contains(unscoped, op.OperationID) {
+		f.checkAccess(sample, f.proved(proof, x.role, x.other), x.role, op, may && (slices.Contains(filtered, op.OperationID) || op.OperationID == "listShares" && x.letter == "s"))
 	}
-	r.check(sample, r.own[role], role, op, may)
+	f.checkAccess(sample, own, x.role, op, may)
 }
 
-func (r *rolesFixture) check(sample request, token string, role fsm.Role, op operation, may bool) {
-	r.t.Helper()
-	before, proposals := r.node.view().Digest(), r.node.proposals
-	a := r.do(bearer(sample, token))
+func (f *fixture) checkAccess(sample request, token string, role fsm.Role, op operation, may bool) {
+	f.t.Helper()
+	before, proposals := f.node.view().Digest(), f.node.proposals
+	a := f.do(bearer(sample, token))
 	if may {
 		if a.status >= 300 {
-			r.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, clip(string(a.body), 300))
+			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, clip(string(a.body), 300))
 		}
 		return
 	}
 	p := a.want(403).refused(apiv1.CodeForbidden)
 	if !strings.Contains(p.Detail, string(role)) || a.header.Get("WWW-Authenticate") != `Bearer realm="licet", error="insufficient_scope"` {
-		r.t.Errorf("%s, %s: %s; %v", op.OperationID, role, p.Detail, a.header)
+		f.t.Errorf("%s, %s: %s; %v", op.OperationID, role, p.Detail, a.header)
 	}
 	// A use may be noted meanwhile, also between these lines; nothing else may change.
-	changed := r.node.view().Digest() != before
-	if changed && r.node.usesNoted() == 0 || r.node.proposals != proposals {
-		r.t.Errorf("%s, %s: something was done", op.OperationID, role)
+	changed := f.node.view().Digest() != before
+	if changed && f.node.usesNoted() == 0 || f.node.proposals != proposals {
+		f.t.Errorf("%s, %s: something was done", op.OperationID, role)
 	}
 }
 
@@ -262,7 +268,7 @@ func TestRolesDocument(t *testing.T) {
 		var roles []string
 		for _, x := range letters {
 			if strings.Contains(who, x.letter) {
-				roles = append(roles, string(x.role))
+				roles = append(roles, cmp.Or(x.title, string(x.role)))
 			}
 		}
 		slices.SortFunc(requests[who], func(a, b string) int {

@@ -154,7 +154,7 @@ func TestLongRoster(t *testing.T) {
 	withPortal(t, func(t *testing.T, p *portal) {
 		for part := range 10 {
 			list := &fsmpb.ImportAccounts{Serial: 1}
-			for n := range fsm.MaxListed / 10 {
+			for n := range fsm.MaxInline / 10 {
 				list.Accounts = append(list.Accounts, &fsmpb.ListedAccount{Name: fmt.Sprintf("person-%d-%d@acme.example", part, n), Area: "primary"})
 			}
 			p.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: list}})

@@ -90,6 +90,14 @@ var samples = map[string]request{
 	"returnMyLease": {method: "DELETE", path: "/v1/me/leases/1"},
 	"leaveMyTicket": {method: "DELETE", path: "/v1/me/tickets/2"},
 
+	"limitToken":   {method: "PATCH", path: "/v1/tokens/1", body: `{"max_leases":0}`},
+	"listShares":   {method: "GET", path: "/v1/contracts/acme/shares"},
+	"putShare":     {method: "PUT", path: "/v1/contracts/acme/shares/lyon", body: `{"areas":{"primary":5},"products":{}}`},
+	"removeShare":  {method: "DELETE", path: "/v1/contracts/acme/shares/lyon"},
+	"showPerson":   {method: "POST", path: "/v1/people/search", body: `{"name":"ann@acme.example"}`},
+	"forgetPerson": {method: "POST", path: "/v1/people/forget", body: `{"name":"zoe@acme.example"}`},
+	"getReport":    {method: "GET", path: "/v1/reports/usage?pool=design"},
+
 	"listTokens":      {method: "GET", path: "/v1/tokens?after=0&limit=10"},
 	"createToken":     {method: "POST", path: "/v1/tokens", body: `{"name":"farm","role":"client","pools":["design"],"user":"ann@acme.example","expires":"2027-01-01T00:00:00Z"}`},
 	"bootstrapTokens": {method: "POST", path: "/v1/tokens/bootstrap", body: `{"name":"first"}`},
@@ -195,6 +203,7 @@ func newSampleFixture(t testing.TB) (*fixture, map[string]request) {
 	}
 	f.do(request{method: "POST", path: "/v1/tokens", body: `{"name":"reader","role":"auditor"}`}).want(201)
 	f.node.propose(t, addSigningKey(testKey(9)))
+	all["getLease"] = all["getLease"].with("Licet-Handle", seats["lease"])
 	for id, user := range map[string]string{"getMySeats": "ann", "listMyPools": "ann", "returnMyLease": "ann", "leaveMyTicket": "eva"} {
 		r := all[id]
 		r.usual = f.issue(user, fsm.OfClient, fsm.Scope{Pools: []string{"design", "tokens"}, User: user + "@acme.example"})

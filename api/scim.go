@@ -46,16 +46,11 @@ func (s *service) listScimUsers(c *call) (*answer, error) {
 	}
 	start, count = max(start, 1), min(max(count, 0), maxLimit)
 	shape, page := c.scimShape(), apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: start, Resources: []apiv1.ScimUser{}}
-	err = d.each(c, filter, func(a *fsm.Account) {
-		if filter.match != nil && !filter.match(personOf(a)) {
-			return
-		}
-		page.TotalResults++
-		if page.TotalResults >= start && len(page.Resources) < count {
-			page.Resources = append(page.Resources, shape.user(a, s.loginOf(d.view, d.serial, a)))
-		}
-	})
-	page.ItemsPerPage = len(page.Resources)
+	found, total, err := d.page(c, filter, start-1, count)
+	for _, a := range found {
+		page.Resources = append(page.Resources, shape.user(a, s.loginOf(d.view, d.serial, a)))
+	}
+	page.TotalResults, page.ItemsPerPage = total, len(found)
 	return ok(page), err
 }
 

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/oklog/ulid/v2"
 
@@ -64,7 +63,7 @@ func (d *directory) sync(list []*fsmpb.ListedAccount) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{Serial: d.serial, Accounts: list}}}
 }
 
-// each visits the accounts of the area in the order of their names, or only the one that a filter can match.
+// each visits the accounts of the area in the order of their names, or only those that a filter can match.
 func (d *directory) each(c *call, filter userFilter, visit func(*fsm.Account)) error {
 	name, id := filter.equal["username"], filter.equal["id"]
 	if name != "" || id != "" {
@@ -77,21 +76,43 @@ func (d *directory) each(c *call, filter userFilter, visit func(*fsm.Account)) e
 		}
 		return nil
 	}
-	for after := ""; ; {
-		page, _ := d.view.Accounts(d.serial, after, maxLimit)
-		for _, a := range page {
-			if a.Area == d.area {
-				visit(a)
-			}
-		}
-		if len(page) < maxLimit {
-			return nil
-		}
+	term, text := fsm.InArea, d.area
+	if id := filter.equal["externalid"]; id != "" {
+		term, text = fsm.WithExternalID, id
+	} else if email := cmp.Or(filter.equal["emails.value"], filter.equal["emails"]); email != "" {
+		term, text = fsm.WithEmail, email
+	}
+	for a := range d.view.FindAccounts(d.serial, term, text, 0) {
 		if err := c.ctx.Err(); err != nil {
 			return err
 		}
-		after = page[len(page)-1].Name
+		if a.Area == d.area {
+			visit(a)
+		}
 	}
+	return nil
+}
+
+// page returns up to count accounts that a filter matches, without the first skip of them, and how many match in all.
+func (d *directory) page(c *call, filter userFilter, skip, count int) (found []*fsm.Account, total int, err error) {
+	if filter.match == nil {
+		for a := range d.view.FindAccounts(d.serial, fsm.InArea, d.area, skip) {
+			if len(found) == count {
+				break
+			}
+			found = append(found, a)
+		}
+		return found, int(d.totals.Active + d.totals.Blocked), nil //nolint:gosec // G115: a count is far below 2^63
+	}
+	err = d.each(c, filter, func(a *fsm.Account) {
+		if !filter.match(personOf(a)) {
+			return
+		}
+		if total++; total > skip && len(found) < count {
+			found = append(found, a)
+		}
+	})
+	return found, total, err
 }
 
 // scimAccount reads the account in the path.
@@ -115,19 +136,14 @@ func (s *service) seatWaiting(c *call, d *directory) error {
 	if c.dryRun || free == 0 || d.totals.Blocked == 0 {
 		return nil
 	}
-	var waiting []*fsm.Account
-	err := d.each(c, userFilter{}, func(a *fsm.Account) {
-		if a.Reason() == "limit" {
-			waiting = append(waiting, a)
-		}
-	})
-	if err != nil || len(waiting) == 0 {
-		return err
-	}
-	slices.SortFunc(waiting, func(a, b *fsm.Account) int { return cmp.Compare(a.BlockedSeq, b.BlockedSeq) })
 	var list []*fsmpb.ListedAccount
-	for _, a := range waiting[:min(uint64(len(waiting)), free, maxSeated)] {
-		list = append(list, &fsmpb.ListedAccount{Name: a.Name, Area: a.Area})
+	for a := range d.view.FindAccounts(d.serial, fsm.WaitingIn, d.area, 0) {
+		if list = append(list, &fsmpb.ListedAccount{Name: a.Name, Area: a.Area}); uint64(len(list)) == min(free, maxSeated) {
+			break
+		}
+	}
+	if len(list) == 0 {
+		return nil
 	}
 	o, err := s.decideBeside(c, ulid.Make().String(), d.sync(list))
 	for i, result := range o.GetSynced().GetResults() {

@@ -42,7 +42,11 @@ func (f userFilter) among(chosen *userFilter) userFilter {
 	if chosen == nil {
 		return f
 	}
-	return userFilter{match: func(x person) bool {
+	equal := f.equal
+	if equal == nil {
+		equal = chosen.equal
+	}
+	return userFilter{equal: equal, match: func(x person) bool {
 		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
 			one := person{x.Account, []*fsmpb.Email{e}}
 			return chosen.match(one) && f.match(one)

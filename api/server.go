@@ -42,6 +42,7 @@ func Server(h http.Handler, t Timeouts, log hclog.Logger) *http.Server {
 	}
 	return &http.Server{
 		Handler:           h,
+		ConnContext:       withConn,
 		ReadHeaderTimeout: cmp.Or(t.Header, d.Header),
 		ReadTimeout:       cmp.Or(t.Read, d.Read),
 		WriteTimeout:      cmp.Or(t.Write, d.Write),

@@ -20,6 +20,7 @@ func settingsOf(x fsm.Settings) apiv1.Settings {
 		RequestTTLSeconds: x.RequestTTL, RequestLimit: x.RequestLimit, RequestBytes: x.RequestBytes,
 		UsageHours: x.UsageHours, UsageLimit: x.UsageLimit,
 		WarnPercent: x.WarnPercent, AlarmPercent: x.AlarmPercent, OperatorAddress: x.OperatorAddress, OfflineHours: x.OfflineHours,
+		RetentionDays: x.RetentionDays, PseudonymDays: x.PseudonymDays,
 	}
 }
 
@@ -34,6 +35,8 @@ func (s *service) updateSettings(c *call) (*answer, error) {
 		WarnPercent:       c.form.number("warn_percent", fsm.MinPercent, fsm.MaxPercent),
 		AlarmPercent:      c.form.number("alarm_percent", fsm.MinPercent, fsm.MaxPercent),
 		OfflineHours:      c.form.number("offline_hours", fsm.MinOfflineHours, fsm.MaxOfflineHours),
+		RetentionDays:     c.form.given("retention_days", 1, fsm.ForEver),
+		PseudonymDays:     c.form.given("pseudonym_days", 0, fsm.ForEver),
 	}
 	if address, ok := c.form.take("operator_address"); ok {
 		// An empty one takes it off.

@@ -22,6 +22,8 @@ func TestEverySetting(t *testing.T) {
 		"warn_percent":        {fsm.MinPercent, fsm.MaxPercent},
 		"alarm_percent":       {fsm.MinPercent, fsm.MaxPercent},
 		"offline_hours":       {fsm.MinOfflineHours, fsm.MaxOfflineHours},
+		"retention_days":      {1, fsm.ForEver},
+		"pseudonym_days":      {0, fsm.ForEver},
 	}
 	set := func(name string, n uint64) request {
 		return request{method: "PATCH", path: "/v1/settings", body: fmt.Sprintf(`{"%s":%d}`, name, n)}

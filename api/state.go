@@ -15,7 +15,10 @@ func (s *service) view(c *call) (*fsm.View, error) {
 	if err := c.query.done(); err != nil {
 		return nil, err
 	}
-	v, age, err := s.Node.Read(c.ctx, c.read)
+	// A stream may last, but not the wait for its beginning.
+	ctx, cancel := context.WithTimeout(c.ctx, s.RequestTimeout)
+	defer cancel()
+	v, age, err := s.Node.Read(ctx, c.read)
 	if err != nil {
 		return nil, err
 	}
@@ -122,4 +125,12 @@ func unknown(err error, next string) error {
 	p := problemf(apiv1.CodeOutcomeUnknown, "The time for the request ran out before its outcome was known.")
 	p.next, p.cause = next, err
 	return p
+}
+
+// after is the state with an outcome in it, or else what the node has: the write is done, and must not read like a failure.
+func (s *service) after(c *call, o *fsmpb.Outcome) *fsm.View {
+	if v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err == nil {
+		return v
+	}
+	return s.Node.View()
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"net/http"
@@ -19,12 +20,16 @@ const defaultBootstrapName = "bootstrap"
 
 func (s *service) listTokens(c *call) (*answer, error) {
 	after, limit := c.query.number("after", 0, maxSerial, 0), c.query.limit()
+	list := (*fsm.View).Tokens
+	if c.query.choice("revoked", "false", "true") == "true" {
+		list = (*fsm.View).RevokedTokens
+	}
 	v, err := s.view(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TokenList
-	page.Tokens, page.Next = pageOf(v.Tokens(after, limit+1), limit, func(x *fsm.Token) apiv1.Token { return s.holderOf(v, x) }, func(x apiv1.Token) uint64 { return x.ID })
+	page.Tokens, page.Next = pageOf(list(v, after, limit+1), limit, func(x *fsm.Token) apiv1.Token { return s.holderOf(v, x) }, func(x apiv1.Token) uint64 { return x.ID })
 	return ok(page), nil
 }
 
@@ -53,6 +58,7 @@ func (s *service) getPrincipal(c *call) (*answer, error) {
 	out := apiv1.Principal{
 		Kind: apiv1.PrincipalKind(p.Kind), Actor: p.Actor(), Role: string(p.Role),
 		Site: p.Scope.Site, Instance: p.Scope.Instance, Pools: p.Scope.Pools, User: p.Scope.User, Person: c.person(),
+		Customer: p.Scope.Customer, Only: p.Scope.Only, Names: p.Scope.Names,
 	}
 	if p.Kind == fsm.ByIssuer {
 		out.Issuer, out.Subject, _ = strings.Cut(p.ID, "#")
@@ -78,7 +84,12 @@ func (s *service) createToken(c *call) (*answer, error) {
 			Site: c.form.optional("site", signed.CheckName), Instance: c.form.number("instance", 1, maxSerial),
 			Pools: c.form.texts("pools", fsm.MaxTokenPools, signed.CheckName), User: c.form.optional("user", typed(fsm.CheckLine)),
 			ReadOnly: c.form.flag("read_only"),
+			Customer: c.form.optional("customer", fsm.CheckLine), Only: c.form.optional("only", signed.CheckName), Names: c.form.flag("names"),
 		},
+	}
+	if end := c.principal.ExpiryMs; end != 0 {
+		// Nothing outlives its maker (rule R1).
+		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, end), end)
 	}
 	command.MaxLeases = c.form.limitOf(fsm.Role(command.Role), "max_leases", fsm.DefaultMaxLeases)
 	command.MaxTickets = c.form.limitOf(fsm.Role(command.Role), "max_tickets", fsm.DefaultMaxTickets)
@@ -137,7 +148,31 @@ func (s *service) revokeToken(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ok(s.tokenOf(fsm.TokenFromProto(o.GetToken()))), nil
+	revoked := fsm.TokenFromProto(o.GetToken())
+	out := s.tokenOf(revoked)
+	for _, x := range s.after(c, o).MadeBy(revoked) {
+		out.Made = append(out.Made, apiv1.MadeToken{ID: x.ID, Name: x.Name, Role: string(x.Role)})
+	}
+	return ok(out), nil
+}
+
+func (s *service) limitToken(c *call) (*answer, error) {
+	id, err := pathID(c, "token")
+	if err != nil {
+		return nil, err
+	}
+	command := &fsmpb.LimitToken{Token: id, MaxLeases: c.form.given("max_leases", 0, fsm.MaxTokenLimit), MaxTickets: c.form.given("max_tickets", 0, fsm.MaxTokenLimit)}
+	if len(c.form.fields) == 0 {
+		c.form.fault("body", "no limit is named")
+	}
+	if err := c.form.done(); err != nil {
+		return nil, err
+	}
+	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: command}})
+	if err != nil {
+		return nil, err
+	}
+	return ok(s.holderOf(s.Node.View(), fsm.TokenFromProto(o.GetToken()))), nil
 }
 
 // limitOf reads a limit of a client's token; 0 is none.
@@ -170,6 +205,7 @@ func (s *service) tokenOf(x *fsm.Token) apiv1.Token {
 		ID: x.ID, Name: x.Name, Role: apiv1.AccessRole(x.Role), Created: time.UnixMilli(x.CreatedMs).UTC(), State: apiv1.TokenStateActive,
 		Site: x.Scope.Site, Instance: x.Scope.Instance, Pools: x.Scope.Pools, User: x.Scope.User, ReadOnly: x.Scope.ReadOnly,
 		MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets,
+		Customer: x.Scope.Customer, Only: x.Scope.Only, Names: x.Scope.Names, Maker: x.Maker, Revoked: momentOf(x.RevokedMs),
 	}
 	if x.ExpiryMs != 0 {
 		at := time.UnixMilli(x.ExpiryMs).UTC()
@@ -179,7 +215,7 @@ func (s *service) tokenOf(x *fsm.Token) apiv1.Token {
 		at := time.UnixMilli(x.UsedMs).UTC()
 		out.Used = &at
 	}
-	if x.Expired(s.Node.Wall().UnixMilli()) {
+	if x.RevokedMs != 0 || x.Expired(s.Node.Wall().UnixMilli()) {
 		out.State = apiv1.TokenStateExpired
 	}
 	return out

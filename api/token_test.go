@@ -163,7 +163,11 @@ func TestListsOfASite(t *testing.T) {
 	if page := into[apiv1.PoolList](f.do(bearer(request{method: "GET", path: "/v1/pools?limit=1"}, site)).want(200)); len(page.Pools) != 1 || page.Next != "design" {
 		t.Errorf("%+v", page)
 	}
-	f.do(bearer(request{method: "GET", path: "/v1/leases"}, site)).refused(apiv1.CodeForbidden)
+	for token, want := range map[string]int{site: 3, f.token(`"name":"n","role":"site-operator","site":"nantes"`).Token: 0} {
+		if got := into[apiv1.LeaseList](f.do(bearer(request{method: "GET", path: "/v1/leases"}, token)).want(200)).Leases; len(got) != want {
+			t.Errorf("%d leases instead of %d", len(got), want)
+		}
+	}
 	// A new site is another's from then on.
 	f.do(request{method: "PATCH", path: "/v1/instances/2", body: `{"site":"paris"}`}).want(200)
 	f.do(bearer(request{method: "GET", path: "/v1/instances/2"}, site)).refused(apiv1.CodeForbidden)

@@ -29,25 +29,23 @@ func (s *service) getUsage(c *call) (*answer, error) {
 		}})
 	}
 	now := s.Node.Wall().UnixMilli() / hourMs
-	from = max(from, pool.CreatedMs/hourMs, now-int64(v.Settings().UsageHours)+1) //nolint:gosec // G115: it was held to its bounds when it was read
-	return ok(apiv1.Usage{Pool: pool.Name, Product: product, Hours: usageOf(v, pool, product, from, min(to, now+1))}), nil
+	out := apiv1.Usage{Pool: pool.Name, Product: product}
+	kept := max(v.UsageFrom(), now-int64(v.Settings().UsageHours)+1) //nolint:gosec // G115: it was held to its bounds when it was read
+	if from = max(from, pool.CreatedMs/hourMs); from < kept {
+		from, out.KeptFrom = kept, momentOf(kept*hourMs)
+	}
+	out.Hours = usageOf(v, pool, product, from, min(to, now+1))
+	return ok(out), nil
 }
 
 // hours reads which hours are asked for: from the first one up to, not including, the second.
 func (s *service) hours(q *query) (from, to int64) {
 	// The hour that has just begun is listed, too.
 	now := s.Node.Wall().Add(time.Millisecond)
-	at := func(name string, absent time.Time) time.Time {
-		at := absent
-		q.name(name, func(field, text string) (err error) {
-			at, err = parseTime(field, text)
-			return err
-		})
-		return at
-	}
-	end := at("to", now)
+
+	end := q.moment("to", now)
 	to = (end.UnixMilli() + hourMs - 1) / hourMs
-	from = at("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
+	from = q.moment("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
 	switch {
 	case from > to:
 		q.fault("from", "from: it is after to")

@@ -26,7 +26,7 @@ func (s *service) listWebhooks(c *call) (*answer, error) {
 }
 
 func webhookOf(w *fsm.Webhook) apiv1.Webhook {
-	out := apiv1.Webhook{Name: w.Name, URL: w.URL, Changed: time.UnixMilli(w.ChangedMs).UTC()}
+	out := apiv1.Webhook{Name: w.Name, URL: fsm.HostsOnly(w.URL), Changed: time.UnixMilli(w.ChangedMs).UTC()}
 	for _, kind := range w.Kinds {
 		out.Kinds = append(out.Kinds, string(kind))
 	}

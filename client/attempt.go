@@ -119,11 +119,10 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	if r.body != nil || r.source != nil {
 		hr.Header.Set("Content-Type", cmp.Or(r.kind, jsonType))
 	}
-	if r.key != "" {
-		hr.Header.Set("Idempotency-Key", r.key)
-	}
-	if r.match != "" {
-		hr.Header.Set("If-Match", r.match)
+	for _, h := range [][2]string{{"Idempotency-Key", r.key}, {"If-Match", r.match}, {"Licet-Handle", r.handle}} {
+		if h[1] != "" {
+			hr.Header.Set(h[0], h[1])
+		}
 	}
 	if r.checks != nil && len(c.vendors) > 0 {
 		hr.Header.Set("Licet-Prove", "true")

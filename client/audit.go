@@ -1,9 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -25,6 +28,8 @@ type AuditPage struct {
 	Lease      uint64
 	// WithoutRenewals leaves out the rows that only keep a lease or a ticket alive.
 	WithoutRenewals bool
+	// From has the list begin with the first row from a time on, as with After.
+	From time.Time
 }
 
 // Audit lists a page of the audit trail in the order of decisions. Rows that the state has forgotten come out of
@@ -48,6 +53,7 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 	if page.WithoutRenewals {
 		r.query.Set("renewals", "false")
 	}
+	r.moment("from", page.From)
 	if page.Whole {
 		r.query.Set("row", "true")
 	}
@@ -61,4 +67,36 @@ func (c *Client) AuditRow(ctx context.Context, seq uint64, options ...ReadOption
 		err = refused(errors.New("seq: it is missing"))
 	}
 	return call[apiv1.AuditRow](ctx, c, get("/v1/audit/"+strconv.FormatUint(seq, 10), options), err)
+}
+
+// SearchAudit is Audit that goes on until the page is full or the trail ends: one request searches only a part of it.
+func (c *Client) SearchAudit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
+	a, err := c.Audit(ctx, page, options...)
+	want, forward := cmp.Or(page.Limit, 100), page.After != nil || !page.From.IsZero()
+	for err == nil && len(a.Value.Rows) < want && page.turn(&a.Value, forward) {
+		page.Limit = want - len(a.Value.Rows)
+		var more *Answer[apiv1.AuditList]
+		if more, err = c.Audit(ctx, page, options...); err != nil {
+			return nil, err
+		}
+		older, newer := more.Value, a.Value
+		if forward {
+			older, newer = newer, older
+		}
+		newer.Rows, newer.Missing = append(older.Rows, newer.Rows...), append(older.Missing, newer.Missing...)
+		newer.Previous, newer.Searched = older.Previous, older.Searched+newer.Searched
+		a.Value = newer
+		a.Raw, err = json.Marshal(newer)
+	}
+	return a, err
+}
+
+// turn goes to the page behind a list, or before it, and reports whether there is one.
+func (p *AuditPage) turn(list *apiv1.AuditList, forward bool) (more bool) {
+	if forward {
+		more, p.After = list.Next > *cmp.Or(p.After, new(uint64)), new(list.Next)
+	} else {
+		more, p.Before = list.Previous != 0 && (p.Before == 0 || list.Previous < p.Before), list.Previous
+	}
+	return more
 }

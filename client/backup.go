@@ -109,7 +109,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		f := broken(endpoint, r, silenced(parent, ctx, err), false)
 		// The sink has a part; another attempt would add to it.
 		f.again = s.bytes == 0
-		f.Detail = fmt.Sprintf("The backup from %s broke off after %d bytes (%s).", endpoint, s.bytes, f.Detail)
+		f.Detail = fmt.Sprintf("The answer from %s broke off after %d bytes (%s).", endpoint, s.bytes, f.Detail)
 		return nil, f
 	}
 	return &reply{meta: meta}, nil

@@ -175,8 +175,8 @@ func newHTTP(o Options) (*http.Client, error) {
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
 		MaxIdleConnsPerHost: 256,
-		// Less than a node's own limit, so that it is not the node that closes while a request is under way.
-		IdleConnTimeout: 90 * time.Second,
+		// Less than the time between two renewals, so that a site does not keep a connection for each desktop.
+		IdleConnTimeout: 10 * time.Second,
 	}
 	var err error
 	if t.TLSClientConfig, err = tlsOf(o); err != nil {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/url"
 	"strconv"
 
 	"github.com/licet/licet/api/apiv1"
@@ -80,3 +81,6 @@ func (r *request) after(n uint64) {
 		r.query.Set("after", strconv.FormatUint(n, 10))
 	}
 }
+
+// WithHandle shows the secret handle of the lease or ticket that is read. A client's token for any user needs that.
+func WithHandle(handle string) ReadOption { return func(q url.Values) { q.Set("handle", handle) } }

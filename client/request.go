@@ -19,6 +19,8 @@ type request struct {
 	key string
 	// match is the entity tag that the request is for; empty means any.
 	match string
+	// handle is the secret of the lease or ticket that is read.
+	handle string
 	// kind is the media type of the body; empty means JSON.
 	kind string
 	// accept is the media type of a success with a body; empty means JSON.
@@ -50,7 +52,10 @@ func get(path string, options []ReadOption) *request {
 	for _, option := range options {
 		option(q)
 	}
-	return &request{method: "GET", path: path, query: q}
+	// A secret does not belong in the address, which proxies log.
+	handle := q.Get("handle")
+	q.Del("handle")
+	return &request{method: "GET", path: path, query: q, handle: handle}
 }
 
 // local asks the node itself.
@@ -120,4 +125,11 @@ func CheckRequestID(id string) error {
 		return fmt.Errorf("%.80q is not a request id (1 to 64 letters, digits and . _ : -)", id)
 	}
 	return nil
+}
+
+// moment sets a parameter, unless the time is zero.
+func (r *request) moment(name string, at time.Time) {
+	if !at.IsZero() {
+		r.query.Set(name, at.UTC().Format(time.RFC3339Nano))
+	}
 }

@@ -285,7 +285,8 @@ func (s *Seat) extend(sent, ttl time.Duration) {
 		ttl = min(ttl, provenFor)
 	}
 	s.ends = sent + ttl - ttl/margins
-	s.due = sent + ttl/renewals - jitter(ttl/renewals/8)
+	// Programs that start together must not renew together.
+	s.due = sent + ttl/renewals - jitter(ttl/renewals/4)
 }
 
 // tooLate is why a seat is lost that nobody took: the last attempt to renew it says more, if there was one.

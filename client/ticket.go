@@ -82,7 +82,7 @@ func (w *waiting) step(ctx context.Context) error {
 		// A node that hangs must not cost the ticket its keeping.
 		ctx, cancel := context.WithTimeout(ctx, left+w.each/2)
 		defer cancel()
-		return w.now(w.c.WaitTicket(ctx, w.ticket.ID, left))
+		return w.now(w.c.WaitTicket(ctx, w.ticket.ID, left, WithHandle(w.ticket.Handle)))
 	}
 	sent := w.c.clock()
 	err := w.now(w.c.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle))

@@ -48,3 +48,20 @@ func (c *Client) Tokens(ctx context.Context, page NumberPage, options ...ReadOpt
 func (c *Client) Principal(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Principal], error) {
 	return call[apiv1.Principal](ctx, c, get("/v1/tokens/self", options), nil)
 }
+
+// RevokedTokens lists one page of the tokens that were revoked, by number.
+func (c *Client) RevokedTokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
+	r := page.request("/v1/tokens", options)
+	r.query.Set("revoked", "true")
+	return call[apiv1.TokenList](ctx, c, r, nil)
+}
+
+// LimitToken changes the limits of a client's token.
+func (c *Client) LimitToken(ctx context.Context, id uint64, limits apiv1.TokenLimits) (*Answer[apiv1.Token], error) {
+	path, err := numbered("token", id, "")
+	if err != nil {
+		return nil, err
+	}
+	r, err := write(ctx, "PATCH", path, limits)
+	return call[apiv1.Token](ctx, c, r, err)
+}

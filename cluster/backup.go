@@ -20,7 +20,7 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	if fault != nil {
 		return fault
 	}
-	return backup.Write(w, v, signed.BackupHeader{
+	return backup.Write(n.Pacer().Writer(w), v, signed.BackupHeader{
 		Node: n.options.ID, Version: n.options.Version, Created: n.clock.wall().UTC().Truncate(time.Second),
 	}, key, withKey)
 }

@@ -38,7 +38,7 @@ func remedy(err error) string {
 // earlier builds put there while they restored them.
 func removeLeftovers(dir string) error {
 	var errs []error
-	for _, pattern := range []string{snapshotDir + "/*.tmp", "restore-[0-9]*"} {
+	for _, pattern := range []string{snapshotDir + "/*.tmp", "restore-[0-9]*", raftFile + ".next"} {
 		paths, err := fs.Glob(os.DirFS(dir), pattern)
 		errs = append(errs, err)
 		for _, path := range paths {

@@ -31,6 +31,8 @@ var rare = []string{
 	`licet_pool_oldest_ticket_age_seconds`, `licet_pool_seats_free`, `licet_projects_open`,
 	// No vendor key is revoked here.
 	`licet_contracts_key_revoked`,
+	// No token expires.
+	`licet_token_end_timestamp_seconds`,
 	// Nothing rotates here, and all are of one version.
 	`licet_raft_verify_leader_total`,
 	// Which node becomes a candidate first, and with a vote of whom, is chance.

@@ -70,6 +70,7 @@ type Node struct {
 	store      store
 	replica    *replica
 	keeper     *keeper
+	history    history
 	raft       *raft.Raft
 	logs       raft.LogStore
 	snapshots  snapshotStore
@@ -189,6 +190,9 @@ func (n *Node) open() error {
 	n.replica = newReplica(n.clock.steady, n.fail)
 	n.keeper, err = startKeeper(trail.Options{
 		Dir: trail.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
+		Key: n.heldSigningKey, Broken: n.history.broken.Store, Removed: func(upTo uint64) {
+			n.log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
+		},
 	}, n.log.Named("trail"), n.fail, n.signTrail)
 	if err != nil {
 		return err
@@ -336,6 +340,7 @@ func (n *Node) run() {
 	n.start(n.watchProgress)
 	n.start(n.watchLog)
 	n.start(n.watchSpace)
+	n.start(n.keepHistory)
 	n.start(n.watchSigningKeys)
 	n.start(func() {
 		n.form(n.ctx)

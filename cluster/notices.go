@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -169,7 +170,7 @@ func (p *postman) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter) {
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}
 	if !done.Delivered {
-		p.node.log.Warn("a notice was not delivered", "delivery", l.ID, "to", l.Receiver(), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason", done.Reason)
+		p.node.log.Warn("a notice was not delivered", "delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason", mailAddresses.ReplaceAllString(done.Reason, "*@"))
 	}
 	_, fault := p.node.proposeOwn(p.term, done.Note(l.ID))
 	if fault != nil && fault.code == Unsupported {
@@ -178,6 +179,11 @@ func (p *postman) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter) {
 		_, fault = p.node.proposeOwn(p.term, done.Note(l.ID))
 	}
 	if fault != nil {
-		p.node.log.Warn("a delivery could not be noted, and will be repeated", "delivery", l.ID, "to", l.Receiver(), "reason", fault)
+		p.node.log.Warn("a delivery could not be noted, and will be repeated", "delivery", l.ID, "to", loggedReceiver(l), "reason", fault)
 	}
 }
+
+// mailAddresses finds what names people in a mail server's answer. Logs are out of licet's reach, so they get no names.
+var mailAddresses = regexp.MustCompile(`[^\s<]+@`)
+
+func loggedReceiver(l *fsm.Letter) string { return mailAddresses.ReplaceAllString(l.Receiver(), "*@") }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/metrics"
+	"github.com/licet/licet/pace"
 )
 
 // replica is the state machine under Raft. Raft's goroutine is the only one that
@@ -39,6 +40,9 @@ type replica struct {
 	readable func() error
 	// members is told of each configuration that was decided; nil in tests that need none.
 	members func(index uint64, servers []raft.Server)
+
+	// pacer has long work yield while entries come.
+	pacer pace.Pacer
 
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64
@@ -81,6 +85,7 @@ func (r *replica) Apply(l *raft.Log) any {
 	}
 	// gofail: var afterApply struct{}
 	ended := time.Now()
+	r.pacer.Busy(ended)
 	if r.metrics != nil {
 		r.metrics.Apply.Observe(ended.Sub(began).Seconds())
 	}
@@ -162,7 +167,7 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 			return nil, err
 		}
 	}
-	return snapshot{r.view.Load(), r.trail, r.snapshots, r.metrics}, nil
+	return snapshot{r.view.Load(), r.trail, r.snapshots, r.metrics, &r.pacer}, nil
 }
 
 // Restore implements raft.FSM. The new state is built beside the present one
@@ -185,6 +190,7 @@ type snapshot struct {
 	trail   *keeper
 	dir     string
 	metrics *metrics.Metrics
+	pacer   *pace.Pacer
 }
 
 // Persist implements raft.FSMSnapshot. A replay of the log begins with the snapshot, so that rows
@@ -212,7 +218,7 @@ func (s snapshot) write(sink raft.SnapshotSink) error {
 	// return errors.Join(errors.New(snapshotFails), sink.Cancel())
 	steady, err := newSteadySink(sink, s.dir)
 	if err == nil {
-		err = errors.Join(s.view.Snapshot(steady), steady.release())
+		err = errors.Join(s.view.Snapshot(s.pacer.Writer(steady)), steady.release())
 	}
 	if err != nil {
 		return errors.Join(err, sink.Cancel())

@@ -68,16 +68,8 @@ func openStore(dir string, fail func(error)) (s store, err error) {
 	if err := checkLength(path); err != nil {
 		return store{}, fmt.Errorf("%s: %w: %w; %s", path, errDamaged, err, remedy(errDamaged))
 	}
-	bolt, err := raftboltdb.New(raftboltdb.Options{
-		Path: path,
-		BoltOptions: &bbolt.Options{
-			Timeout:        time.Second,
-			NoFreelistSync: true,
-			FreelistType:   bbolt.FreelistMapType,
-		},
-		MsgpackUseNewTimeFormat: true,
-	})
-	if err != nil {
+	bolt := &boltFile{path: path}
+	if err := bolt.open(); err != nil {
 		return store{}, fmt.Errorf("open %s: %w; %s", path, err, remedy(err))
 	}
 	return store{bolt: bolt, fail: fail}, nil

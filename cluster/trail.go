@@ -48,19 +48,24 @@ type keeper struct {
 	err    error
 
 	wake chan struct{}
-	stop chan struct{}
-	done chan struct{}
+	// rotate takes the requests for a new file, and answers each.
+	rotate chan chan error
+	stop   chan struct{}
+	done   chan struct{}
 }
 
 // trailEnd is the last row that was written: the chain after it, and the entry up to which the state then was.
 type trailEnd struct {
 	row, index uint64
 	chain      trail.Hash
+	// cut: the rows up to it are deleted.
+	cut bool
 }
 
 // trailFiles are a trail.Writer.
 type trailFiles interface {
 	Append(v *fsm.View) (*trail.Gap, error)
+	Rotate() error
 	Sync() error
 	Close() error
 }
@@ -90,7 +95,7 @@ func openKeeper(o trail.Options, log hclog.Logger, fail func(error)) (*keeper, e
 	}
 	k := &keeper{
 		files: files, dir: o.Dir, fail: fail, log: log, taken: files.Last(), written: files.Last(),
-		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		rotate: make(chan chan error), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	k.moved = sync.NewCond(&k.mu)
 	return k, nil
@@ -130,6 +135,10 @@ func (k *keeper) run() {
 			if k.behind() {
 				k.sync()
 			}
+		case done := <-k.rotate:
+			err := k.files.Rotate()
+			k.failed(err)
+			done <- err
 		case <-tick.C:
 			k.sync()
 			k.checkpoint(checkpointEvery)
@@ -159,7 +168,7 @@ func (k *keeper) write() {
 	last, head, _ := v.Chain()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.written, k.end = max(k.written, last), trailEnd{last, v.Index(), head}
+	k.written, k.end = max(k.written, last), trailEnd{row: last, index: v.Index(), chain: head}
 	k.moved.Broadcast()
 }
 
@@ -225,7 +234,7 @@ func (n *Node) signTrail(end trailEnd) (string, error) {
 	}
 	c := &signed.Checkpoint{
 		Cluster: cluster, Node: n.options.ID, Issued: n.clock.wall().UTC().Truncate(time.Second),
-		Index: end.index, Row: end.row, Chain: hex.EncodeToString(end.chain[:]),
+		Index: end.index, Row: end.row, Chain: hex.EncodeToString(end.chain[:]), Cut: end.cut,
 	}
 	return c.Sign(key)
 }
@@ -279,6 +288,20 @@ func (k *keeper) await(ctx context.Context, row uint64) error {
 	return k.err
 }
 
+// newFile returns once the rows up to one are in files that the keeper has finished.
+func (k *keeper) newFile(ctx context.Context, row uint64) error {
+	if err := k.await(ctx, row); err != nil {
+		return err
+	}
+	done := make(chan error, 1)
+	select {
+	case k.rotate <- done:
+		return <-done
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // close writes what is left. Nothing may be handed over any more.
 func (k *keeper) close() error {
 	close(k.stop)
@@ -291,7 +314,7 @@ func (k *keeper) close() error {
 func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*fsm.Write, error) {
 	oldest := v.OldestWrite()
 	if after+1 >= oldest {
-		return v.WritesAfter(after, limit), nil
+		return n.sealed(v, v.WritesAfter(after, limit)), nil
 	}
 	if err := n.keeper.await(ctx, oldest-1); err != nil {
 		return nil, err
@@ -306,5 +329,15 @@ func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) 
 			break
 		}
 	}
-	return append(rows, v.WritesAfter(oldest-1, limit-len(rows))...), nil
+	return append(rows, n.sealed(v, v.WritesAfter(oldest-1, limit-len(rows)))...), nil
+}
+
+// sealed signs the rows of a view whose names were erased: the state has no private key.
+func (n *Node) sealed(v *fsm.View, rows []*fsm.Write) []*fsm.Write {
+	for i, row := range rows {
+		if row.Erased() {
+			rows[i] = row.Sealed(n.heldSigningKey(v))
+		}
+	}
+	return rows
 }

@@ -315,12 +315,12 @@ var keys = []key{
 		kind: duration(func(c *Config) *time.Duration { return &c.Limits.RequestTimeout }, 100*time.Millisecond, 10*time.Minute),
 	},
 	{
-		name: "limits.rate_principal", def: "1000", reload: true,
+		name: "limits.rate_principal", def: "2500", reload: true,
 		doc:  "Requests per second for each API token or client certificate; 0 is no limit. Each item of a bulk request counts. If there are more, the node answers 429 with Retry-After. Each node counts its own requests. The token of auth.operator_token_file has no limit.",
 		kind: number(func(c *Config) *int { return &c.Limits.RatePrincipal }, 0, 10_000_000, "requests a second"),
 	},
 	{
-		name: "limits.rate_principal_burst", def: "2000", reload: true,
+		name: "limits.rate_principal_burst", def: "10000", reload: true,
 		doc:  "How many of these requests can come at once after a pause.",
 		kind: number(func(c *Config) *int { return &c.Limits.RatePrincipalBurst }, 1, 10_000_000, "requests"),
 	},
@@ -346,7 +346,7 @@ var keys = []key{
 	},
 	{
 		name: "limits.connections", def: "8192",
-		doc:  "Open connections to the API. The node closes further ones at once.",
+		doc:  "Open connections to the API. From half of them on, the node closes each after its answer. On further ones it serves operators only, and tells others to try again.",
 		kind: number(func(c *Config) *int { return &c.Limits.Connections }, 16, 1_000_000, "connections"),
 	},
 	{

@@ -25,7 +25,8 @@ func auditPage(v *visit) (*page, error) {
 		return p, nil
 	}
 	ask.Outcome = either(show == refusals, "refused", "")
-	a, err := v.api.Audit(v.ctx, ask, local)
+	v.allow(reportTime)
+	a, err := v.api.SearchAudit(v.ctx, ask, local)
 	if err != nil {
 		f.blame(err)
 		return p, nil
@@ -38,14 +39,12 @@ func auditPage(v *visit) (*page, error) {
 			seat.To = "/audit" + asking("lease", seat.Text)
 		}
 		about := joined(", ", cmp.Or(asked["user"], got["lease user"]), asked["name"], cmp.Or(asked["pool"], asked["pool name"], got["lease pool"]), asked["product"], asked["contract"])
-		s.add(v.moment(x.Time), happened(x), about, seat, cmp.Or(x.Actor, "licet"),
-			[]link{{Text: either(x.Outcome == "ok", "Details", "Why?"), To: address("audit", x.Seq), Of: fmt.Sprint("decision ", x.Seq)}})
+		s.add(v.moment(x.Time), happened(x), about, seat, joined(", ", cmp.Or(x.Actor, "licet"), x.ActorName), []link{{Text: either(x.Outcome == "ok", "Details", "Why?"), To: address("audit", x.Seq), Of: fmt.Sprint("decision ", x.Seq)}})
 	}
 	if len(a.Value.Missing) > 0 {
 		p.note("warn", nil, "This server does not have all older decisions, so the list may lack some.")
 	}
 	if a.Value.Previous > 0 {
-		s.Empty = "Nothing is found in the decisions that were searched so far."
 		s.Actions = []link{{Text: "Search further back", To: v.with("before", fmt.Sprint(a.Value.Previous))}}
 	}
 	return p, nil

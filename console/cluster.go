@@ -62,13 +62,15 @@ func changeSettings(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &a.Value
+	was, x := a.Value, &a.Value
 	f := &form{Title: "Change the settings", Verb: "Save", Back: "/cluster"}
 	f.line("operator_address", "Address for warnings about servers", &x.OperatorAddress)
 	number(f, "warn_percent", "First warning at this percentage of use", &x.WarnPercent).required()
 	number(f, "alarm_percent", "Second warning at this percentage of use", &x.AlarmPercent).required()
 	number(f, "offline_hours", "Hours for which applications work offline", &x.OfflineHours).required()
 	number(f, "usage_hours", "Hours for which usage is kept", &x.UsageHours).required()
+	number(f, "retention_days", "Days after which history is deleted", &x.RetentionDays).required().hint("36500 is never. What is older is deleted at once, for good.")
+	number(f, "pseudonym_days", "Days after which reports show pseudonyms", &x.PseudonymDays).hint("Empty or 0 is always; 36500 is never.")
 	number(f, "usage_limit", "Most rows of usage", &x.UsageLimit).required()
 	number(f, "request_ttl_seconds", "Seconds for which requests are remembered", &x.RequestTTLSeconds).required()
 	number(f, "request_limit", "Most requests that are remembered", &x.RequestLimit).required()
@@ -77,6 +79,9 @@ func changeSettings(v *visit) (*form, error) {
 		_, err := v.api.UpdateSettings(ctx, apiv1.SettingsChange{
 			OperatorAddress: &x.OperatorAddress, WarnPercent: &x.WarnPercent, AlarmPercent: &x.AlarmPercent, OfflineHours: &x.OfflineHours, UsageHours: &x.UsageHours,
 			UsageLimit: &x.UsageLimit, RequestTTLSeconds: &x.RequestTTLSeconds, RequestLimit: &x.RequestLimit, RequestBytes: &x.RequestBytes,
+			// Naming these ends the time in which an upgrade can be undone.
+			RetentionDays: either(x.RetentionDays != was.RetentionDays, &x.RetentionDays, nil),
+			PseudonymDays: either(x.PseudonymDays != was.PseudonymDays, &x.PseudonymDays, nil),
 		})
 		return "The settings are saved.", err
 	}

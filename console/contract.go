@@ -22,7 +22,7 @@ func contractsPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p := &page{Title: "Contracts", Lead: "A contract says how many users and seats you have bought, and until when."}
-	p.Actions = append(v.loadLink(), link{Text: "Keys of vendors", To: "/cluster/keys"})
+	p.Actions = append(v.loadLink(), v.offer(fsm.MayReadVendorKeys, link{Text: "Keys of vendors", To: "/cluster/keys"})...)
 	s := p.table("All contracts", "No contract is loaded yet.", "Contract", "Customer", "Areas and products", "Runs until")
 	for _, x := range a.Value.Contracts {
 		v.noteContract(p, x)

@@ -2,24 +2,21 @@ package console
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/report"
 	"github.com/licet/licet/report/remote"
-	"github.com/licet/licet/trail"
 )
 
-const (
-	// reportTime bounds the reading of the audit trail for one report.
-	reportTime = 2 * time.Minute
-	// sameNeed is how soon somebody must get a seat for a refusal not to count; idleTime is when a seat seems idle. `licet report` has the same defaults.
-	sameNeed, idleTime = 10 * time.Minute, 12 * time.Hour
-)
+// reportTime bounds the making of one report.
+const reportTime = 2 * time.Minute
 
 // reportKind is a report. Its days are how far it looks back unless the visitor chooses; 0 is for one about the present.
 type reportKind struct {
@@ -37,7 +34,7 @@ var reportKinds = []reportKind{
 }
 
 func reportsPage(*visit) (*page, error) {
-	p := &page{Title: "Reports", Lead: "Reports read the whole audit trail, so they take longer when it is long."}
+	p := &page{Title: "Reports", Lead: "A report takes longer the more days it covers."}
 	s := p.table("Choose a question", "", "Report", "Question")
 	for _, x := range reportKinds {
 		s.add(cell{Text: x.title, To: address("reports", x.path)}, x.question)
@@ -49,8 +46,9 @@ func reportsPage(*visit) (*page, error) {
 type reading struct {
 	*visit
 	report.Span
-	seats  uint32
-	ledger *report.Ledger
+	seats uint32
+	names bool
+	notes []string
 }
 
 func reportPage(v *visit) (*page, error) {
@@ -63,17 +61,15 @@ func reportPage(v *visit) (*page, error) {
 	if !r.choose(p.Filter, kind) {
 		return p, nil
 	}
-	leave, err := v.alone()
-	if err != nil {
+
+	if err := kind.fill(r, s); client.CodeOf(err) == apiv1.CodeForbidden {
 		return nil, err
-	}
-	defer leave()
-	if err := kind.fill(r, s); err != nil {
+	} else if err != nil {
 		p.Filter.blame(err)
 		return p, nil
 	}
-	if l := r.ledger; l.First > 1 || l.Missing > 0 {
-		s.Lead = fmt.Sprintf("The audit trail of this server begins on %s%s. Seats that it does not tell of are not counted.", v.moment(l.Begin), either(l.Missing > 0, " and has gaps", ""))
+	if len(r.notes) > 0 {
+		s.Lead = "Note: " + strings.Join(r.notes, ". Note: ") + "."
 	}
 	if v.query.Has("download") {
 		return v.spreadsheet(kind.path, s.texts())
@@ -118,6 +114,9 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	if kind.path == "what-if" {
 		number(f, "seats", "Also try this many seats", &r.seats)
 	}
+	if kind.path == "idle" && r.may(fsm.MaySeeNames) {
+		f.tick("names", "Show names in place of pseudonyms (this is written down)", &r.names)
+	}
 	if !f.choose(r.query) {
 		return false
 	}
@@ -135,43 +134,26 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	return true
 }
 
-// until is where the report ends.
-func (r *reading) until() time.Time {
-	if !r.To.IsZero() && r.To.Before(r.now) {
-		return r.To
-	}
-	return r.now
-}
-
-// run tells take what happened, up to some time after the report's end.
-func (r *reading) run(after time.Duration, take func(*report.Event)) error {
+// ask has the node answer a question about what the visitor chose.
+func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	r.allow(2 * reportTime)
 	ctx, cancel := context.WithTimeout(r.ctx, reportTime)
 	defer cancel()
-	r.ledger = report.NewLedger(take)
-	for row, err := range r.api.AllAuditRows(ctx, client.AuditPage{Limit: mostListed, Whole: true}, local) {
-		switch {
-		case ctx.Err() != nil:
-			return refuse(http.StatusGatewayTimeout, "The audit trail is too long to read in two minutes. Ask an operator to run licet report, which has no such limit.")
-		case err != nil:
-			return err
-		case row.Index > r.seen.Index, !r.To.IsZero() && !row.Time.Before(r.To.Add(after)):
-			return nil
-		}
-		if err := r.take(ctx, row); err != nil {
-			return err
-		}
+	q.Span, q.Names = r.Span, r.names
+	a, err := remote.Ask(ctx, r.api, q, func(int) {}, local)
+	switch fault, known := errors.AsType[*report.Fault](err); {
+	case err == nil:
+		r.notes = a.Notes
+	case ctx.Err() != nil:
+		err = refuse(http.StatusGatewayTimeout, "This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
+	case !known:
+	case fault.Code == report.NoRows:
+		r.notes = []string{fault.Detail}
+		return new(report.Answer), nil
+	case fault.Code == report.NoPool:
+		err = wrong("pool", "There was no pool of this name at that time.")
+	case fault.Code == report.TooLong:
+		err = wrong("pool", "This report would be too long. Name a pool, or choose fewer days.")
 	}
-	return nil
-}
-
-func (r *reading) take(ctx context.Context, row apiv1.AuditRow) error {
-	w, err := trail.DecodeRow(row.Row)
-	if err == nil && r.ledger.First == 0 && row.Seq > 1 {
-		err = remote.Open(ctx, r.api, r.ledger, r.Pool, row.Time, local)
-	}
-	if err != nil {
-		return err
-	}
-	return r.ledger.Take(w)
+	return a, err
 }

@@ -1,28 +1,21 @@
 package console
 
 import (
-	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/report"
 )
 
-var errLongReport = wrong("pool", "This report would be too long. Name a pool, or choose fewer days.")
-
 // usageReport adds up hours, because the days of package report are those of UTC.
 func usageReport(r *reading, s *section) error {
-	u := &report.Usage{Span: r.Span, Step: time.Hour, Split: report.ByPool}
-	if err := r.run(0, u.Take); err != nil {
+	a, err := r.ask(report.Question{Kind: "usage", By: either(r.Pool == "", "all", "hour")})
+	if err != nil {
 		return err
 	}
-	points, err := u.Points(r.until())
-	if err != nil {
-		return errLongReport
-	}
+	points := a.Points
 	format := either(r.To.Sub(r.From) <= 2*day+time.Hour, "2006-01-02 15:04", time.DateOnly)
 	name := func(x report.Point) string {
 		if r.Pool == "" {
@@ -45,13 +38,13 @@ func usageReport(r *reading, s *section) error {
 }
 
 func refusalReport(r *reading, s *section) error {
-	d := &report.Denials{Span: r.Span, Within: sameNeed}
-	if err := r.run(sameNeed, d.Take); err != nil {
+	a, err := r.ask(report.Question{Kind: "denials"})
+	if err != nil {
 		return err
 	}
 	s.Head = []string{"Reason", "Requests", "People", "Got no seat", "Got one within 10 minutes", "Too early to say", "More seats would help"}
 	s.Chart = &chart{Label: "Requests that got no seat at once"}
-	for _, x := range d.Counts(r.until()) {
+	for _, x := range a.Denials {
 		s.add(spoken(x.Reason), x.Requests, x.Users, x.True, x.Later, x.Open, either(x.Scarce, "yes", "no"))
 		s.Chart.add(spoken(x.Reason), x.Requests, 0)
 	}
@@ -59,14 +52,14 @@ func refusalReport(r *reading, s *section) error {
 }
 
 func idleReport(r *reading, s *section) error {
-	h := &report.Holders{Span: r.Span, Idle: idleTime}
-	if err := r.run(0, h.Take); err != nil {
+	a, err := r.ask(report.Question{Kind: "holders"})
+	if err != nil {
 		return err
 	}
 	s.Head, s.Empty = []string{"Person", "Machine", "Pool", "Product", "Hours held", "Why it seems idle", ""}, "No seat seems idle."
 	s.Chart = &chart{Label: "Hours for which the seat is held"}
 	signs := map[report.Idleness]string{report.Unbroken: "held for 12 hours without a break", report.Elsewhere: "has since taken a seat on ", report.Lingers: "given back, and still kept"}
-	for _, x := range h.List(r.ledger, r.until()) {
+	for _, x := range a.Holders {
 		if hours := max(0, r.now.Sub(x.Since).Hours()); x.Idle != "" {
 			s.add(x.User, x.Client, x.Pool, x.Product, hours, signs[x.Idle]+either(x.Idle == report.Elsewhere, x.Elsewhere, ""),
 				r.endLink(apiv1.Lease{ID: x.Lease, User: x.User, Client: x.Client, Lingering: x.Idle == report.Lingers}))
@@ -77,15 +70,11 @@ func idleReport(r *reading, s *section) error {
 }
 
 func forecastReport(r *reading, s *section) error {
-	u := &report.Usage{Span: r.Span, Step: day, Split: report.ByPool}
-	if err := r.run(0, u.Take); err != nil {
+	a, err := r.ask(report.Question{Kind: "forecast"})
+	if err != nil {
 		return err
 	}
-	points, err := u.WholeDays(r.until())
-	if err != nil {
-		return errLongReport
-	}
-	forecasts(s, points)
+	forecasts(s, a.Points)
 	return nil
 }
 
@@ -107,25 +96,19 @@ func forecasts(s *section, days []report.Point) {
 }
 
 func whatIfReport(r *reading, s *section) error {
-	d := &report.Demand{Span: r.Span, Within: sameNeed}
-	if err := r.run(0, d.Take); err != nil {
+	q := report.Question{Kind: "what-if", More: []int64{1, 2, 5, 10}}
+	a, err := r.ask(q)
+	if err == nil && r.seats > 0 && len(a.Scenarios) > 0 {
+		// Only the answer tells how many seats there were.
+		q.More = append(q.More, int64(r.seats)-int64(min(a.Scenarios[0].Size, math.MaxInt32)))
+		a, err = r.ask(q)
+	}
+	if err != nil {
 		return err
-	}
-	as, err := d.WhatIf(0, r.until())
-	if errors.Is(err, report.ErrNoPool) {
-		return wrong("pool", "There was no pool of this name at that time.")
-	}
-	more := []int64{0, 1, 2, 5, 10}
-	if r.seats > 0 {
-		more = append(more, int64(r.seats)-int64(min(as.Size, math.MaxInt32)))
 	}
 	s.Head = []string{"Seats", "Difference", "Needed a seat", "Got none", "Refusals", "Waited", "Average wait in minutes"}
 	s.Chart = &chart{Label: "Needs that got no seat"}
-	for _, n := range slices.Compact(slices.Sorted(slices.Values(more))) {
-		x, err := d.WhatIf(n, r.until())
-		if err != nil {
-			return err
-		}
+	for _, x := range a.Scenarios {
 		s.add(x.Size, x.More, x.Needs, x.Unmet, x.Denials, x.Waited, x.Wait/60)
 		s.Chart.add(count(x.Size, "seat"), x.Unmet, 0)
 	}

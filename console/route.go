@@ -56,10 +56,11 @@ var routes = []route{
 	{path: "/pools/{pool}/delete", right: fsm.MayManagePools, form: deletePool},
 	{path: "/pools/{pool}/convert", right: fsm.MayManagePools, form: convertProject},
 	{path: "/new/pool", right: fsm.MayManagePools, form: createPool},
+	{path: "/seats", right: fsm.MayListSeats, page: seatsPage},
 	{path: "/seats/{id}/end", right: fsm.MayEndSeats, form: endSeat},
 
-	{path: "/reports", right: fsm.MayRead, page: reportsPage},
-	{path: "/reports/{report}", right: fsm.MayRead, page: reportPage},
+	{path: "/reports", right: fsm.MayReport, page: reportsPage},
+	{path: "/reports/{report}", right: fsm.MayReport, page: reportPage},
 	{path: "/audit", right: fsm.MayRead, page: auditPage},
 	{path: "/audit/{id}", right: fsm.MayRead, page: rowPage},
 
@@ -68,7 +69,7 @@ var routes = []route{
 	{path: "/cluster/tokens", right: fsm.MayRead, page: tokensPage},
 	{path: "/cluster/tokens/{id}/revoke", right: fsm.MayMakeTokens, form: revokeToken},
 	{path: "/new/token", right: fsm.MayMakeTokens, form: createToken},
-	{path: "/cluster/keys", right: fsm.MayReadContracts, page: keysPage},
+	{path: "/cluster/keys", right: fsm.MayReadVendorKeys, page: keysPage},
 	{path: "/cluster/keys/vendor", right: fsm.MayChangeVendorKeys, form: changeVendorKeys},
 	{path: "/cluster/keys/rotate", right: fsm.MayAdminister, form: rotateKey},
 	{path: "/cluster/keys/retire", right: fsm.MayAdminister, form: retireKey},
@@ -91,12 +92,16 @@ func (v *visit) menu() []link {
 		v.offer(fsm.MayReadContracts, link{Text: "Contracts", To: "/contracts"}),
 		v.offer(fsm.MayList, link{Text: "Instances", To: "/instances"}, link{Text: "Pools", To: "/pools"}),
 	)
+	if v.who.Only == fsm.OnlyHelpDesk {
+		list = append(list, link{Text: "Seats", To: "/seats"})
+	}
 	if v.who.Instance != 0 {
 		list = append(list, link{Text: "Accounts", To: address("instances", v.who.Instance)})
 	}
 	list = slices.Concat(list,
 		v.offer(fsm.MayReadRequests, link{Text: "Requests", To: "/requests"}),
-		v.offer(fsm.MayRead, link{Text: "Reports", To: "/reports"}, link{Text: "Audit", To: "/audit"}, link{Text: "Cluster", To: "/cluster"}),
+		v.offer(fsm.MayReport, link{Text: "Reports", To: "/reports"}),
+		v.offer(fsm.MayRead, link{Text: "Audit", To: "/audit"}, link{Text: "Cluster", To: "/cluster"}),
 	)
 	if v.who.Person != "" {
 		list = append(list, link{Text: "My seats", To: "/mine"}, link{Text: "What is free", To: "/free"})

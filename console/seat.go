@@ -42,6 +42,16 @@ func (v *visit) expected(x apiv1.Ticket) string {
 
 func place(x apiv1.Ticket) string { return either(x.Position == 0, "next", fmt.Sprint(x.Position)) }
 
+// seatsPage is where a help desk finds a seat that hangs.
+func seatsPage(v *visit) (*page, error) {
+	p := &page{Title: "Seats", Lead: "Find a seat that hangs, and end it.", Filter: &form{Verb: "Find"}}
+	p.Filter.line("find", "Person or machine", new(string))
+	if p.Filter.choose(v.query) {
+		v.holderTable(p, "")
+	}
+	return p, nil
+}
+
 func (v *visit) holderTable(p *page, pool string) {
 	s := p.table("Who has seats", "Nobody is found.", "Person", "Machine", "Product", "Since", "Ends", "")
 	a, err := v.api.Leases(v.ctx, client.LeasePage{Pool: pool, After: v.after("seats"), Limit: pageRows}, v.search(), local)
@@ -96,7 +106,7 @@ func endSeat(v *visit) (*form, error) {
 		return nil, err
 	}
 	x, reason := a.Value, ""
-	f := &form{Title: "End the seat of " + x.User + "?", Verb: "End the seat", Back: address("pools", x.Pool), atOnce: true}
+	f := &form{Title: "End the seat of " + x.User + "?", Verb: "End the seat", Back: either(v.may(fsm.MayReadPool), address("pools", x.Pool), "/seats"), atOnce: true}
 	f.line("reason", "Reason", &reason).hint("Optional. It goes into the audit trail.")
 	f.try = func(dry context.Context) ([]string, error) {
 		_, err := v.api.Revoke(dry, x.ID, reason)

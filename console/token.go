@@ -17,7 +17,7 @@ func tokensPage(v *visit) (*page, error) {
 	p := &page{Title: "Tokens", Lead: "A token lets a person or a program in, with a role.", Actions: v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"})}
 	s := p.table("All tokens", "There is no token yet.", "Name", "In the audit trail", "Role", "Only for", "Last used", "Ends", "")
 	for _, x := range a.Value.Tokens {
-		scope := joined(", ", x.Site, either(x.Instance > 0, fmt.Sprint("instance ", x.Instance), ""), some(x.Pools), x.User, either(x.ReadOnly, "reading", ""))
+		scope := joined(", ", x.Site, x.Customer, x.Only, either(x.Instance > 0, fmt.Sprint("instance ", x.Instance), ""), some(x.Pools), x.User, either(x.ReadOnly, "reading", ""))
 		s.add(x.Name, fmt.Sprint("token-", x.ID), string(x.Role), scope, v.momentOr(x.Used, "not yet"), v.momentOr(x.Expires, "never"),
 			v.offer(fsm.MayMakeTokens, link{Text: "Revoke", To: address("cluster", "tokens", x.ID, "revoke"), Of: x.Name}))
 	}
@@ -38,8 +38,11 @@ func createToken(v *visit) (*form, error) {
 	f.heading("For an instance")
 	number(f, "instance", "Number of the instance", &x.Instance).about(apiv1.CodeInstanceNotFound)
 	f.tick("read_only", "It may only read", &x.ReadOnly)
-	f.heading("For a site-operator")
+	f.heading("For a site-operator, or an auditor who only reads reports")
 	f.line("site", "Site", &x.Site)
+	f.line("customer", "Customer", &x.Customer).hint("As the contracts name it.")
+	f.line("only", "One task only", &x.Only).hint("reports for an auditor, help-desk for a site-operator. Empty: the whole role.")
+	f.tick("names", "It may see people in reports", &x.Names)
 	f.do = func(ctx context.Context) (string, error) {
 		a, err := v.api.CreateToken(ctx, x)
 		if err == nil {
@@ -62,7 +65,11 @@ func revokeToken(v *visit) (*form, error) {
 				return nil, err
 			}
 			own := v.who.Token != nil && v.who.Token.ID == v.id()
-			return []string{fmt.Sprintf("Whoever uses token %s (%s) is locked out at once.%s", a.Value.Name, a.Value.Role, either(own, " You have signed in with it yourself.", ""))}, nil
+			lines := []string{fmt.Sprintf("Whoever uses token %s (%s) is locked out at once.%s", a.Value.Name, a.Value.Role, either(own, " You have signed in with it yourself.", ""))}
+			for _, x := range a.Value.Made {
+				lines = append(lines, fmt.Sprintf("It made token %s (%s), which keeps working until you revoke it, too.", x.Name, x.Role))
+			}
+			return lines, nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RevokeToken(ctx, v.id())

@@ -108,7 +108,7 @@ func (v *visit) askWho(options ...client.ReadOption) error {
 }
 
 func (v *visit) may(right fsm.Right) bool {
-	p := fsm.Principal{Role: fsm.Role(v.who.Role), Scope: fsm.Scope{ReadOnly: v.who.Token != nil && v.who.Token.ReadOnly}}
+	p := fsm.Principal{Role: fsm.Role(v.who.Role), Scope: fsm.Scope{Customer: v.who.Customer, Only: v.who.Only, Names: v.who.Names, ReadOnly: v.who.Token != nil && v.who.Token.ReadOnly}}
 	return p.Lacks(right) == ""
 }
 
@@ -185,5 +185,5 @@ func (v *visit) alone() (leave func(), err error) {
 	case <-v.ctx.Done():
 	case <-time.After(10 * time.Second):
 	}
-	return nil, refuse(http.StatusServiceUnavailable, "This server is busy with another report or a restore. Try again in a minute.")
+	return nil, refuse(http.StatusServiceUnavailable, "This server is busy with another restore. Try again in a minute.")
 }

@@ -14,7 +14,7 @@ func count[N int | uint32 | uint64](n N, noun string) string {
 	return fmt.Sprint(n, " ", noun, either(n == 1, "", "s"))
 }
 
-func either(is bool, yes, no string) string {
+func either[T any](is bool, yes, no T) T {
 	if is {
 		return yes
 	}

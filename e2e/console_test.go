@@ -143,6 +143,9 @@ func TestConsoleRoles(t *testing.T) {
 		{apiv1.TokenCreation{Role: "instance", Instance: 1, ReadOnly: true}, "/instances/1", "/instances/1/key", "of-paris"},
 		{apiv1.TokenCreation{Role: "client", Pools: []string{"of-lyon"}, User: "ann@acme.example"}, "/mine/seats/1", "/seats/2/end", "of-paris"},
 		{apiv1.TokenCreation{Role: "client", Pools: []string{"of-lyon"}}, "/pools/of-lyon", "/mine", "ann@"},
+		{apiv1.TokenCreation{Role: "site-operator", Only: "help-desk"}, "/seats/1/end", "/reports", ""},
+		{apiv1.TokenCreation{Role: "site-operator", Customer: "Another SA"}, "/contracts", "/seats/1/end", "ann@"},
+		{apiv1.TokenCreation{Role: "auditor", Only: "reports"}, "/reports/idle", "/pools", "ann@"},
 		{apiv1.TokenCreation{Role: "vendor"}, "/new/contract", "/pools", "ann@"},
 	} {
 		x.Name = "test"
@@ -168,7 +171,9 @@ func TestConsoleRoles(t *testing.T) {
 func TestConsoleForms(t *testing.T) {
 	t.Parallel()
 	c := consoleCluster(t, setup{nodes: sites[:1]})
-	writes := func() string { return c.on(c.nodes[0], "audit", "list", "--actor", "operator", "--outcome", "ok") }
+	writes := func() string {
+		return regexp.MustCompile(`.*note_access.*\n`).ReplaceAllString(c.on(c.nodes[0], "audit", "list", "--actor", "operator", "--outcome", "ok", "-o", "csv"), "")
+	}
 	v, before := signedIn(c.nodes[0], token), writes()
 	v.wants(403, "another site", "/sign-out", "a=b", "Sec-Fetch-Site", "same-site")
 	for path, a := range v.crawl() {

@@ -26,6 +26,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	}
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots})
 	c.putContract("load", 1_000_000)
+	c.on(c.Leader(), "settings", "set", "operator_address=quistgaard@acme.example")
 	open, busy, writes := c.openDesk(), c.startCrowd("busy", 3, 3), c.startLoad("load", 4, true)
 	for _, step := range []struct {
 		name string
@@ -67,6 +68,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	open.goOn()
 	c.Settled()
 	c.trailWhole()
+	// Names go from what the earlier build wrote, too.
+	c.on(c.Leader(), "person", "forget", "quistgaard@acme.example")
+	c.forgotten("quistgaard")
 }
 
 // editionAt asks a program what it is.

@@ -56,14 +56,17 @@ func (v *View) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal) 
 
 // setAccount writes a row into the table, and dropAccount takes it out: they keep up with ids that are fixed.
 func (s *State) setAccount(a *Account) {
-	s.accounts.set(&s.digest, a.key(), a)
+	key := a.key()
+	s.indexAccount(key, s.accounts.set(&s.digest, key, a), a)
 	if a.fixedID != "" {
 		s.fixedIDs.Set(idKey(a.Serial, a.fixedID), a.key())
 	}
 }
 
 func (s *State) dropAccount(a *Account) {
-	s.accounts.delete(&s.digest, a.key())
+	key := a.key()
+	s.accounts.delete(&s.digest, key)
+	s.indexAccount(key, a, nil)
 	if a.fixedID != "" {
 		s.fixedIDs.Delete(idKey(a.Serial, a.fixedID))
 	}

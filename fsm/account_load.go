@@ -10,38 +10,6 @@ import (
 
 // Rows of accounts and what belongs to them, out of a snapshot. Contracts and instances come before them.
 
-// loadAccountRow is load for what has to do with accounts.
-func (s *State) loadAccountRow(r *fsmpb.Record) error {
-	switch k := r.Kind.(type) {
-	case *fsmpb.Record_Account:
-		return s.loadAccount(k.Account)
-	case *fsmpb.Record_Stage:
-		return s.loadStage(k.Stage)
-	case *fsmpb.Record_LicenseRequest:
-		return s.loadRequest(k.LicenseRequest)
-	case *fsmpb.Record_Responsible:
-		return s.loadResponsible(k.Responsible)
-	case *fsmpb.Record_Episode:
-		return s.loadEpisode(k.Episode)
-	case *fsmpb.Record_Notice:
-		return s.loadNotice(k.Notice)
-	case *fsmpb.Record_Token:
-		return s.loadToken(k.Token)
-	case *fsmpb.Record_Webhook:
-		return s.loadWebhook(k.Webhook)
-	case *fsmpb.Record_Delivery:
-		return s.loadDelivery(k.Delivery)
-	case *fsmpb.Record_Told:
-		return s.loadTold(k.Told)
-	case *fsmpb.Record_RestorationPart:
-		x := k.RestorationPart
-		s.restoration.set(&s.digest, x.Part, &restorationPart{part: x.Part, stagedMs: x.StagedMs, data: x.Data})
-		return nil
-	default:
-		return fmt.Errorf("a record without a kind: %w", ErrSnapshotVersion)
-	}
-}
-
 func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
 	a := accountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {

@@ -85,12 +85,12 @@ func TestRemovalOfManyAccounts(t *testing.T) {
 func TestLargestSync(t *testing.T) {
 	t.Parallel()
 	r := claro(t)
-	r.fill(MaxListed)
-	for part := uint32(1); part <= 10; part++ {
+	r.fill(MaxInline)
+	for part := uint32(1); part <= 50; part++ {
 		r.must(stageBody(1, "more", part, manyListed("primary", fmt.Sprint("p", part, "-"), 5000)))
 	}
-	refusal := r.refused(StagingLimitReached, stageBody(1, "more", 11, manyListed("primary", "x", 1)))
-	if got, want := Detail(refusal), "50001 staged accounts would be more than 50000."; got != want {
+	refusal := r.refused(StagingLimitReached, stageBody(1, "more", 51, manyListed("primary", "x", 1)))
+	if got, want := Detail(refusal), "250001 staged accounts would be more than 250000."; got != want {
 		t.Errorf("%q instead of %q", got, want)
 	}
 	// A part that replaces another counts once.

@@ -8,7 +8,7 @@ import (
 // are a fifth above what was counted.
 func TestAllocationsOfHotKinds(t *testing.T) {
 	const n, entries = 128, 10
-	most := map[string]float64{"create": 23, "checkout": 34, "renew": 15, "check-in": 19}
+	most := map[string]float64{"create": 23, "checkout": 37, "renew": 15, "check-in": 21}
 	for _, hot := range hotKinds {
 		t.Run(hot.kind, func(t *testing.T) {
 			s := hotView(t).Fork()

@@ -109,12 +109,12 @@ func BenchmarkAccounts(b *testing.B) {
 // BenchmarkLargestSync is one sync of as many users as there may be.
 func BenchmarkLargestSync(b *testing.B) {
 	r := claro(b)
-	r.fill(MaxListed)
-	r.must(resizeBody(1, primary(2*MaxListed)))
+	r.fill(MaxInline)
+	r.must(resizeBody(1, primary(2*MaxInline)))
 	for _, c := range []struct {
 		name string
 		list []*fsmpb.ListedAccount
-	}{{"unchanged", manyListed("primary", "u", MaxListed)}, {"new", manyListed("primary", "n", MaxListed)}} {
+	}{{"unchanged", manyListed("primary", "u", MaxInline)}, {"new", manyListed("primary", "n", MaxInline)}} {
 		b.Run(c.name, func(b *testing.B) {
 			body := syncBody(1, c.list)
 			command := mustCommand(b, "b", body)

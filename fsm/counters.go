@@ -13,6 +13,8 @@ type counters struct {
 	lastSerial, lastWrite, lastLease, lastTicket, lastBlock, lastLicenseRequest, lastNotice, lastPool, lastToken, lastDelivery uint64
 	// lastPosted is the last notice that deliveries were made of.
 	lastPosted uint64
+	// usageFrom is the first hour of which no row of usage was dropped.
+	usageFrom int64
 	// chain is the head of the audit trail; chainBase is where its oldest kept row begins.
 	chain, chainBase [sha256.Size]byte
 }
@@ -21,7 +23,7 @@ func (c *counters) message() (recordKind, message) {
 	return 5, &fsmpb.CountersRecord{
 		LastSerial: c.lastSerial, LastWrite: c.lastWrite, LastLease: c.lastLease, LastTicket: c.lastTicket, LastBlock: c.lastBlock,
 		LastLicenseRequest: c.lastLicenseRequest, LastNotice: c.lastNotice, LastPool: c.lastPool, LastToken: c.lastToken,
-		LastDelivery: c.lastDelivery, LastPosted: c.lastPosted, Chain: c.chain[:], ChainBase: c.chainBase[:],
+		LastDelivery: c.lastDelivery, LastPosted: c.lastPosted, UsageFrom: c.usageFrom, Chain: c.chain[:], ChainBase: c.chainBase[:],
 	}
 }
 
@@ -32,7 +34,7 @@ func (c *counters) load(r *fsmpb.CountersRecord) error {
 	*c = counters{
 		lastSerial: r.LastSerial, lastWrite: r.LastWrite, lastLease: r.LastLease, lastTicket: r.LastTicket, lastBlock: r.LastBlock,
 		lastLicenseRequest: r.LastLicenseRequest, lastNotice: r.LastNotice, lastPool: r.LastPool, lastToken: r.LastToken,
-		lastDelivery: r.LastDelivery, lastPosted: r.LastPosted,
+		lastDelivery: r.LastDelivery, lastPosted: r.LastPosted, usageFrom: r.UsageFrom,
 		chain: [sha256.Size]byte(r.Chain), chainBase: [sha256.Size]byte(r.ChainBase),
 	}
 	return nil

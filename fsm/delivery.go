@@ -113,15 +113,19 @@ func (s *State) setDelivery(d *Delivery) {
 // dropDeliveries forgets those of a notice that is forgotten, the oldest of all.
 func (s *State) dropDeliveries(notice uint64) {
 	for {
-		id, d, ok := s.deliveries.rows.Min()
+		_, d, ok := s.deliveries.rows.Min()
 		if !ok || d.Notice > notice {
 			return
 		}
-		s.deliveries.delete(&s.digest, id)
-		s.outbox.keys.Delete(outboxRow{d.Receiver(), id})
-		if d.State == DeliveryDead {
-			s.dead--
-		}
+		s.dropDelivery(d)
+	}
+}
+
+func (s *State) dropDelivery(d *Delivery) {
+	s.deliveries.delete(&s.digest, d.ID)
+	s.outbox.keys.Delete(outboxRow{d.Receiver(), d.ID})
+	if d.State == DeliveryDead {
+		s.dead--
 	}
 }
 
@@ -137,7 +141,7 @@ func checkReceiver(address, webhook string) error {
 
 // postNotices writes notices of what the leader found, as far as the state finds it, too, and makes deliveries of notices in their order.
 func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
-	if n := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) + len(cmd.Tickets); n > MaxSubjects {
+	if n := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) + len(cmd.Tickets) + len(cmd.Tokens); n > MaxSubjects {
 		o.Refusal = invalid(fmt.Errorf("%d subjects are more than %d", n, MaxSubjects))
 		return
 	}

@@ -464,7 +464,7 @@ func TestOldBackupsSendNothing(t *testing.T) {
 func TestNoticesNameNoCommands(t *testing.T) {
 	for _, kind := range NoticeKinds() {
 		for _, n := range []Notice{{Kind: kind}, {Kind: kind, Active: 2, State: RequestAnswered}} {
-			if text := fmt.Sprint(n.Text()); strings.Contains(text, "licet") != (kind == NodeLost) {
+			if text := fmt.Sprint(n.Text()); strings.Contains(text, "licet") != (kind == NodeLost || kind == TokenExpires) {
 				t.Errorf("%s: %s", kind, text)
 			}
 		}

@@ -93,6 +93,7 @@ func (s *State) expire() *fsmpb.Expired {
 	s.sweepAccounts()
 	s.dropOldStagings()
 	s.dropOldRestoration()
+	s.continueErasure()
 	for n := 0; n < expireLimit; n++ {
 		next, ok := s.due.keys.Min()
 		if !ok || next.ms > s.clock.WallMs {
@@ -203,16 +204,15 @@ func (t *tables) unmarkEnding(p *Pool) {
 
 // nextDue is the wall time at which the next thing ends.
 func (t *tables) nextDue() (ms int64, ok bool) {
-	if t.ending.Len() > 0 || t.orphans.Len() > 0 {
+	if t.ending.Len() > 0 || t.orphans.Len() > 0 || t.meta.Erasure.GetRunning() {
 		return t.clock.WallMs, true
 	}
 	next, ok := t.due.keys.Min()
 	ms = next.ms
-	if staged, some := t.stagingsDue(); some && (!ok || staged < ms) {
-		ms, ok = staged, true
-	}
-	if restored, some := t.restorationDue(); some && (!ok || restored < ms) {
-		ms, ok = restored, true
+	for _, due := range []func() (int64, bool){t.stagingsDue, t.restorationDue, t.retentionDue} {
+		if at, some := due(); some && (!ok || at < ms) {
+			ms, ok = at, true
+		}
 	}
 	if lease, some := t.leaseDue.keys.Min(); some && (!ok || lease.ms+t.clock.PauseMs < ms) {
 		// The lease clock stands still without a leader, so that this is the earliest it can be.

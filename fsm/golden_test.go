@@ -115,7 +115,7 @@ func goldenLog(t tb) []goldenEntry {
 		}}}}},
 		{"delete_pool", 0, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "design"}}}},
 		{"expire", 376 * 24 * time.Hour, expireBody()},
-	}, goldenAccounts(t), goldenRevisions(t), goldenTokens(), goldenKeys(t), goldenLimits(), goldenMissing(), goldenNotices(t), goldenRenames(), goldenEnds(), goldenDrops(), goldenProfiles(), goldenRestoration(t), goldenBindings(t), goldenRenewal(t), goldenRules(t), goldenApplications(t))
+	}, goldenAccounts(t), goldenRevisions(t), goldenTokens(), goldenKeys(t), goldenLimits(), goldenMissing(), goldenNotices(t), goldenRenames(), goldenEnds(), goldenDrops(), goldenProfiles(), goldenRestoration(t), goldenBindings(t), goldenRenewal(t), goldenRules(t), goldenApplications(t), goldenPrivacy())
 }
 
 // goldenRevisions are pools with revisions, and replacements that expect one. They are part of goldenLog; never change them.
@@ -433,7 +433,7 @@ func TestGoldenFilesAreAllRead(t *testing.T) {
 // This build restores the snapshots that older builds wrote, and writes the same bytes.
 func TestGoldenSnapshot(t *testing.T) {
 	// Each is of so many entries.
-	for name, entries := range map[string]int{"snapshot-v1": 10, "snapshot-accounts-v1": 51, "snapshot-revisions-v1": 56, "snapshot-tokens-v1": 64, "snapshot-keys-v1": 72, "snapshot-limits-v1": 78, "snapshot-missing-v1": 81, "snapshot-notices-v1": 92, "snapshot-restoration-v1": 108, "snapshot-renewal-v1": 116, "snapshot-rules-v1": 131, "snapshot-applications-v1": 147} {
+	for name, entries := range map[string]int{"snapshot-v1": 10, "snapshot-accounts-v1": 51, "snapshot-revisions-v1": 56, "snapshot-tokens-v1": 64, "snapshot-keys-v1": 72, "snapshot-limits-v1": 78, "snapshot-missing-v1": 81, "snapshot-notices-v1": 92, "snapshot-restoration-v1": 108, "snapshot-renewal-v1": 116, "snapshot-rules-v1": 131, "snapshot-applications-v1": 147, "snapshot-privacy-v1": 159} {
 		t.Run(name, func(t *testing.T) { goldenSnapshot(t, name, entries) })
 	}
 }

@@ -270,6 +270,10 @@ func recomputedDigest(s *State) *digest {
 	s.paces.rows.Scan(func(_ uint64, x *Pace) bool { d.add(x); return true })
 	s.writes.rows.Scan(func(_ uint64, w *Write) bool { d.count(w); return true })
 	countAccountRows(d, s)
+	s.shares.rows.Scan(func(_ string, x *Share) bool { d.add(x); return true })
+	s.revoked.rows.Scan(func(_ uint64, x *Token) bool { d.add(x); return true })
+	s.backups.rows.Scan(func(_ uint64, x *takenBackup) bool { d.add(x); return true })
+	s.forgotten.rows.Scan(func(_ uint64, x *forgotten) bool { d.add(x); return true })
 	return d
 }
 
@@ -384,6 +388,8 @@ func publicKeysOf(keys ...ed25519.PrivateKey) []ed25519.PublicKey {
 // checkDerived sees that what a state keeps beside its tables is what a restored state computes anew.
 func checkDerived(t tb, got, want *State) {
 	t.Helper()
+	equal(t, "terms of leases", got.leaseTerms.keys.Items(), want.leaseTerms.keys.Items())
+	equal(t, "terms of accounts", got.accountTerms.keys.Items(), want.accountTerms.keys.Items())
 	equal(t, "ends on the wall clock", got.due.keys.Items(), want.due.keys.Items())
 	equal(t, "ends on the lease clock", got.leaseDue.keys.Items(), want.leaseDue.keys.Items())
 	equal(t, "pools that are ending", got.ending.Keys(), want.ending.Keys())

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -101,7 +102,7 @@ func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 		refusal = s.nameTaken(cmd.Contract, cmd.Name)
 	}
 	if refusal == nil {
-		refusal = s.exhausted(c, nil, allocation)
+		refusal = cmp.Or(s.exhausted(c, nil, allocation), s.instanceShare(nil, &Instance{Contract: cmd.Contract, Site: cmd.Site, Allocation: allocation}))
 	}
 	if refusal != nil {
 		o.Refusal = refusal
@@ -207,7 +208,7 @@ func (s *State) resizeInstance(o *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
 		return
 	}
 	c, _ := s.contracts.get(i.Contract)
-	if refusal := s.enlargement(c, i.Allocation, next.Allocation); refusal != nil {
+	if refusal := cmp.Or(s.enlargement(c, i.Allocation, next.Allocation), s.instanceShare(i, next)); refusal != nil {
 		o.Refusal = refusal
 		return
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -101,13 +100,16 @@ func (x shift) negative() shift {
 
 // indexLease keeps what is derived from leases, but for the seats.
 func (t *tables) indexLease(l *Lease) {
-	t.byUser.keys.Set(l.key())
+	key := l.key()
+	t.byUser.keys.Set(key)
+	t.leaseTerms.keys.Set(leaseTerm{key.user, l.ID})
 	t.setLeaseDue(l)
 	t.hold(l.apiToken, 1, 0)
 	if l.Lingering {
 		t.lingering.keys.Set(l.lingerer())
 	}
 	if l.Project != "" {
+		t.leaseTerms.keys.Set(leaseTerm{hash64(l.Project), l.ID})
 		t.byProject.keys.Set(projectLease{l.Pool, l.Project, l.ID})
 	}
 }
@@ -161,13 +163,16 @@ func (s *State) addLease(r *request, held seats) *Lease {
 // removeLease ends a lease for good, without offering what it frees.
 func (s *State) removeLease(p *Pool, l *Lease) {
 	s.leases.delete(&s.digest, l.ID)
-	s.byUser.keys.Delete(l.key())
+	key := l.key()
+	s.byUser.keys.Delete(key)
+	s.leaseTerms.keys.Delete(leaseTerm{key.user, l.ID})
 	s.dropLeaseDue(l)
 	s.hold(l.apiToken, -1, 0)
 	if l.held.count > 0 {
 		s.take(p, l.Product, l.shift().negative())
 	}
 	if l.Project != "" {
+		s.leaseTerms.keys.Delete(leaseTerm{hash64(l.Project), l.ID})
 		s.byProject.keys.Delete(projectLease{l.Pool, l.Project, l.ID})
 		s.disconnect(p, l)
 	}
@@ -435,81 +440,6 @@ func (v *View) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {
 func (v *View) statusOf(l *Lease) *fsmpb.LeaseStatus {
 	p := v.poolNumbered(l.pool)
 	return v.leaseStatus(p, l)
-}
-
-// LeaseFilter chooses leases; what is empty chooses all.
-type LeaseFilter struct {
-	// Named must hold for the user or the client.
-	Named         func(string) bool
-	Pool, Project string
-	// Users are the spellings of one user's name.
-	Users []string
-	// After is the id after which the list begins, Limit its length.
-	After uint64
-	Limit int
-}
-
-func (f *LeaseFilter) takes(l *Lease) bool {
-	return l.ID > f.After && (f.Pool == "" || l.Pool == f.Pool) && (len(f.Users) == 0 || slices.Contains(f.Users, l.User)) && (f.Project == "" || l.Project == f.Project) &&
-		(f.Named == nil || f.Named(l.User) || f.Named(l.Client))
-}
-
-// Leases returns leases, lingering ones included: in the order of their ids.
-func (v *View) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
-	var list []*fsmpb.LeaseStatus
-	if len(f.Users) > 0 {
-		f.Users = normalList(f.Users)
-	}
-	take := func(id uint64) bool {
-		if l, ok := v.leases.get(id); ok && f.takes(l) {
-			list = append(list, v.statusOf(l))
-		}
-		return len(list) < f.Limit
-	}
-	switch {
-	case f.Limit <= 0:
-	case f.Pool != "" && f.Project != "":
-		v.byProject.keys.Ascend(projectLease{f.Pool, f.Project, f.After + 1}, func(k projectLease) bool {
-			return k.pool == f.Pool && k.project == f.Project && take(k.id)
-		})
-	case f.Pool != "" && len(f.Users) > 0:
-		p, _ := v.pools.get(f.Pool)
-		if p == nil {
-			return nil
-		}
-		for _, l := range v.leasesOf(p, &f) {
-			list = append(list, v.statusOf(l))
-		}
-	default:
-		v.ascendLeases(&f, take)
-	}
-	return list
-}
-
-// fewLeases is up to how many leases of a pool are sorted. A pool with more fills a page soon from the list of all leases.
-const fewLeases = 10_000
-
-// ascendLeases visits, in their order, at least the leases that a filter takes.
-func (v *View) ascendLeases(f *LeaseFilter, visit func(id uint64) bool) {
-	var ids []uint64
-	if p, ok := v.pools.get(f.Pool); ok {
-		v.byUser.keys.Ascend(leaseKey{pool: p.ID}, func(k leaseKey) bool {
-			if k.pool == p.ID {
-				ids = append(ids, k.id)
-			}
-			return k.pool == p.ID && len(ids) <= fewLeases
-		})
-	}
-	if f.Pool == "" || len(ids) > fewLeases {
-		v.leases.rows.Ascend(f.After+1, func(id uint64, l *Lease) bool { return !f.takes(l) || visit(id) })
-		return
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
-		if !visit(id) {
-			return
-		}
-	}
 }
 
 // Whose says of which pool and user a lease or a ticket is that the view still has, even if it has reached its end; false if it has

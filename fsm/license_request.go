@@ -208,11 +208,15 @@ func (s *State) closeRequest(r *LicenseRequest) {
 	s.putRequest(r)
 	_, closed := s.requestsOf(r.Contract)
 	for len(closed) > MaxClosedRequests {
-		s.requests.delete(&s.digest, closed[0].ID)
-		s.byRequest.keys.Delete(contractRequest{r.Contract, closed[0].ID})
-		s.untold.Delete(closed[0].ID)
+		s.dropRequest(closed[0])
 		closed = closed[1:]
 	}
+}
+
+func (s *State) dropRequest(r *LicenseRequest) {
+	s.requests.delete(&s.digest, r.ID)
+	s.byRequest.keys.Delete(contractRequest{r.Contract, r.ID})
+	s.untold.Delete(r.ID)
 }
 
 // answerRequests closes the open requests that a contract's revision names (rule A7). Other

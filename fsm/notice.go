@@ -32,13 +32,15 @@ const (
 	NodeLost NoticeKind = "node_lost"
 	// SeatsOffered: who waits for seats is offered them (rule Q2).
 	SeatsOffered NoticeKind = "seats_offered"
+	// TokenExpires: the end of an API token is so many days ahead.
+	TokenExpires NoticeKind = "token_expires"
 	// NoticeTest says nothing; somebody wants to see whether notices arrive.
 	NoticeTest NoticeKind = "test"
 )
 
 // NoticeKinds are all that webhooks can choose from, in order.
 func NoticeKinds() []NoticeKind {
-	return []NoticeKind{AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, RequestDone, NodeLost, SeatsOffered, GraceBegun, ContractOver}
+	return []NoticeKind{AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, RequestDone, NodeLost, SeatsOffered, GraceBegun, ContractOver, TokenExpires}
 }
 
 // Notice is something that people are told, immutable (rule A6). Which fields it has, its kind says; the others are empty.
@@ -63,9 +65,11 @@ type Notice struct {
 	State   fsmpb.RequestState
 	Answer  string
 	// Node is not heard from since SinceMs.
-	Node    string
-	SinceMs int64
-	Ticket  uint64
+	Node      string
+	SinceMs   int64
+	Ticket    uint64
+	Token     uint64
+	TokenName string
 	// Webhook is the only one that it goes to; empty: to the address, and all webhooks that want it.
 	Webhook string
 	hashed
@@ -78,7 +82,7 @@ func (n *Notice) proto() *fsmpb.NoticeRecord {
 		Id: n.ID, WallMs: n.WallMs, Kind: string(n.Kind), Contract: n.Contract, Address: n.Address, Serial: n.Serial, Instance: n.Instance,
 		Area: n.Area, Allocation: n.Allocation, Active: n.Active, Blocked: n.Blocked,
 		Pool: n.Pool, Product: n.Product, Used: n.Used, Size: n.Size, Percent: n.Percent, EndMs: n.EndMs, Days: n.Days,
-		Request: n.Request, State: n.State, Answer: n.Answer, Node: n.Node, SinceMs: n.SinceMs, Ticket: n.Ticket, Webhook: n.Webhook,
+		Request: n.Request, State: n.State, Answer: n.Answer, Node: n.Node, SinceMs: n.SinceMs, Ticket: n.Ticket, Webhook: n.Webhook, Token: n.Token, TokenName: n.TokenName,
 	}
 }
 
@@ -88,7 +92,7 @@ func NoticeFromProto(r *fsmpb.NoticeRecord) *Notice {
 		ID: r.GetId(), WallMs: r.GetWallMs(), Kind: NoticeKind(r.GetKind()), Contract: r.GetContract(), Address: r.GetAddress(), Serial: r.GetSerial(), Instance: r.GetInstance(),
 		Area: r.GetArea(), Allocation: r.GetAllocation(), Active: r.GetActive(), Blocked: r.GetBlocked(),
 		Pool: r.GetPool(), Product: r.GetProduct(), Used: r.GetUsed(), Size: r.GetSize(), Percent: r.GetPercent(), EndMs: r.GetEndMs(), Days: r.GetDays(),
-		Request: r.GetRequest(), State: r.GetState(), Answer: r.GetAnswer(), Node: r.GetNode(), SinceMs: r.GetSinceMs(), Ticket: r.GetTicket(), Webhook: r.GetWebhook(),
+		Request: r.GetRequest(), State: r.GetState(), Answer: r.GetAnswer(), Node: r.GetNode(), SinceMs: r.GetSinceMs(), Ticket: r.GetTicket(), Webhook: r.GetWebhook(), Token: r.GetToken(), TokenName: r.GetTokenName(),
 	}
 }
 

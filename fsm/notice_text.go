@@ -26,6 +26,12 @@ func (n *Notice) Text() NoticeText {
 			fmt.Sprintf("Contract %s expires on %s, in %s.", n.Contract, date(n.EndMs), inDays(n.Days)),
 			"Ask the vendor for a revision with a later expiry. Without one, the contract's instances and pools stop working then, or after its days of grace.",
 		}
+	case TokenExpires:
+		return NoticeText{
+			fmt.Sprintf("Token %s expires in %s", n.TokenName, inDays(n.Days)),
+			fmt.Sprintf("API token %d (%s) expires on %s. Whatever uses it stops working then.", n.Token, n.TokenName, moment(n.EndMs)),
+			fmt.Sprintf("Make a new one with `licet token create`, hand it out, and run `licet token revoke %d`.", n.Token),
+		}
 	case GraceBegun:
 		return NoticeText{
 			fmt.Sprintf("Contract %s has expired: grace until %s", n.Contract, date(n.EndMs)),

@@ -28,6 +28,8 @@ func (t *tables) stored() []stored {
 		rows(&t.contracts), rows(&t.instances), rows(&t.pools), rows(&t.leases), rows(&t.projects), rows(&t.tickets),
 		rows(&t.usage), rows(&t.meters), rows(&t.paces), rows(&t.accounts), rows(&t.stages), rows(&t.requests), rows(&t.responsibles),
 		rows(&t.episodes), rows(&t.notices), rows(&t.tokens), rows(&t.webhooks), rows(&t.deliveries), rows(&t.told),
+		rows(&t.shares), rows(&t.revoked), rows(&t.backups), rows(&t.forgotten),
+
 		rows(&t.restoration), rows(&t.writes),
 	}
 }
@@ -42,6 +44,7 @@ func (t *tables) each(visit func(part)) {
 		keys(&t.draws, drawRow.less), keys(&t.byUser, leaseKey.less), keys(&t.lingering, lingerer.less), keys(&t.byProject, projectLease.less),
 		keys(&t.byPool, ticketKey.less), keys(&t.waiting, ticketKey.less), keys(&t.ticketUsers, userTicket.less), keys(&t.waiters, waiter.less),
 		keys(&t.queues, contractPool.less), keys(&t.usageAge, usageAge.less), keys(&t.byRequest, contractRequest.less), keys(&t.outbox, outboxRow.less),
+		keys(&t.leaseTerms, leaseTerm.less), keys(&t.accountTerms, accountTerm.less),
 		values(&t.allocated), values(&t.byName), values(&t.ending), values(&t.uses), values(&t.answers), values(&t.counted),
 		values(&t.contractCounts), values(&t.orphans), values(&t.fixedIDs), values(&t.stagings), values(&t.operators), values(&t.holds),
 		values(&t.untold),
@@ -97,3 +100,34 @@ func values[K cmp.Ordered, V any](of *ordered[K, V]) part { return valuesOf[K, V
 func (x valuesOf[K, V]) clear() { *x.of = newTree[K, V]() }
 
 func (x valuesOf[K, V]) detach() { *x.of = (*x.of).copy() }
+
+// rowsAfter returns up to limit rows whose numbers come after the given one.
+func rowsAfter[R row](t table[uint64, R], after uint64, limit int) (list []R) {
+	if limit <= 0 {
+		return nil
+	}
+	t.rows.Ascend(after+1, func(_ uint64, r R) bool {
+		list = append(list, r)
+		return len(list) < limit
+	})
+	return list
+}
+
+// makeRoom drops the first row of a table that is full.
+func makeRoom[R row](d *digest, t table[uint64, R], most int) {
+	if first, _, _ := t.rows.Min(); t.len() >= most {
+		t.delete(d, first)
+	}
+}
+
+// replaceRows gives a table the rows that another state has in it.
+func replaceRows[R row](d *digest, t, from table[uint64, R]) {
+	for _, k := range t.rows.Keys() {
+		t.delete(d, k)
+	}
+	from.rows.Scan(func(k uint64, r R) bool {
+		t.rows.Set(k, r)
+		d.count(r)
+		return true
+	})
+}

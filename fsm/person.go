@@ -1,20 +1,24 @@
 package fsm
 
-import "github.com/licet/licet/fsm/fsmpb"
+import (
+	"slices"
 
-// SeatsOf returns up to limit leases and tickets of a person in the pools that count, by pool. Users are the spellings of the name (rule N1).
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// SeatsOf returns up to limit leases and tickets of a person in the pools that count. Users are the spellings of the name (rule N1).
 // It costs a lookup for each pool, however many leases there are.
 func (v *View) SeatsOf(users []string, counts func(pool string) bool, limit int) (leases []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus) {
-	f := LeaseFilter{Users: normalList(users), Limit: limit}
+	f := LeaseFilter{Users: normalList(users), InPool: counts, Limit: limit}
+	leases = slices.DeleteFunc(v.Leases(f), func(x *fsmpb.LeaseStatus) bool {
+		_, refusal := v.lease(x.Lease.Id)
+		return refusal != nil
+	})
 	v.pools.rows.Scan(func(name string, p *Pool) bool {
 		if !counts(name) {
 			return true
 		}
-		for _, l := range v.leasesOf(p, &f) {
-			if _, refusal := v.lease(l.ID); refusal == nil && len(leases) < limit {
-				leases = append(leases, v.statusOf(l))
-			}
-		}
+
 		for _, user := range f.Users {
 			tickets = append(tickets, v.ticketsOfUser(p, user, limit-len(tickets))...)
 		}

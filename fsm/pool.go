@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -125,7 +126,7 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		return
 	}
 	old, exists := s.pools.get(spec.Name)
-	if o.Refusal = s.poolRefusal(cmd, spec, old); o.Refusal != nil {
+	if o.Refusal = cmp.Or(s.poolRefusal(cmd, spec, old), s.poolShare(old, &Pool{Pool: spec})); o.Refusal != nil {
 		return
 	}
 	next := &Pool{Pool: spec, CreatedMs: s.clock.WallMs, Revision: s.counters.lastWrite + 1}

@@ -43,6 +43,8 @@ type Principal struct {
 	Users []string
 	// Person is the name under which somebody has seats, as an issuer vouches for it. It gives no right to anything else.
 	Person string
+	// ExpiryMs is when an API token ends; 0 if it does not, and for other proofs.
+	ExpiryMs int64
 }
 
 // LicenseeOf is whoever shows the license key of an instance.
@@ -53,6 +55,10 @@ func LicenseeOf(serial uint64) Principal {
 // Lacks says why the principal does not have a right even within its scope; empty if it has.
 func (p Principal) Lacks(r Right) string {
 	switch {
+	case r == MaySeeNames && p.Scope.Names:
+	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
+		return "it is for " + p.Scope.Only + " only"
+	case p.Scope.Customer != "" && slices.Contains(ofCustomer, r):
 	case !p.Role.Has(r):
 		return lacks(r)
 	case p.Scope.ReadOnly && !slices.Contains(readOnly, r):
@@ -142,10 +148,12 @@ type target struct {
 	serial uint64
 	pool   string
 	site   string
-	// contract is one whose license requests are meant.
+	// contract is the one that is read, asked about, or drawn on by something new.
 	contract string
 	// fresh: it makes what it names. relabels: it changes the site.
 	fresh, relabels bool
+	// rejects: it answers a license request in the vendor's place.
+	rejects bool
 	// lease and ticket lead to a pool.
 	lease, ticket uint64
 	user          string
@@ -157,12 +165,13 @@ type target struct {
 // that is asked, which may be behind (Unseen), and for the leader, which decides. Bodies that are malformed in
 // themselves pass: the state refuses them.
 func (v *View) Judge(p Principal, body *fsmpb.Body) (Verdict, string) {
-	if p.Role == Root {
+	// Whoever could read something can be named as its reader.
+	if p.Role == Root || p.Role != "" && body.GetNoteAccess() != nil {
 		return Granted, ""
 	}
 	if items := body.GetBulk().GetItems(); body.GetBulk() != nil {
-		if !p.Role.Has(MayHaveSeats) {
-			return Denied, lacks(MayHaveSeats)
+		if reason := p.Lacks(MayHaveSeats); reason != "" {
+			return Denied, reason
 		}
 		all := Granted
 		for _, item := range items {
@@ -175,7 +184,16 @@ func (v *View) Judge(p Principal, body *fsmpb.Body) (Verdict, string) {
 		}
 		return all, ""
 	}
+	if outlives(p, body) {
+		return Denied, "its token expires, and this would outlive it"
+	}
 	return v.judge(p, targetOf(body, v))
+}
+
+// outlives reports a command by which a temporary token would gain something that lasts longer (rule R1).
+func outlives(p Principal, body *fsmpb.Body) bool {
+	made := body.GetCreateToken()
+	return p.ExpiryMs != 0 && (body.GetExportSigningKey() != nil || made != nil && (made.ExpiryMs == 0 || made.ExpiryMs > p.ExpiryMs))
 }
 
 // MayReach says whether a principal may read an instance, pool, lease or ticket. Leases and tickets that have ended
@@ -197,7 +215,7 @@ type Reach struct {
 
 // Scoped reports whether the role reaches a part of things only.
 func (p Principal) Scoped() bool {
-	return p.Role == SiteOperator || p.Role == OfInstance || p.Role == Licensee || p.Role == OfClient
+	return p.Role == SiteOperator || p.Role == OfInstance || p.Role == Licensee || p.Role == OfClient || p.Scope.Site+p.Scope.Customer != ""
 }
 
 func lacks(r Right) string { return "it lacks the right " + string(r) }
@@ -244,26 +262,41 @@ func (v *View) judgeClient(p Principal, t target) (Verdict, string) {
 	return Granted, ""
 }
 
+// Covers reports whether a principal's site and customer, if it has any, take in what belongs to a site and a contract.
+func (v *View) Covers(p Principal, site, contract string) bool {
+	if p.Scope.Site != "" && site != p.Scope.Site {
+		return false
+	}
+	c, ok := v.contracts.get(contract)
+	return p.Scope.Customer == "" || ok && c.Doc.Customer == p.Scope.Customer
+}
+
+// CoversPool is Covers for a pool that exists.
+func (v *View) CoversPool(p Principal, name string) bool {
+	x, ok := v.pools.get(name)
+	return ok && v.Covers(p, x.Site, x.Contract)
+}
+
 func (v *View) judgeSite(p Principal, t target) (Verdict, string) {
-	if t.relabels {
+	switch {
+	case t.relabels:
 		return Denied, "a site is given and taken by operators"
-	}
-	if t.fresh && t.site != p.Scope.Site {
-		return Denied, "it is not for its site"
-	}
-	if t.serial != 0 {
-		i, _ := v.instances.get(t.serial)
-		return sited(i != nil, t.held, i != nil && i.Site == p.Scope.Site)
-	}
-	if t.fresh && t.pool == "" {
-		return Granted, ""
+	case t.rejects:
+		return Denied, "it may withdraw a request, but not reject it"
+	case slices.Contains(ofCustomer, t.right), t.right == MayReadShares:
+		return sited(t.contract != "", false, v.Covers(p, p.Scope.Site, t.contract))
+	case t.fresh && !v.Covers(p, t.site, t.contract):
+		return Denied, "it is not for its site or customer"
+	case t.serial != 0:
+		i, ok := v.instances.get(t.serial)
+		return sited(ok, t.held, ok && v.Covers(p, i.Site, i.Contract))
 	}
 	pool, _, seen := v.poolOfTarget(t)
-	x, ok := v.pools.get(pool)
+	_, ok := v.pools.get(pool)
 	if t.fresh && !ok {
 		return Granted, ""
 	}
-	return sited(seen && ok, t.held, ok && x.Site == p.Scope.Site)
+	return sited(seen && ok, t.held, v.CoversPool(p, pool))
 }
 
 func sited(seen, held, own bool) (Verdict, string) {
@@ -271,9 +304,9 @@ func sited(seen, held, own bool) (Verdict, string) {
 	case own, !seen && held:
 		return Granted, ""
 	case !seen:
-		return Unseen, "it is not there, or not of its site"
+		return Unseen, "it is not there, or not of its site or customer"
 	}
-	return Denied, "it is not of its site"
+	return Denied, "it is not of its site or customer"
 }
 
 // poolOfTarget finds pool and user that a target is about.
@@ -298,7 +331,7 @@ func (v *View) poolOfTarget(t target) (pool, user string, seen bool) {
 // targetOf says what a command needs and reaches.
 func targetOf(body *fsmpb.Body, v *View) target {
 	switch k := body.GetKind().(type) {
-	case *fsmpb.Body_PutSettings, *fsmpb.Body_SetResponsible, *fsmpb.Body_PutWebhook, *fsmpb.Body_DeleteWebhook, *fsmpb.Body_ResendDelivery, *fsmpb.Body_TestNotice:
+	case *fsmpb.Body_PutShare, *fsmpb.Body_ForgetPerson, *fsmpb.Body_PutSettings, *fsmpb.Body_SetResponsible, *fsmpb.Body_PutWebhook, *fsmpb.Body_DeleteWebhook, *fsmpb.Body_ResendDelivery, *fsmpb.Body_TestNotice:
 		return target{right: MayAdminister}
 	case *fsmpb.Body_PutContract:
 		return target{right: MayLoadContracts}
@@ -308,12 +341,16 @@ func targetOf(body *fsmpb.Body, v *View) target {
 		return target{right: MaySelf}
 	case *fsmpb.Body_AddSigningKey, *fsmpb.Body_RetireSigningKey, *fsmpb.Body_ExportSigningKey:
 		return target{right: MayAdminister}
-	case *fsmpb.Body_CreateToken, *fsmpb.Body_RevokeToken:
+	case *fsmpb.Body_CreateToken, *fsmpb.Body_RevokeToken, *fsmpb.Body_LimitToken:
 		return target{right: MayMakeTokens}
 	case *fsmpb.Body_OpenLicenseRequest:
 		return target{right: MayOpenRequests, contract: k.OpenLicenseRequest.GetContract()}
 	case *fsmpb.Body_CloseLicenseRequest:
-		return target{right: MayCloseRequests}
+		t := target{right: MayCloseRequests, rejects: !k.CloseLicenseRequest.GetWithdrawn()}
+		if r, ok := v.requests.get(k.CloseLicenseRequest.GetId()); ok {
+			t.contract = r.Contract
+		}
+		return t
 	}
 	return instanceTarget(body, v)
 }
@@ -326,7 +363,7 @@ func instanceTarget(body *fsmpb.Body, v *View) target {
 	case *fsmpb.Body_ForgetReport:
 		return target{right: MayActivate, serial: k.ForgetReport.GetSerial()}
 	case *fsmpb.Body_CreateInstance:
-		return target{right: MayManageInstances, fresh: true, site: k.CreateInstance.GetSite()}
+		return target{right: MayManageInstances, fresh: true, site: k.CreateInstance.GetSite(), contract: k.CreateInstance.GetContract()}
 	case *fsmpb.Body_ResizeInstance:
 		return target{right: MayManageInstances, serial: k.ResizeInstance.GetSerial(), relabels: k.ResizeInstance.Site != nil}
 	case *fsmpb.Body_RemoveInstance:
@@ -379,7 +416,7 @@ func poolTarget(body *fsmpb.Body, v *View) target {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutPool:
 		spec := k.PutPool.GetPool()
-		return target{right: MayManagePools, pool: spec.GetName(), site: spec.GetSite(), fresh: true}
+		return target{right: MayManagePools, pool: spec.GetName(), site: spec.GetSite(), contract: spec.GetContract(), fresh: true}
 	case *fsmpb.Body_ActivatePool:
 		return target{right: MayManagePools, pool: k.ActivatePool.GetPool()}
 	case *fsmpb.Body_DeletePool:

@@ -28,7 +28,7 @@ var mayPropose = map[string]string{
 	"put_pool": "os", "activate_pool": "os", "delete_pool": "os", "revoke": "osc",
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc", "claim_offer": "osc", "leave_queue": "osc", "bulk": "osc",
 	// Whoever the cluster answers may say what he was answered before.
-	"note_setback": "osaicv",
+	"note_setback": "osaicv", "note_access": "osaicv", "put_share": "o", "limit_token": "o", "forget_person": "o",
 	// What is no key, or no token of a borrow, is refused by the state, not here.
 	"activate_instance": "osaicv", "return_borrow": "osaicv",
 }

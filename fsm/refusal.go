@@ -135,6 +135,9 @@ const (
 	TokenExpired        Code = "token_expired"
 	TokenLimitReached   Code = "token_limit_reached" //nolint:gosec // G101: it is no credential.
 	LastOperator        Code = "last_operator_token"
+
+	ShareExceeded  Code = "share_exceeded"
+	PersonHasSeats Code = "person_has_seats"
 )
 
 // meaning is a refusal's HTTP status, from which its exit code follows, what it says, and what to do about it.
@@ -204,7 +207,7 @@ var meanings = map[Code]meaning{
 	QueueAhead:         {409, "Pool {pool}, product {product}: {used} of {limit} in use, {offered} offered, {ahead} ahead of you; {asked} asked.", "Wait in the queue (`licet checkout` with --queue): seats go to those who came first."},
 	QueueFull:          {409, "Pool {pool}: {ahead} tickets wait, and the maximum is {limit}.", "Try again later. An operator can let more wait: `licet pool change --name {pool} --queue-limit N`."},
 	UserQueueFull:      {409, "{user} already waits with {tickets} requests in pool {pool}, and the maximum for one user is {limit}.", "Try again when one of them has its seat. An operator can let users wait with more: `licet pool change --name {pool} --queue-limit-each N`."},
-	ClientLimitReached: {409, "API token {token} ({name}) has {held} {what}, and the maximum is {max}.", "Return some, or ask an operator for a token with a higher limit: `licet token create` with --max-leases and --max-tickets."},
+	ClientLimitReached: {409, "API token {token} ({name}) has {held} {what}, and the maximum is {max}.", "Return some, or ask an operator to raise the limit: `licet token limit {token}` with --max-leases or --max-tickets."},
 
 	BorrowNotAllowed:   {409, "Pool {pool}: product {product} can't be borrowed.", "Check it out without borrowing, or ask the operator to allow borrowing."},
 	BorrowTooLong:      {409, "Pool {pool}, product {product}: {days} days asked, and the maximum is {max}.", "Ask for at most {max} days."},
@@ -239,7 +242,7 @@ var meanings = map[Code]meaning{
 	StagingNotFound:       {404, "Nothing is staged as {staging} for this instance.", "Stage the parts again: they are kept for an hour, and until they are used."},
 	StagingIncomplete:     {409, "Part {part} of {parts} of staging {staging} is missing.", "Send that part, then try again."},
 	StagingMismatch:       {409, "The list that is staged as {staging}, {accounts} accounts in {parts} parts, is not the one that you mean.", "Stage the list again under another name."},
-	StagingLimitReached:   {409, "{asked} staged {what} would be more than {max}.", "Use what is staged, or wait until it is dropped after an hour."},
+	StagingLimitReached:   {409, "{asked} staged {what} would be more than {max}.", "Split a list that is too long. If other lists are in the way, try again when they are used, or dropped after an hour."},
 
 	RequestNotFound:     {404, "There is no license request {request}.", "`licet request list` shows the requests."},
 	RequestClosed:       {409, "License request {request} is closed: {state}.", "Open another one with `licet request open`."},
@@ -257,6 +260,9 @@ var meanings = map[Code]meaning{
 	TokenExpired:        {409, "A token that ends at {expiry} would have ended already.", "Give it a later expiry."},
 	TokenLimitReached:   {409, "There are {max} tokens, which is the maximum.", "Revoke those that nobody uses any more: `licet token list` shows the last uses."},
 	LastOperator:        {409, "Token {token} ({name}) is the last one of an operator that does not expire.", "Make another one first: `licet token create --role operator`."},
+
+	ShareExceeded:  {409, "Site {site} would have {asked} of {line} in contract {contract}, and its share is {max}.", "Ask for less, reduce the site's other instances or pools, or ask an operator for a larger share (`licet share set`)."},
+	PersonHasSeats: {409, "This person still has {leases} leases and {tickets} tickets; nothing was erased.", "`licet lease list` with --user shows the leases. Revoke them, or wait until they and the tickets end."},
 }
 
 // Codes reports every refusal code with what it says, {name} standing for facts.

@@ -127,7 +127,12 @@ func (s *State) Succeed(present *View, r Restoration) error {
 	s.takeMeters(present)
 	s.giveUpLate()
 	s.dropRestoration()
+	known := s.counters.lastWrite
+	if foreign {
+		known = 0
+	}
 	s.takeTrail(present)
+	s.forgetAgain(present, known)
 	s.index, s.term, s.position = r.Index, r.Term, 0
 	s.record(requestKey(r.Actor, r.RequestID), r.Actor, r.Backup.row(), &fsmpb.Outcome{Index: s.index, Term: s.term}, false)
 	return nil

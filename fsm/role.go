@@ -1,12 +1,7 @@
 package fsm
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-
-	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
 )
 
 // Role is what somebody is to the cluster.
@@ -63,7 +58,7 @@ const (
 	MayReadRequests  Right = "read-requests"
 	MayOpenRequests  Right = "open-requests"
 	MayCloseRequests Right = "close-requests"
-	// MayList lists instances, pools and leases: scoped.
+	// MayList lists instances and pools: scoped.
 	MayList Right = "list"
 	// MayReadInstance reads an instance and its accounts: scoped.
 	MayReadInstance Right = "read-instance"
@@ -90,104 +85,60 @@ const (
 	MayHaveSeats Right = "have-seats"
 	// MayEndSeats revokes leases: scoped. A client ends those of its one user alone.
 	MayEndSeats Right = "end-seats"
+	// MayListSeats lists leases: scoped.
+	MayListSeats Right = "list-seats"
+	// MayReport reads reports: scoped. MaySeeNames has people's names in them (rule R5).
+	MayReport   Right = "report"
+	MaySeeNames Right = "see-names"
+	// MayReadVendorKeys lists the keys of vendors.
+	MayReadVendorKeys Right = "read-vendor-keys"
+	// MayReadShares reads what sites may have of a contract: scoped.
+	MayReadShares Right = "read-shares"
 )
 
 // rights is the table of who may do what. Root has all of them.
 var rights = map[Role][]Right{
 	Operator: {
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares,
 		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayLoadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
 		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	SiteOperator: {
+		MayListSeats, MayReport, MayReadShares,
 		MaySelf, MayList, MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate,
 		MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	Auditor: {
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares,
 		MaySelf, MayMeasure, MayRead, MayReadContracts, MayReadRequests, MayList, MayReadInstance, MayReadKey, MayReadPermit, MayReadPool, MayReadUse, MayReadSeats,
 	},
 	OfInstance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnly...),
 	Licensee:   {MayReadKey, MayReadPermit, MayActivate, MayOpenRequests, MayReadRequests},
 	OfClient:   {MaySelf, MayReadPool, MayReadSeats, MayHaveSeats, MayEndSeats},
-	Vendor:     {MaySelf, MayReadContracts, MayLoadContracts, MayChangeVendorKeys, MayReadRequests, MayCloseRequests},
+	Vendor:     {MaySelf, MayReadVendorKeys, MayReadContracts, MayLoadContracts, MayChangeVendorKeys, MayReadRequests, MayCloseRequests},
 	Scraper:    {MayMeasure},
 }
 
 // readOnly are the rights of an instance's token that changes nothing. It can't read the license key, which would let it report.
 var readOnly = []Right{MaySelf, MayReadInstance, MayReadPermit, MayLogIn, MayReadRequests}
 
+// The tasks to which a role can be cut down.
+const (
+	OnlyReports  = "reports"
+	OnlyHelpDesk = "help-desk"
+)
+
+// tasks says which role can be cut down to each task, and what is left of its rights.
+var tasks = map[string]struct {
+	role   Role
+	rights []Right
+}{
+	OnlyReports:  {Auditor, []Right{MaySelf, MayReport}},
+	OnlyHelpDesk: {SiteOperator, []Right{MaySelf, MayListSeats, MayReadSeats, MayEndSeats}},
+}
+
+// ofCustomer are the further rights of a site-operator who is bound to a customer.
+var ofCustomer = []Right{MayReadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests}
+
 // Has reports whether the role has a right, within its scope.
 func (r Role) Has(x Right) bool { return r == Root || slices.Contains(rights[r], x) }
-
-// Scope bounds what a role reaches. Each role has its own fields; the others are empty.
-type Scope struct {
-	// Site is a site-operator's.
-	Site string
-	// Instance is the serial number of the one instance.
-	Instance uint64
-	// Pools are a client's, sorted.
-	Pools []string
-	// User is the only one that a client asks for; empty: any.
-	User string
-	// ReadOnly keeps an instance's token from changing anything.
-	ReadOnly bool
-}
-
-// Proto is the scope as commands and snapshots have it; nil if it is empty.
-func (x Scope) Proto() *fsmpb.TokenScope {
-	if x.Site == "" && x.Instance == 0 && len(x.Pools) == 0 && x.User == "" && !x.ReadOnly {
-		return nil
-	}
-	return &fsmpb.TokenScope{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, ReadOnly: x.ReadOnly}
-}
-
-// ScopeFromProto is the reverse of Proto.
-func ScopeFromProto(p *fsmpb.TokenScope) Scope {
-	pools := slices.Clone(p.GetPools())
-	slices.Sort(pools)
-	return Scope{Site: p.GetSite(), Instance: p.GetInstance(), Pools: pools, User: p.GetUser(), ReadOnly: p.GetReadOnly()}
-}
-
-// CheckRole refuses a role that nobody can be given, and a scope that is not one of the role's.
-func CheckRole(r Role, x Scope) error {
-	if !slices.Contains(Roles(), r) {
-		return fmt.Errorf("role: %.40q is none of operator, site-operator, auditor, instance, client, vendor", r)
-	}
-	var errs []error
-	needs := func(field string, has, allowed, needed bool) {
-		switch {
-		case has && !allowed:
-			errs = append(errs, fmt.Errorf("%s: the role %s has none", field, r))
-		case !has && needed:
-			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field, r))
-		}
-	}
-	needs("site", x.Site != "", r == SiteOperator, r == SiteOperator)
-	needs("instance", x.Instance != 0, r == OfInstance, r == OfInstance)
-	needs("pools", len(x.Pools) > 0, r == OfClient, r == OfClient)
-	needs("user", x.User != "", r == OfClient, false)
-	if x.ReadOnly && r != OfInstance {
-		errs = append(errs, errors.New("read_only: it is for the role instance alone"))
-	}
-	errs = append(errs, checkSite(x.Site))
-	if n := len(x.Pools); n > MaxTokenPools {
-		errs = append(errs, fmt.Errorf("pools: %d are more than %d", n, MaxTokenPools))
-	}
-	for i, name := range x.Pools {
-		errs = append(errs, signed.CheckName("pools", name))
-		if i > 0 && x.Pools[i-1] == name {
-			errs = append(errs, fmt.Errorf("pools: %.80q stands there twice", name))
-		}
-	}
-	if x.User != "" {
-		errs = append(errs, CheckLine("user", x.User))
-	}
-	return errors.Join(errs...)
-}
-
-// checkSite refuses what is no site; an empty one is none.
-func checkSite(site string) error {
-	if site == "" {
-		return nil
-	}
-	return signed.CheckName("site", site)
-}

@@ -4,7 +4,7 @@ import "github.com/licet/licet/fsm/fsmpb"
 
 // Rules is the newest revision of the rules that this build decides by. Where builds would decide the same command differently, the revision that the
 // cluster has adopted says how, so that all nodes come to the same state while versions differ, and older ones can still take over again.
-const Rules = RulesOfApplications
+const Rules = RulesOfPrivacy
 
 // The revisions of the rules.
 const (
@@ -12,6 +12,9 @@ const (
 	RulesOfTerms = 1
 	// RulesOfApplications: reports above the allocation are recorded (I5), lists have permanent ids (A3), and excess, grace and the end are announced (A6).
 	RulesOfApplications = 2
+	// RulesOfPrivacy: tokens have makers and stay known when revoked (R1), reads leave rows (R2), the trail has no addresses
+	// of webhooks, lists may be longer, and the state knows which usage it has dropped.
+	RulesOfPrivacy = 3
 )
 
 // Rules is the revision of the rules that the cluster has adopted.
@@ -30,6 +33,12 @@ func rulesFor(body *fsmpb.Body) uint32 {
 		return k.ChangeVendorKeys.Rules
 	case *fsmpb.Body_PutPool:
 		return k.PutPool.Rules
+	case *fsmpb.Body_PutShare, *fsmpb.Body_LimitToken, *fsmpb.Body_NoteAccess, *fsmpb.Body_ForgetPerson:
+		return RulesOfPrivacy
+	case *fsmpb.Body_PutSettings:
+		if x := k.PutSettings.GetSettings(); x != nil && (x.RetentionDays != nil || x.PseudonymDays != nil) {
+			return RulesOfPrivacy
+		}
 	}
 	return 0
 }

@@ -13,7 +13,7 @@ const searchedAtOnce = 1000
 // and a large state holds nobody up. The zero value begins. Not safe for concurrent use.
 type Search struct {
 	contract, pool, told string
-	serial               uint64
+	serial, token        uint64
 }
 
 // Next looks at the next part of a view at a wall time, and names what it finds there; nil if that is nothing.
@@ -42,6 +42,11 @@ func (x *Search) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 			}
 		}
 	})
+	x.token = walk(t.tokens, x.token, func(id uint64, _ *Token) {
+		if t.tokenEnd(id).news() {
+			found.Tokens = append(found.Tokens, id)
+		}
+	})
 	x.told = walk(t.told, x.told, func(_ string, told *Told) { t.findGone(found, told) })
 	t.untold.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
@@ -67,6 +72,10 @@ func (t *tables) findGone(found *fsmpb.PostNotices, told *Told) {
 		if _, ok := t.pools.get(told.Name); !ok {
 			found.Pools = append(found.Pools, told.Name)
 		}
+	case TokenExpires:
+		if _, ok := t.tokens.get(told.Serial); !ok {
+			found.Tokens = append(found.Tokens, told.Serial)
+		}
 	case SeatsOffered:
 		if _, ok := t.tickets.get(told.Serial); !ok {
 			found.Tickets = append(found.Tickets, told.Serial)
@@ -84,6 +93,7 @@ func bounded(found *fsmpb.PostNotices) *fsmpb.PostNotices {
 	found.Contracts = cut(found.Contracts, &left)
 	found.Requests = cut(found.Requests, &left)
 	found.Tickets = cut(found.Tickets, &left)
+	found.Tokens = cut(found.Tokens, &left)
 	found.Pools = cut(found.Pools, &left)
 	found.Areas = cut(found.Areas, &left)
 	if left == MaxSubjects {

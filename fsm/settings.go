@@ -26,11 +26,13 @@ type Settings struct {
 	OperatorAddress string
 	// OfflineHours is for how long an application with accounts works without the cluster (rule I7).
 	OfflineHours uint64
+	// RetentionDays is after how many days history is deleted (rule R3), PseudonymDays after how many reports hide names (rule R5).
+	RetentionDays, PseudonymDays uint64
 }
 
 // DefaultSettings are in force until an operator changes them. A full memory of
 // requests takes about 150 MB on each node, and never more than RequestBytes.
-var DefaultSettings = Settings{RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95, OfflineHours: 7 * 24}
+var DefaultSettings = Settings{RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95, OfflineHours: 7 * 24, RetentionDays: ForEver, PseudonymDays: ForEver}
 
 // Bounds of Settings.
 const (
@@ -41,6 +43,8 @@ const (
 	MinUsageLimit, MaxUsageLimit     = 1_000, 10_000_000
 	MinPercent, MaxPercent           = 20, 100
 	MinOfflineHours, MaxOfflineHours = 1, 366 * 24
+	// ForEver is the most days of retention, and turns it off.
+	ForEver = 36_500
 )
 
 // setting is one setting of the table below.
@@ -59,6 +63,8 @@ var settingsTable = []setting{
 	{"warn_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.WarnPercent }},
 	{"alarm_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.AlarmPercent }},
 	{"offline_hours", MinOfflineHours, MaxOfflineHours, func(x *Settings) *uint64 { return &x.OfflineHours }},
+	{"retention_days", 1, ForEver, func(x *Settings) *uint64 { return &x.RetentionDays }},
+	{"pseudonym_days", 0, ForEver, func(x *Settings) *uint64 { return &x.PseudonymDays }},
 }
 
 // Validate says which setting is out of its bounds.
@@ -86,6 +92,12 @@ func (x Settings) proto() *fsmpb.Settings {
 	if x.OfflineHours != DefaultSettings.OfflineHours {
 		p.OfflineHours = x.OfflineHours
 	}
+	if x.RetentionDays != ForEver {
+		p.RetentionDays = &x.RetentionDays
+	}
+	if x.PseudonymDays != ForEver {
+		p.PseudonymDays = &x.PseudonymDays
+	}
 	if x.OperatorAddress != "" {
 		p.OperatorAddress = &x.OperatorAddress
 	}
@@ -94,7 +106,9 @@ func (x Settings) proto() *fsmpb.Settings {
 
 // SettingsFromProto is the reverse of what outcomes and snapshots carry.
 func SettingsFromProto(p *fsmpb.Settings) Settings {
+	p = cmp.Or(p, new(fsmpb.Settings))
 	return Settings{
+		RetentionDays: valueOr(p.RetentionDays, ForEver), PseudonymDays: valueOr(p.PseudonymDays, ForEver),
 		RequestTTL: p.GetRequestTtlSeconds(), RequestLimit: p.GetRequestLimit(), RequestBytes: p.GetRequestBytes(),
 		UsageHours: p.GetUsageHours(), UsageLimit: p.GetUsageLimit(),
 		WarnPercent:     cmp.Or(p.GetWarnPercent(), DefaultSettings.WarnPercent),
@@ -115,6 +129,8 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 			*x.value(&next) = n
 		}
 	}
+	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
+	next.RetentionDays, next.PseudonymDays = valueOr(given.RetentionDays, s.meta.Settings.RetentionDays), valueOr(given.PseudonymDays, s.meta.Settings.PseudonymDays)
 	if cmd.GetSettings().GetOperatorAddress() != "" {
 		if err := signed.CheckEmail("operator_address", named.OperatorAddress); err != nil {
 			o.Refusal = invalid(err)
@@ -131,5 +147,10 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 	m := edit(s.meta)
 	m.Settings = next
 	s.setMeta(m)
+	if given.RetentionDays != nil {
+		s.beginErasure(s.meta.Erasure.GetSearched())
+	}
 	o.Result = &fsmpb.Outcome_Settings{Settings: next.proto()}
 }
+
+func valueOr(given *uint64, otherwise uint64) uint64 { return *cmp.Or(given, &otherwise) }

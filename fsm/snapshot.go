@@ -140,6 +140,8 @@ func Restore(r io.Reader) (*State, error) {
 }
 
 // load takes one record. Primary tables come before what refers to them.
+//
+//nolint:cyclop,funlen // One line for each kind is the whole list of what a snapshot holds.
 func (s *State) load(r *fsmpb.Record) error {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Meta:
@@ -170,8 +172,39 @@ func (s *State) load(r *fsmpb.Record) error {
 		return s.loadPace(k.Pace)
 	case *fsmpb.Record_Write:
 		return s.loadWrite(k.Write)
+	case *fsmpb.Record_Account:
+		return s.loadAccount(k.Account)
+	case *fsmpb.Record_Stage:
+		return s.loadStage(k.Stage)
+	case *fsmpb.Record_LicenseRequest:
+		return s.loadRequest(k.LicenseRequest)
+	case *fsmpb.Record_Responsible:
+		return s.loadResponsible(k.Responsible)
+	case *fsmpb.Record_Episode:
+		return s.loadEpisode(k.Episode)
+	case *fsmpb.Record_Notice:
+		return s.loadNotice(k.Notice)
+	case *fsmpb.Record_Token:
+		return s.loadToken(k.Token)
+	case *fsmpb.Record_Webhook:
+		return s.loadWebhook(k.Webhook)
+	case *fsmpb.Record_Delivery:
+		return s.loadDelivery(k.Delivery)
+	case *fsmpb.Record_Told:
+		return s.loadTold(k.Told)
+	case *fsmpb.Record_RestorationPart:
+		x := k.RestorationPart
+		s.restoration.set(&s.digest, x.Part, &restorationPart{part: x.Part, stagedMs: x.StagedMs, data: x.Data})
+	case *fsmpb.Record_Share:
+		s.shares.set(&s.digest, nameKey(k.Share.Contract, k.Share.Site), ShareFromProto(k.Share))
+	case *fsmpb.Record_RevokedToken:
+		s.revoked.set(&s.digest, k.RevokedToken.Id, TokenFromProto(k.RevokedToken))
+	case *fsmpb.Record_Backup:
+		s.backups.set(&s.digest, k.Backup.Row, &takenBackup{BackupRecord: k.Backup})
+	case *fsmpb.Record_Forgotten:
+		s.forgotten.set(&s.digest, k.Forgotten.Row, &forgotten{ForgottenRecord: k.Forgotten})
 	default:
-		return s.loadAccountRow(r)
+		return fmt.Errorf("a record without a kind: %w", ErrSnapshotVersion)
 	}
 	return nil
 }

@@ -1,9 +1,6 @@
 package fsm
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -59,24 +56,4 @@ func (v *View) Answered(actor, requestID string) *Write {
 	}
 	w, _ := v.writes.get(seq)
 	return w
-}
-
-// leasesOf are a user's leases of a pool under all spellings, in the order of their ids.
-func (v *View) leasesOf(p *Pool, f *LeaseFilter) (list []*Lease) {
-	for _, user := range f.Users {
-		from := leaseKey{p.ID, hash64(user), f.After + 1}
-		n := 0
-		v.byUser.keys.Ascend(from, func(k leaseKey) bool {
-			if k.pool != from.pool || k.user != from.user {
-				return false
-			}
-			if l, ok := v.leases.get(k.id); ok && l.User == user && f.takes(l) {
-				list = append(list, l)
-				n++
-			}
-			return n < f.Limit
-		})
-	}
-	slices.SortFunc(list, func(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) })
-	return list[:min(len(list), f.Limit)]
 }

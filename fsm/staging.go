@@ -14,7 +14,9 @@ import (
 // Bounds of lists of accounts and of what is staged.
 const (
 	// MaxListed is how many accounts one import or sync holds.
-	MaxListed = 50_000
+	MaxListed = 250_000
+	// MaxInline is how many of them one command holds, and one list before RulesOfPrivacy.
+	MaxInline = 50_000
 	// MaxParts is how many parts one staged list has.
 	MaxParts = 1000
 	// MaxStagings and MaxStagedBytes bound what is staged at once, over all instances.
@@ -73,8 +75,8 @@ func checkPart(part uint32) error {
 
 // checkListed says what is malformed in a list of accounts. Errors name the line.
 func checkListed(list []*fsmpb.ListedAccount) error {
-	if len(list) == 0 || len(list) > MaxListed {
-		return fmt.Errorf("accounts: %d are not in 1 to %d", len(list), MaxListed)
+	if len(list) == 0 || len(list) > MaxInline {
+		return fmt.Errorf("accounts: %d are not in 1 to %d", len(list), MaxInline)
 	}
 	for n, a := range list {
 		if err := errors.Join(CheckAccountName("name", a.Name), signed.CheckName("area", a.Area), CheckExternalID("external id", a.ExternalId)); err != nil {
@@ -124,8 +126,8 @@ func (s *State) stageable(x *Stage) *fsmpb.Refusal {
 	}
 	s.stagings.Scan(func(_ string, other staging) bool { bytes += other.bytes; return true })
 	switch {
-	case accounts > MaxListed:
-		return refuse(StagingLimitReached, "what", "accounts", "asked", uint64(accounts), "max", uint64(MaxListed))
+	case accounts > s.maxListed():
+		return refuse(StagingLimitReached, "what", "accounts", "asked", int64(accounts), "max", int64(s.maxListed()))
 	case !known && s.stagings.Len() >= MaxStagings:
 		return refuse(StagingLimitReached, "what", "lists", "asked", uint64(s.stagings.Len()+1), "max", uint64(MaxStagings)) //nolint:gosec // G115: a count or a length is not negative
 	case bytes > MaxStagedBytes:
@@ -256,4 +258,11 @@ func (s *State) commitStaging(serial uint64, staged *fsmpb.StagedList) {
 	if staged != nil {
 		s.dropStaging(stagingKey(serial, staged.Staging))
 	}
+}
+
+func (t *tables) maxListed() int {
+	if t.meta.Rules < RulesOfPrivacy {
+		return MaxInline
+	}
+	return MaxListed
 }

@@ -257,6 +257,14 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 		s.deleteWebhook(o, k.DeleteWebhook)
 	case *fsmpb.Body_TestNotice:
 		s.testNotice(o, k.TestNotice)
+	case *fsmpb.Body_PutShare:
+		s.putShare(o, k.PutShare)
+	case *fsmpb.Body_LimitToken:
+		s.limitToken(o, k.LimitToken)
+	case *fsmpb.Body_NoteAccess:
+		s.noteAccess(o, k.NoteAccess)
+	case *fsmpb.Body_ForgetPerson:
+		s.forgetPerson(o, k.ForgetPerson)
 	default:
 		// DecodeBody let no other kind through.
 		o.Refusal = invalid(fmt.Errorf("kind %T", k))
@@ -311,11 +319,13 @@ type meta struct {
 	Setback *fsmpb.Setback
 	// MeteredMs is since when the peaks of contracts are kept.
 	MeteredMs int64
+	// Erasure is nil until something is erased.
+	Erasure *fsmpb.Erasure
 	hashed
 }
 
 func (m *meta) message(*encoder) (recordKind, message) {
-	r := &fsmpb.MetaRecord{ClusterId: m.ClusterID, Settings: m.Settings.proto(), Rules: m.Rules, Setback: m.Setback, MeteredMs: m.MeteredMs}
+	r := &fsmpb.MetaRecord{ClusterId: m.ClusterID, Settings: m.Settings.proto(), Rules: m.Rules, Setback: m.Setback, MeteredMs: m.MeteredMs, Erasure: m.Erasure}
 	m.VendorKeys.describe(r)
 	for _, key := range m.SigningKeys {
 		r.SigningKeys = append(r.SigningKeys, key)
@@ -333,7 +343,7 @@ func metaFromRecord(r *fsmpb.MetaRecord) (*meta, error) {
 	if r.Rules > Rules {
 		return nil, fmt.Errorf("rules %d: %w", r.Rules, ErrUnknown)
 	}
-	m := &meta{ClusterID: r.ClusterId, Settings: SettingsFromProto(r.Settings), Rules: r.Rules, Setback: r.Setback, MeteredMs: r.MeteredMs}
+	m := &meta{ClusterID: r.ClusterId, Settings: SettingsFromProto(r.Settings), Rules: r.Rules, Setback: r.Setback, MeteredMs: r.MeteredMs, Erasure: r.Erasure}
 	var err error
 	if m.VendorKeys, err = vendorKeysFromRecord(r); err != nil {
 		return nil, fmt.Errorf("vendor keys: %w", err)

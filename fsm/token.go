@@ -37,15 +37,24 @@ type Token struct {
 	CreatedMs, ExpiryMs, UsedMs int64
 	// MaxLeases and MaxTickets are how many of them a client's token has at a time; 0 is no limit.
 	MaxLeases, MaxTickets uint64
+	// Maker is the actor who made it; empty if older rules decided that (rule R1).
+	Maker string
+	// RevokedMs is 0 until it is revoked.
+	RevokedMs int64
 	hashed
 }
 
-func (x *Token) message(*encoder) (recordKind, message) { return 60, x.proto() }
+func (x *Token) message(*encoder) (recordKind, message) {
+	if x.RevokedMs != 0 {
+		return 101, x.proto()
+	}
+	return 60, x.proto()
+}
 
 func (x *Token) proto() *fsmpb.TokenRecord {
 	return &fsmpb.TokenRecord{
 		Id: x.ID, Name: x.Name, Role: string(x.Role), Scope: x.Scope.Proto(), Hash: x.Hash[:],
-		CreatedMs: x.CreatedMs, ExpiryMs: x.ExpiryMs, UsedMs: x.UsedMs, MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets,
+		CreatedMs: x.CreatedMs, ExpiryMs: x.ExpiryMs, UsedMs: x.UsedMs, MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets, Maker: x.Maker, RevokedMs: x.RevokedMs,
 	}
 }
 
@@ -54,7 +63,7 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 	x := &Token{
 		ID: p.GetId(), Name: p.GetName(), Role: Role(p.GetRole()), Scope: ScopeFromProto(p.GetScope()),
 		CreatedMs: p.GetCreatedMs(), ExpiryMs: p.GetExpiryMs(), UsedMs: p.GetUsedMs(),
-		MaxLeases: p.GetMaxLeases(), MaxTickets: p.GetMaxTickets(),
+		MaxLeases: p.GetMaxLeases(), MaxTickets: p.GetMaxTickets(), Maker: p.GetMaker(), RevokedMs: p.GetRevokedMs(),
 	}
 	copy(x.Hash[:], p.GetHash())
 	return x
@@ -65,7 +74,7 @@ func (x *Token) Expired(nowMs int64) bool { return x.ExpiryMs != 0 && nowMs >= x
 
 // Principal is whom the token stands for.
 func (x *Token) Principal() Principal {
-	return Principal{Kind: ByToken, ID: strconv.FormatUint(x.ID, 10), Role: x.Role, Scope: x.Scope}
+	return Principal{Kind: ByToken, ID: strconv.FormatUint(x.ID, 10), Role: x.Role, Scope: x.Scope, ExpiryMs: x.ExpiryMs}
 }
 
 // permanent tokens are those of operators that do not expire: one of them stays, always.
@@ -95,6 +104,9 @@ func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
 	x := &Token{
 		ID: s.counters.lastToken, Name: cmd.Name, Role: role, Scope: scope, Hash: [sha256.Size]byte(cmd.Hash),
 		CreatedMs: s.clock.WallMs, ExpiryMs: cmd.ExpiryMs, MaxLeases: cmd.MaxLeases, MaxTickets: cmd.MaxTickets,
+	}
+	if s.meta.Rules >= RulesOfPrivacy {
+		x.Maker = s.actor
 	}
 	s.setToken(x)
 	o.Result = tokenResult(x)
@@ -149,8 +161,7 @@ func (s *State) revokeToken(o *fsmpb.Outcome, cmd *fsmpb.RevokeToken) {
 		o.Refusal = refusal
 		return
 	}
-	s.tokens.delete(&s.digest, x.ID)
-	s.operators.Delete(x.ID)
+	s.dropToken(x)
 	o.Result = tokenResult(x)
 }
 
@@ -202,6 +213,7 @@ func (s *State) takeTokens(present *View) bool {
 	for _, x := range present.tokens.rows.Values() {
 		s.setToken(edit(x))
 	}
+	replaceRows(&s.digest, s.revoked, present.revoked)
 	return true
 }
 
@@ -215,17 +227,7 @@ func (v *View) Token(id uint64) *Token {
 func (v *View) LastToken() uint64 { return v.counters.lastToken }
 
 // Tokens returns up to limit tokens whose numbers come after the given one.
-func (v *View) Tokens(after uint64, limit int) []*Token {
-	var list []*Token
-	if limit <= 0 {
-		return nil
-	}
-	v.tokens.rows.Ascend(after+1, func(_ uint64, x *Token) bool {
-		list = append(list, x)
-		return len(list) < limit
-	})
-	return list
-}
+func (v *View) Tokens(after uint64, limit int) []*Token { return rowsAfter(v.tokens, after, limit) }
 
 // FindToken is Token for who needs to know why there is none.
 func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) { return v.token(id) }

@@ -11,8 +11,8 @@ import (
 
 // Limits of a client's API token, unless others are asked for, and the highest that can be.
 const (
-	DefaultMaxLeases  = 10_000
-	DefaultMaxTickets = 1_000
+	DefaultMaxLeases  = 250_000
+	DefaultMaxTickets = 25_000
 	MaxTokenLimit     = 1_000_000_000
 )
 
@@ -137,4 +137,21 @@ func (s *State) forgetHolds() {
 func (v *View) HeldBy(token uint64) (leases, tickets uint64) {
 	h, _ := v.holds.Get(token)
 	return h.leases, h.tickets
+}
+
+// limitToken changes a token's limits. What it holds beyond them stays.
+func (s *State) limitToken(o *fsmpb.Outcome, cmd *fsmpb.LimitToken) {
+	old, refusal := s.token(cmd.Token)
+	if refusal != nil {
+		o.Refusal = refusal
+		return
+	}
+	x := edit(old)
+	x.MaxLeases, x.MaxTickets = valueOr(cmd.MaxLeases, x.MaxLeases), valueOr(cmd.MaxTickets, x.MaxTickets)
+	if err := checkTokenLimits(x.Role, x.MaxLeases, x.MaxTickets); err != nil {
+		o.Refusal = invalid(err)
+		return
+	}
+	s.setToken(x)
+	o.Result = tokenResult(x)
 }

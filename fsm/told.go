@@ -28,7 +28,7 @@ var aheadDays = []uint64{60, 30, 7, 1}
 // Told keeps what was told from being told again, immutable.
 type Told struct {
 	Kind NoticeKind
-	// Name is a contract, pool or node; Serial and Area are an area of an instance, Serial alone a ticket.
+	// Name is a contract, pool or node; Serial and Area are an area of an instance, Serial alone a ticket or token.
 	Name   string
 	Serial uint64
 	Area   string
@@ -101,6 +101,9 @@ func (s *State) tellAll(cmd *fsmpb.PostNotices) {
 	for _, id := range cmd.Tickets {
 		s.tell(s.seatsOffered(id))
 	}
+	for _, id := range cmd.Tokens {
+		s.tell(s.tokenEnd(id))
+	}
 }
 
 func (s *State) tell(f finding) {
@@ -135,7 +138,7 @@ func (t *tables) endAhead(subject *Told, endMs int64, notice Notice) finding {
 	case !known || told.EndMs != endMs || step < told.Step:
 		notice.EndMs = endMs
 		notice.Days = uint64((endMs - t.clock.WallMs + dayMs - 1) / dayMs) //nolint:gosec // G115: a duration or a time after 1970, which is not negative
-		f.notice, f.next = &notice, &Told{Kind: subject.Kind, Name: subject.Name, EndMs: endMs, Step: step}
+		f.notice, f.next = &notice, &Told{Kind: subject.Kind, Name: subject.Name, Serial: subject.Serial, EndMs: endMs, Step: step}
 	}
 	return f
 }

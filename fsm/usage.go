@@ -129,6 +129,9 @@ func (s *State) forgetHour(oldest usageAge) {
 	row, _ := s.usage.get(oldest.key)
 	s.usage.delete(&s.digest, oldest.key)
 	s.usageAge.keys.Delete(oldest)
+	if s.meta.Rules >= RulesOfPrivacy {
+		s.counters.usageFrom = max(s.counters.usageFrom, oldest.hour+1)
+	}
 	if p, ok := s.pools.get(row.Pool); ok && row.Hour == s.hour() {
 		s.know(p, row.Product, 0, 0)
 	}
@@ -149,4 +152,13 @@ func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {
 		return len(rows) < limit
 	})
 	return rows
+}
+
+// UsageFrom is the first hour of which no row was dropped. Before it, a missing row does not mean that nothing happened.
+func (v *View) UsageFrom() int64 {
+	// Older rules keep no note of it, but a full table shows it.
+	if oldest, ok := v.usageAge.keys.Min(); ok && v.counters.usageFrom == 0 && uint64(v.usage.len()) >= v.meta.Settings.UsageLimit { //nolint:gosec // G115: a length is not negative
+		return oldest.hour + 1
+	}
+	return v.counters.usageFrom
 }

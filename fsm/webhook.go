@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -96,7 +97,7 @@ func (s *State) putWebhook(o *fsmpb.Outcome, cmd *fsmpb.PutWebhook) {
 		return
 	}
 	s.webhooks.set(&s.digest, w.Name, w)
-	o.Result = &fsmpb.Outcome_Webhook{Webhook: w.proto()}
+	o.Result = s.webhookResult(w)
 }
 
 // deleteWebhook removes a webhook. What waits for it is given up when its turn comes.
@@ -107,7 +108,7 @@ func (s *State) deleteWebhook(o *fsmpb.Outcome, cmd *fsmpb.DeleteWebhook) {
 		return
 	}
 	s.webhooks.delete(&s.digest, w.Name)
-	o.Result = &fsmpb.Outcome_Webhook{Webhook: w.proto()}
+	o.Result = s.webhookResult(w)
 }
 
 // noteWebhook ends a webhook that wants no more notices, unless it has got another address by now. It starts again when it takes one: tests go
@@ -149,3 +150,17 @@ func (v *View) Webhook(name string) (*Webhook, *fsmpb.Refusal) {
 	}
 	return nil, refuse(WebhookNotFound, "webhook", name)
 }
+
+// webhookResult keeps the address out of the audit trail.
+func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
+	shown := w.proto()
+	if s.meta.Rules >= RulesOfPrivacy {
+		shown.Url = HostsOnly(shown.Url)
+	}
+	return &fsmpb.Outcome_Webhook{Webhook: shown}
+}
+
+var addresses = regexp.MustCompile(`(https://[^/?#\s"\\]+)[/?#](?:[^\s"\\]|\\u)*`)
+
+// HostsOnly cuts each https address in a text down to its host: whoever knows the rest of a webhook's address can post there.
+func HostsOnly(text string) string { return addresses.ReplaceAllString(text, "$1") }

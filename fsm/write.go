@@ -45,6 +45,8 @@ type Write struct {
 	actor, body uint32
 	// stray rows don't answer for their request id: it is another request's.
 	stray bool
+	// erased is nil unless names were taken out.
+	erased *erasedRow
 }
 
 // Actor is who asked; empty for what the leader proposed of its own.
@@ -76,6 +78,9 @@ func (w *Write) record(into *fsmpb.WriteRecord) *fsmpb.WriteRecord {
 		Seq: w.Seq, Index: w.Index, Position: w.Position, WallMs: w.WallMs, Actor: w.Actor(), RequestId: w.RequestID(),
 		Kind: w.Kind, Fingerprint: w.Fingerprint[:], Body: w.Body(), Outcome: w.Outcome(), Stray: w.stray,
 	}
+	if w.erased != nil {
+		into.Original, into.Seal = w.erased.original, w.erased.seal
+	}
 	return into
 }
 
@@ -84,8 +89,15 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 	if len(p.Fingerprint) != sha256.Size || len(p.Chain) != sha256.Size {
 		return nil, fmt.Errorf("write %d: a fingerprint of %d bytes, a chain of %d", p.Seq, len(p.Fingerprint), len(p.Chain))
 	}
+	var erased *erasedRow
+	if len(p.Original)+len(p.Seal) > 0 {
+		if len(p.Original) != sha256.Size {
+			return nil, fmt.Errorf("write %d: the hash of its original has %d bytes", p.Seq, len(p.Original))
+		}
+		erased = &erasedRow{p.Original, p.Seal}
+	}
 	return &Write{
-		Seq: p.Seq, Index: p.Index, Position: p.Position, WallMs: p.WallMs,
+		erased: erased, Seq: p.Seq, Index: p.Index, Position: p.Position, WallMs: p.WallMs,
 		Kind: p.Kind, Fingerprint: [sha256.Size]byte(p.Fingerprint), Chain: [sha256.Size]byte(p.Chain),
 		key: requestKey(p.Actor, p.RequestId), actor: uint32(len(p.Actor)), //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
 		text: slices.Concat(p.Body, p.Outcome), body: uint32(len(p.Body)), stray: p.Stray, //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
@@ -150,7 +162,7 @@ func CommandName(c *fsmpb.Command) string {
 // Decided is the outcome, without the hint that only who asked was told.
 func (w *Write) Decided() (*fsmpb.Outcome, error) {
 	o := new(fsmpb.Outcome)
-	if err := proto.Unmarshal(w.Outcome(), o); err != nil {
+	if err := o.UnmarshalVT(w.Outcome()); err != nil {
 		return nil, fmt.Errorf("write %d: the recorded outcome: %w", w.Seq, err)
 	}
 	return o, nil
@@ -159,6 +171,9 @@ func (w *Write) Decided() (*fsmpb.Outcome, error) {
 // NextChain is the chain after a row: SHA-256 of the chain before it and of the
 // SHA-256 of the row without its chain.
 func NextChain(before [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte {
+	if len(p.Original) == sha256.Size {
+		return chainOver(before, [sha256.Size]byte(p.Original))
+	}
 	row := clone(p)
 	row.Chain = nil
 	return chain(before, appendSized(nil, row, row.SizeVT()))
@@ -166,7 +181,10 @@ func NextChain(before [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte
 
 // chain takes a row as it is encoded without its chain.
 func chain(before [sha256.Size]byte, row []byte) [sha256.Size]byte {
-	hash := sha256.Sum256(row)
+	return chainOver(before, sha256.Sum256(row))
+}
+
+func chainOver(before, hash [sha256.Size]byte) [sha256.Size]byte {
 	var both [2 * sha256.Size]byte
 	copy(both[copy(both[:], before[:]):], hash[:])
 	return sha256.Sum256(both[:])
@@ -234,7 +252,7 @@ func (s *State) record(key, actor string, body []byte, o *fsmpb.Outcome, stray b
 		Seq: s.counters.lastWrite, Index: s.index, Position: s.position, WallMs: s.clock.WallMs,
 		Kind: uint32(kind), Fingerprint: sha256.Sum256(body), key: key, actor: uint32(len(actor)), stray: stray, //nolint:gosec // G115: the numbers of an enumeration
 	}
-	if len(body) > maxKeptBody || holdsDocument(kind) {
+	if len(body) > maxKeptBody || holdsDocument(kind) || s.holdsAddress(kind, body) {
 		body = nil
 	}
 	o = withoutHint(o)
@@ -263,10 +281,15 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 // come by license keys, borrow tokens, hashes of API tokens and personal data.
 func holdsDocument(kind protowire.Number) bool {
 	switch kind {
-	case 4, 8, 31, 36, 46, 60: // put_contract, activate_instance, put_profile, note_login, return_borrow, create_token
+	case 4, 8, 31, 36, 46, 60, 103: // put_contract, activate_instance, put_profile, note_login, return_borrow, create_token, forget_person
 		return true
 	}
 	return false
+}
+
+// holdsAddress reports a put_webhook or note_delivery with the secret address of a webhook.
+func (s *State) holdsAddress(kind protowire.Number, body []byte) bool {
+	return (kind == 71 || kind == 73) && s.meta.Rules >= RulesOfPrivacy && addresses.Match(body)
 }
 
 // addWrite takes a row whose chain is computed; the chain is its hash in the digest, too.
@@ -322,7 +345,7 @@ func (s *State) loadWrite(p *fsmpb.WriteRecord) error {
 			return damaged(fmt.Errorf("write %d follows write %d", w.Seq, last.Seq))
 		}
 	}
-	if chain(before, s.digest.encoder().link(w)) != w.Chain {
+	if chainOver(before, w.hash(s.digest.encoder())) != w.Chain {
 		return damaged(fmt.Errorf("write %d does not fit the chain", w.Seq))
 	}
 	s.addWrite(w)

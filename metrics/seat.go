@@ -1,6 +1,11 @@
 package metrics
 
-import "github.com/licet/licet/fsm"
+import (
+	"cmp"
+	"time"
+
+	"github.com/licet/licet/fsm"
+)
 
 var seatFamilies = []Family{
 	{"licet_contracts", gauge, nil, "", "Contracts, including ended ones."},
@@ -8,6 +13,7 @@ var seatFamilies = []Family{
 	{"licet_contract_end_timestamp_seconds", gauge, []string{"contract"}, "seconds since 1970", "Time at which a contract stops serving, after its grace period."},
 	{"licet_contract_seats", gauge, []string{"contract", "product"}, "seats", "Seats of a product that the contract grants."},
 	{"licet_contract_seats_used", gauge, []string{"contract", "product"}, "seats", "Seats of the product in use, in all pools of the contract."},
+	{"licet_token_end_timestamp_seconds", gauge, nil, "seconds since 1970", "Time at which the next API token expires, of those that are past half of a life of more than a day; 0 if there is none."},
 	{"licet_pools", gauge, nil, "", "Pools."},
 	{"licet_leases", gauge, nil, "", "Leases, including borrowed seats, without lingering ones."},
 	{"licet_tickets_waiting", gauge, nil, "", "Tickets that wait for an offer, in all pools."},
@@ -28,7 +34,7 @@ const (
 	// other is a label's value for all that is beyond a bound. It is no name that a pool or a contract can have.
 	other = "_other"
 	// maxPoolProducts bounds the products of pools that have series of their own, maxContracts the contracts.
-	maxPoolProducts = 1000
+	maxPoolProducts = 10_000
 	maxContracts    = 200
 	// readAtOnce is how many rows of a view are read at a time.
 	readAtOnce = 256
@@ -70,6 +76,7 @@ func (e emitter) seats(v *fsm.View) {
 			e.pool(v, p)
 		}
 	}
+	e.gauge("licet_token_end_timestamp_seconds", number(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
 	e.gauge("licet_pools", number(len(pools)))
 	e.gauge("licet_leases", number(v.LeaseCount()))
 	e.gauge("licet_tickets_waiting", number(v.WaitingCount()))
@@ -174,4 +181,13 @@ func (e emitter) pool(v *fsm.View, p fsm.PoolStatus) {
 			return
 		}
 	}
+}
+
+func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
+	for _, x := range v.Tokens(0, fsm.MaxTokens) {
+		if from, warns := x.WarnsFrom(); warns && nowMs >= from && !x.Expired(nowMs) {
+			endMs = min(cmp.Or(endMs, x.ExpiryMs), x.ExpiryMs)
+		}
+	}
+	return endMs
 }

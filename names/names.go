@@ -17,12 +17,12 @@ import (
 // state machine takes them for a to z itself, unless other letters have to change, too.
 func Person(typed string) string {
 	if isASCII(typed) {
-		return bare(typed)
+		return withoutRoot(bare(typed))
 	}
 	if !utf8.ValidString(typed) {
 		return typed // no name, as whoever checks it will say
 	}
-	name := norm.NFC.String(bare(strings.Map(plain, typed)))
+	name := norm.NFC.String(withoutRoot(bare(strings.Map(plain, typed))))
 	folded := norm.NFC.String(sigmas(cases.Lower(language.Und).String(name)))
 	if lowerASCII(name) == folded {
 		return name
@@ -32,6 +32,14 @@ func Person(typed string) string {
 
 // Key is what the names of one person have in common, and those of two never: Person without any capitals.
 func Key(typed string) string { return lowerASCII(Person(typed)) }
+
+// withoutRoot takes the dots off the end of an address: with them it is the same domain.
+func withoutRoot(name string) string {
+	for strings.HasSuffix(name, ".") && strings.Contains(name, "@") {
+		name = bare(name[:len(name)-1])
+	}
+	return name
+}
 
 // bare takes spaces off the ends of a name, and the quotes in which a list may have it.
 func bare(name string) string {

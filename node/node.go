@@ -159,7 +159,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		},
 	}
 	status.Clock = clockOf(s.Clock)
-	status.LostData = s.Lost
+	status.LostData, status.Erased = s.Lost, n.Erased()
 	if back := s.View.Setback(); back != nil {
 		at := time.UnixMilli(back.WallMs).UTC()
 		status.SetBack = &at

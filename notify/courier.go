@@ -44,7 +44,9 @@ func (c *Courier) Deliver(ctx context.Context, l *fsm.Letter, key ed25519.Privat
 	ctx, cancel := context.WithTimeout(ctx, attemptTime)
 	defer cancel()
 	if l.Webhook != "" {
-		return c.call(ctx, l, key)
+		a := c.call(ctx, l, key)
+		a.Reason = fsm.HostsOnly(a.Reason)
+		return a
 	}
 	return c.mail(ctx, l)
 }

@@ -21,6 +21,8 @@ type Demand struct {
 	Span
 	// Within is how soon a user who was denied asks again for the same need.
 	Within time.Duration
+	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
+	Yield func() error
 
 	needs       []*need
 	open        map[needOf]*need

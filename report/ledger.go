@@ -8,12 +8,14 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/trail"
 )
 
 // Numbers of the commands of which the trail may not have the body.
@@ -92,14 +94,8 @@ type poolState struct {
 	products map[string]uint64
 	// tickets are in the order of the queue.
 	tickets []*ticket
-}
-
-type ticket struct {
-	id      uint64
-	ask     *fsmpb.Checkout
-	offered bool
-	// ends is when it, or its offer, ends.
-	ends time.Time
+	// waiting counts those without an offer, by product.
+	waiting map[string]int
 }
 
 // project is one that is open: it has one seat.
@@ -121,38 +117,81 @@ type Ledger struct {
 	projects map[projectKey]*project
 	// lingering are the leases that linger, the oldest first.
 	lingering map[userKey][]*Lease
-	// tickets are those that wait or have an offer, with their pools; queues are the pools that have some.
+	// tickets are those that wait or have an offer, with their pools; changed are the pools in which an offer may be due.
 	tickets map[uint64]*poolState
-	queues  map[string]*poolState
+	changed map[*poolState]bool
 
 	// First and Last are the numbers of the first and the last row, Begin and End their times. Missing is how many rows between them
 	// were not there.
 	First, Last, Missing uint64
 	Begin, End           time.Time
 	swept                time.Time
+	// looked counts the tickets that offers were considered for.
+	looked uint64
 }
 
 // NewLedger returns a ledger that tells of each event as it goes through the rows.
 func NewLedger(tell func(*Event)) *Ledger {
 	return &Ledger{
 		tell: tell, pools: map[string]*poolState{}, leases: map[uint64]*Lease{}, projects: map[projectKey]*project{},
-		lingering: map[userKey][]*Lease{}, tickets: map[uint64]*poolState{}, queues: map[string]*poolState{},
+		lingering: map[userKey][]*Lease{}, tickets: map[uint64]*poolState{}, changed: map[*poolState]bool{},
 	}
 }
 
-// Open has the ledger begin at a moment with pools and leases of which no row tells any more, and somebody else does. It comes before the
-// first row. A pool is told of as it is later, and a lease that was returned meanwhile is in neither.
-func (l *Ledger) Open(at time.Time, pools []*fsmpb.PoolRecord, leases []Lease) {
-	l.End = at
-	for _, p := range pools {
-		l.defined(new(fsmpb.Body), &fsmpb.PoolChanged{Pool: p})
+// Open has the ledger go on from a save: it ends what the save lacks, and begins what only the save has.
+func (l *Ledger) Open(save trail.Save, yield func() error) error {
+	l.End, l.Last = time.UnixMilli(save.WallMs).UTC(), save.Row
+	if l.First == 0 {
+		l.First, l.Begin, l.swept = save.Row+1, l.End, l.End
 	}
-	for _, x := range leases {
-		l.leased(new(fsmpb.Body), &fsmpb.LeaseStatus{EndsMs: x.Ends.UnixMilli(), Lease: &fsmpb.LeaseRecord{
-			Id: x.ID, Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Count: x.Seats, Borrow: x.Borrowed,
-			SinceMs: x.Since.UnixMilli(), Renewals: x.Renewals,
-		}})
+	if err := l.keepOnly(save, yield); err != nil {
+		return err
 	}
+	var lingering []*fsmpb.LeaseStatus
+	err := save.Read(func(o *fsmpb.Outcome) error {
+		switch x := o.GetLease(); {
+		case o.GetPool().GetPool().GetPool() != nil:
+			l.defined(nil, o.GetPool())
+		case o.GetTicket().GetTicket() != nil:
+			l.ticket(o.GetTicket())
+		case x.GetLease().GetPool() == "" || l.leases[x.Lease.Id] != nil:
+		default:
+			l.leased(nil, x)
+			if x.Lease.Lingering {
+				lingering = append(lingering, x)
+			} else if lease := l.leases[x.Lease.Id]; lease.Renewals > 0 {
+				lease.Renewed = lease.Ends.Add(-time.Duration(x.Lease.Ttl) * time.Second)
+			}
+		}
+		return yield()
+	})
+	// Only now, or a later lease of the same user would take them over.
+	for _, x := range lingering {
+		l.linger(l.leases[x.Lease.Id], time.UnixMilli(x.EndsMs).UTC())
+	}
+	return err
+}
+
+// keepOnly ends the leases and tickets that a save lacks.
+func (l *Ledger) keepOnly(save trail.Save, yield func() error) error {
+	if len(l.leases)+len(l.tickets) == 0 {
+		return nil
+	}
+	leases, tickets := maps.Clone(l.leases), maps.Clone(l.tickets)
+	err := save.Read(func(o *fsmpb.Outcome) error {
+		if !o.GetLease().GetLease().GetLingering() {
+			delete(leases, o.GetLease().GetLease().GetId())
+		}
+		delete(tickets, o.GetTicket().GetTicket().GetId())
+		return yield()
+	})
+	for id := range leases {
+		l.end(id)
+	}
+	for id := range tickets {
+		l.drop(id)
+	}
+	return err
 }
 
 // Take goes on by a row. Rows come in their order; some may be missing. An error says that the row can't be read.
@@ -300,6 +339,7 @@ func (l *Ledger) take(pool, product, site string, by int64) {
 		return
 	}
 	if p := l.pools[pool]; p != nil {
+		l.touch(p)
 		p.used = uint64(int64(p.used) + by)                           //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 		p.products[product] = uint64(int64(p.products[product]) + by) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 	}
@@ -385,9 +425,13 @@ func (l *Ledger) returned(id uint64, checkedIn bool) {
 		l.end(id)
 		return
 	}
-	x.Lingering, x.Ends = true, l.End.Add(linger)
+	l.linger(x, l.End.Add(linger))
+}
+
+func (l *Ledger) linger(x *Lease, until time.Time) {
+	x.Lingering, x.Ends = true, until
 	key := x.userKey()
-	i, _ := slices.BinarySearchFunc(l.lingering[key], id, func(x *Lease, id uint64) int { return cmp.Compare(x.ID, id) })
+	i, _ := slices.BinarySearchFunc(l.lingering[key], x.ID, func(x *Lease, id uint64) int { return cmp.Compare(x.ID, id) })
 	l.lingering[key] = slices.Insert(l.lingering[key], i, x)
 	l.tellReturn(x)
 }
@@ -473,6 +517,7 @@ func (l *Ledger) expired(x *fsmpb.Expired) {
 func (l *Ledger) defined(body *fsmpb.Body, x *fsmpb.PoolChanged) {
 	p := l.pool(x.Pool.Pool.Name)
 	p.PoolRecord = x.Pool
+	l.touch(p)
 	for _, id := range x.Leases {
 		l.end(id)
 	}
@@ -491,118 +536,10 @@ func (l *Ledger) defined(body *fsmpb.Body, x *fsmpb.PoolChanged) {
 func (l *Ledger) pool(name string) *poolState {
 	p := l.pools[name]
 	if p == nil {
-		p = &poolState{PoolRecord: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}, products: map[string]uint64{}}
+		p = &poolState{PoolRecord: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}, products: map[string]uint64{}, waiting: map[string]int{}}
 		l.pools[name] = p
 	}
 	return p
-}
-
-// ticket follows what is told of a ticket.
-func (l *Ledger) ticket(x *fsmpb.TicketStatus) {
-	r := x.Ticket
-	if x.Gone || r.Ask == nil {
-		l.give(r.Id)
-		return
-	}
-	p := l.pool(r.Ask.Pool)
-	ends := time.UnixMilli(x.EndsMs).UTC()
-	if known := l.ticketNumbered(r.Id); known != nil {
-		l.setOffered(p, known, r.Offered)
-		known.ends = ends
-		return
-	}
-	// By the first rules, a user's ticket for a product that was over has made way.
-	for _, t := range slices.Clone(p.tickets) {
-		if t.ask.User == r.Ask.User && t.ask.Product == r.Ask.Product && !t.ends.After(l.End) {
-			l.give(t.id)
-		}
-	}
-	t := &ticket{id: r.Id, ask: r.Ask}
-	l.tickets[r.Id], l.queues[r.Ask.Pool] = p, p
-	p.tickets = slices.Insert(p.tickets, p.place(r.Id), t)
-	l.say(Queued, r.Ask, &Event{Ticket: r.Id})
-	l.setOffered(p, t, r.Offered)
-	t.ends = ends
-}
-
-func (l *Ledger) ticketNumbered(id uint64) *ticket {
-	p := l.tickets[id]
-	if p == nil {
-		return nil
-	}
-	return p.tickets[p.place(id)]
-}
-
-// place is where a ticket is in the queue, or belongs.
-func (p *poolState) place(id uint64) int {
-	i, _ := slices.BinarySearchFunc(p.tickets, id, func(t *ticket, id uint64) int { return cmp.Compare(t.id, id) })
-	return i
-}
-
-// setOffered has a ticket's seats held for it, or not any more.
-func (l *Ledger) setOffered(p *poolState, t *ticket, offered bool) {
-	if t.offered == offered {
-		return
-	}
-	t.offered, t.ends = offered, l.End.Add(time.Duration(p.Pool.OfferTtl)*time.Second)
-	by := int64(max(t.ask.Count, 1)) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-	if !offered {
-		by = -by
-	}
-	l.take(t.ask.Pool, t.ask.Product, p.Pool.Site, by)
-}
-
-// drop takes a ticket out of the queue.
-func (l *Ledger) drop(id uint64) {
-	t, p := l.ticketNumbered(id), l.tickets[id]
-	if t == nil {
-		return
-	}
-	l.setOffered(p, t, false)
-	delete(l.tickets, id)
-	if p.tickets = slices.Delete(p.tickets, p.place(id), p.place(id)+1); len(p.tickets) == 0 {
-		delete(l.queues, t.ask.Pool)
-	}
-}
-
-// give drops a ticket that came to nothing.
-func (l *Ledger) give(id uint64) {
-	if t := l.ticketNumbered(id); t != nil {
-		l.drop(id)
-		l.say(Dropped, t.ask, &Event{Ticket: id})
-	}
-}
-
-// offer has free seats held for those who wait (rules Q1, Q2): rows don't tell to whom the state machine made an offer, but that it did
-// follows from the pool, as nobody waits for what is free. Of pools with reservations and of shared ones it does not follow from the pool
-// alone; their offers count from the moment at which a row tells of them.
-func (l *Ledger) offer() {
-	reserves := func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }
-	for _, p := range l.queues {
-		if p.Active && !p.Deleting && !p.Pool.Shared && !slices.ContainsFunc(p.Pool.Products, reserves) {
-			for l.offerFirst(p) {
-			}
-		}
-	}
-}
-
-// offerFirst makes an offer to the first ticket of a pool that can have seats; false if none can.
-func (l *Ledger) offerFirst(p *poolState) bool {
-	var held []string
-	for _, t := range p.tickets {
-		n := max(t.ask.Count, 1)
-		switch {
-		case t.offered || slices.Contains(held, t.ask.Product):
-		case p.used+n > p.Pool.Size || l.over(t.ends):
-			return false
-		case p.products[t.ask.Product]+n > p.limit(t.ask.Product):
-			held = append(held, t.ask.Product)
-		default:
-			l.setOffered(p, t, true)
-			return true
-		}
-	}
-	return false
 }
 
 // sweep ends leases whose end may be in a row that is missing.

@@ -94,7 +94,11 @@ func (d *Demand) WhatIf(more int64, until time.Time) (Scenario, error) {
 	for len(r.steps) > 0 && !r.steps[0].at.After(until) {
 		next := heap.Pop(&r.steps).(*step)
 		r.now = next.at
-		if err := next.do(); err != nil {
+		err := next.do()
+		if err == nil && d.Yield != nil {
+			err = d.Yield()
+		}
+		if err != nil {
 			return r.Scenario, err
 		}
 	}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -58,6 +57,13 @@ type Usage struct {
 	// Step is an hour or a day.
 	Step  time.Duration
 	Split Split
+	// Whole sums the steps up to one point for each pool, product or site.
+	Whole bool
+	// Until is where the report will end, if that is known. TooLong tells early then.
+	Until time.Time
+	// unknown are times of which rows are missing. Points that touch them are left out.
+	unknown  [][2]time.Time
+	expected int
 
 	series map[useOf]*series
 	points int
@@ -78,6 +84,8 @@ type series struct {
 	moved   bool
 	seconds float64
 	done    []Point
+	// steps is how many of them the one point of a whole time stands for.
+	steps float64
 }
 
 // Take goes on by an event.
@@ -135,6 +143,9 @@ func (u *Usage) at(of useOf, now time.Time) *series {
 	if s == nil {
 		s = &series{first: now, began: now, at: now, point: Point{Pool: of.pool, Product: of.product, Site: of.site, From: now.Truncate(u.Step)}}
 		u.series[of] = s
+		if from := later(now, u.From); !u.Whole && u.Until.After(from) {
+			u.expected += int(u.Until.Sub(from) / u.Step)
+		}
 	}
 	u.advance(s, now)
 	return s
@@ -161,18 +172,34 @@ func (u *Usage) close(s *series, at time.Time) {
 		p.Average = s.seconds / took
 	}
 	p.Size = s.size
-	if at.After(u.From) && (u.To.IsZero() || p.From.Before(u.To)) {
-		if u.points++; u.points <= MaxPoints {
-			s.done = append(s.done, p)
-		}
+	if at.After(u.From) && (u.To.IsZero() || p.From.Before(u.To)) && !slices.ContainsFunc(u.unknown, func(x [2]time.Time) bool { return at.After(x[0]) && !p.From.After(x[1]) }) {
+		u.add(s, p)
 	}
 	s.point.From, s.point.Peak, s.point.Denials = s.point.From.Add(u.Step), uint64(max(s.used, 0)), 0
 	s.began, s.moved, s.seconds = at, false, 0
 }
 
+func (u *Usage) add(s *series, p Point) {
+	if s.steps++; u.Whole && len(s.done) > 0 {
+		sum := &s.done[0]
+		sum.Peak, sum.Denials, sum.Size = max(sum.Peak, p.Peak), sum.Denials+p.Denials, p.Size
+		sum.Average += (p.Average - sum.Average) / s.steps
+	} else if u.points++; u.points <= MaxPoints {
+		s.done = append(s.done, p)
+	}
+}
+
+// TooLong says that the report has, or will have, more than MaxPoints.
+func (u *Usage) TooLong() error {
+	if n := max(u.points, u.expected); n > MaxPoints {
+		return faultf(TooLong, "the report is too long: it would have at least %d rows; %d is the limit", n, MaxPoints)
+	}
+	return nil
+}
+
 // Points are what was found out up to a moment, at which the last ones end; by pool, product, site and time.
 func (u *Usage) Points(until time.Time) ([]Point, error) {
-	var all []Point
+	all := make([]Point, 0, min(MaxPoints, u.expected+2*len(u.series)))
 	for _, of := range slices.SortedFunc(maps.Keys(u.series), func(a, b useOf) int {
 		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product), cmp.Compare(a.site, b.site))
 	}) {
@@ -183,10 +210,10 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 		if s.moved || s.at.After(s.point.From) {
 			u.close(s, s.at)
 		}
-		all = append(all, s.done...)
+		all, s.done = append(all, s.done...), nil
 	}
-	if u.points > MaxPoints {
-		return nil, fmt.Errorf("it would have %d rows; %d is the limit", u.points, MaxPoints)
+	if err := u.TooLong(); err != nil {
+		return nil, err
 	}
 	return all, nil
 }

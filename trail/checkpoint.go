@@ -73,7 +73,7 @@ func whole(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1]
 
 // checkpoints reads a directory's own.
 func checkpoints(dir string) (list []string, err error) {
-	for _, name := range []string{olderCheckpoints, checkpointFile} {
+	for _, name := range []string{cutFile, olderCheckpoints, checkpointFile} {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

@@ -33,11 +33,11 @@ func (c *Copy) Row(b []byte, w *fsm.Write, before *Hash) ([]byte, error) {
 		b = appendGap(b, Gap{From: c.Next, To: w.Seq - 1, after: before})
 	}
 	c.Next = w.Seq + 1
-	return appendCopy(b, w, nil)
+	return appendCopy(b, w, subject.Of, nil)
 }
 
 // appendCopy appends a row as a line of a copy. Where this build does not know what was asked, it stands there as told.
-func appendCopy(b []byte, w *fsm.Write, told json.RawMessage) ([]byte, error) {
+func appendCopy(b []byte, w *fsm.Write, about func(*fsm.Write) (json.RawMessage, error), told json.RawMessage) ([]byte, error) {
 	o, err := w.Decided()
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func appendCopy(b []byte, w *fsm.Write, told json.RawMessage) ([]byte, error) {
 		Seq: w.Seq, Time: timeOf(w), Index: w.Index, Actor: w.Actor(), RequestID: w.RequestID(),
 		Kind: kindOf(w), Outcome: outcomeOf(w), Facts: facts(o.GetRefusal()), Chain: hex.EncodeToString(w.Chain[:]), Row: new(fsm.RowEncoder).Encode(w),
 	}
-	if l.Subject, err = subject.Of(w); errors.Is(err, fsm.ErrUnknown) {
+	if l.Subject, err = about(w); errors.Is(err, fsm.ErrUnknown) {
 		l.Subject, err = told, nil
 	}
 	if err == nil && l.Subject != nil && !json.Valid(l.Subject) {

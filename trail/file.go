@@ -224,7 +224,7 @@ func (w *walk) file(f file) error {
 		if number(l.text) <= w.after || !l.whole && !f.copied {
 			continue
 		}
-		x, err := decode(l.text)
+		x, err := skim(l.text)
 		if err == nil && x.row != nil {
 			w.done = !w.visit(x.row, w.before(x.row))
 		}

@@ -63,7 +63,7 @@ func FuzzLine(f *testing.F) {
 		default:
 			again = new(rowLines).append(nil, x.row)
 			if bytes.Contains(text, []byte(`"chain":"`)) && !bytes.Equal(again, ended(text)) {
-				if again, err = appendCopy(nil, x.row, nil); err != nil {
+				if again, err = appendCopy(nil, x.row, subject.Of, nil); err != nil {
 					t.Fatal(err)
 				}
 			}

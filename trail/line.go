@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/subject"
 )
 
 // Version is the version of the lines that this build writes, and the newest that it reads.
@@ -238,7 +238,12 @@ func decodeRow(text []byte) (*fsm.Write, error) {
 	}
 	again := new(rowLines).append(nil, w)
 	if l.Chain != "" {
-		if again, err = appendCopy(nil, w, l.Subject); err != nil {
+		again, err = appendCopy(nil, w, subject.Of, l.Subject)
+		if err == nil && !bytes.Equal(again, ended(text)) {
+			// Copies of older builds have what was asked as the subject of every row.
+			again, err = appendCopy(nil, w, subject.Asked, l.Subject)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -249,10 +254,21 @@ func decodeRow(text []byte) (*fsm.Write, error) {
 	return w, nil
 }
 
+// skim is decode for who wants rows and verifies nothing. It takes a tenth of the time, as it skips the readable part.
+func skim(text []byte) (line, error) {
+	_, rest, _ := bytes.Cut(text, []byte(`,"row":"`))
+	if raw, err := base64.StdEncoding.AppendDecode(nil, bytes.TrimSuffix(rest, []byte(`"}`))); err == nil {
+		if w, err := DecodeRow(raw); err == nil && w.Seq != 0 && w.Seq == number(text) {
+			return line{row: w}, nil
+		}
+	}
+	return decode(text)
+}
+
 // DecodeRow reads a whole row, as a line's field row has it. It looks at no chain.
 func DecodeRow(row []byte) (*fsm.Write, error) {
 	p := new(fsmpb.WriteRecord)
-	if err := proto.Unmarshal(row, p); err != nil {
+	if err := p.UnmarshalVT(row); err != nil {
 		return nil, err
 	}
 	if len(p.ProtoReflect().GetUnknown()) > 0 {

@@ -101,7 +101,7 @@ func checkAgainst(dir string, a *Anchors) (*Report, error) {
 		a = new(Anchors)
 	}
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		r, err := Check(dir)
+		r, err := check(dir, a.Keys)
 		if err != nil {
 			return nil, err
 		}
@@ -111,7 +111,7 @@ func checkAgainst(dir string, a *Anchors) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := Check(dir)
+	r, err := check(dir, a.Keys)
 	if err != nil {
 		return nil, err
 	}

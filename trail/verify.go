@@ -3,6 +3,8 @@ package trail
 import (
 	"bytes"
 	"cmp"
+	"crypto/ed25519"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +14,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // maxDamage is how many faults of a directory are told; one altered file could have as many as it has lines.
@@ -53,6 +56,10 @@ type Report struct {
 	Aside []string `json:"aside,omitempty"`
 	// Signed is how far checkpoints certify the rows; nil if none does, or none was to be looked at.
 	Signed *Signed `json:"signed,omitempty"`
+	// Erased is how many rows had names taken out. Only the cluster's keys prove what these rows say.
+	Erased uint64 `json:"erased,omitempty"`
+	// Cut is the last row that the node deleted because its time was over, as a checkpoint says.
+	Cut uint64 `json:"cut,omitempty"`
 	// Damage is empty if every row follows from the one before.
 	Damage []Fault `json:"damage,omitempty"`
 	// MoreDamage is how many faults there are that Damage does not tell.
@@ -65,12 +72,15 @@ type Report struct {
 }
 
 // Check follows the chain over the files of one directory, also of a node that runs, or over one file of copied rows.
-func Check(dir string) (*Report, error) {
+func Check(dir string) (*Report, error) { return check(dir, nil) }
+
+// check also verifies the seals of erased rows, if there are keys.
+func check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	list, damaged, err := files(dir)
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Report: Report{Dir: dir}}
+	v := &verifier{Report: Report{Dir: dir}, keys: keys, cut: readCut(dir)}
 	for _, f := range damaged {
 		v.Aside = append(v.Aside, filepath.Base(f.path))
 	}
@@ -94,6 +104,8 @@ type verifier struct {
 	Report
 	checker
 	begun, vanished bool
+	keys            []ed25519.PublicKey
+	cut             signed.Checkpoint
 	// oldest is what the newest header says the first row of all files is.
 	oldest uint64
 	// first is where the first file begins.
@@ -180,6 +192,9 @@ func (v *verifier) header(h *header, f file) {
 		return
 	}
 	v.Node, v.oldest = h.Node, h.Oldest
+	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
+		v.fault(h.First, "the file does not go on where the signed cut after row %d says", v.cut.Row)
+	}
 	v.expect(h.First)
 	if v.known && v.chain != Hash(h.Before) {
 		v.fault(h.First, "the file does not go on where the one before ends: row %d, or the header, is altered", h.First-1)
@@ -214,6 +229,11 @@ func (v *verifier) row(w *fsm.Write) {
 		return
 	}
 	v.Rows++
+	if w.Erased() {
+		if v.Erased++; v.keys != nil && !w.SealedBy(v.keys) {
+			v.fault(w.Seq, "row %d is altered: it says that names were erased, and no key of the cluster signed that", w.Seq)
+		}
+	}
 	if v.First == 0 {
 		v.First = w.Seq
 	}
@@ -258,6 +278,9 @@ func without(from, out Gap) []Gap {
 
 func (v *verifier) finish() {
 	v.at, v.line = "", 0
+	if v.cut.Cut {
+		v.Cut, v.oldest = v.cut.Row, max(v.oldest, v.cut.Row+1)
+	}
 	if v.oldest != 0 && v.oldest < v.first && !v.vanished {
 		v.missing = append(v.missing, Gap{From: v.oldest, To: v.first - 1})
 	}

@@ -1,6 +1,7 @@
 package trail
 
 import (
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io"
@@ -14,13 +15,19 @@ import (
 // batch is how many rows are taken from the state at once.
 const batch = 512
 
-// Options say where a Writer writes and how much. All are required.
+// Options say where a Writer writes and how much. All but the functions are required.
 type Options struct {
 	Dir string
 	// Node is whose files they are.
 	Node string
 	// FileBytes is the size at which a file is followed by the next one; TotalBytes bounds all files together.
 	FileBytes, TotalBytes int64
+	// Key seals rows whose names the state has erased before they were written.
+	Key func(*fsm.View) ed25519.PrivateKey
+	// Removed is told up to which row files gave way to TotalBytes.
+	Removed func(upTo uint64)
+	// Broken is told of a row at which earlier rows stop to tell who has seats: the end of a gap, or a restored backup.
+	Broken func(row uint64)
 }
 
 // Recovery is what Open repaired.
@@ -76,7 +83,7 @@ func Open(o Options) (*Writer, []Recovery, error) {
 	}
 	// What a process wrote that was killed may not be on disk yet.
 	w.dirty = w.file != nil
-	return w, repairs, nil
+	return w, repairs, dropSaves(o.Dir, func(x Save) bool { return x.Row > w.last })
 }
 
 // resume opens the newest file behind its last whole row. A file whose header is no good is put
@@ -153,11 +160,15 @@ func (w *Writer) Append(v *fsm.View) (gap *Gap, err error) {
 		if rows[0].Seq != w.last+1 {
 			_, _, before := v.Chain()
 			gap = &Gap{From: w.last + 1, To: rows[0].Seq - 1, after: &before}
+			w.broken(gap.To)
 			if err := w.add(appendGap(nil, *gap), gap.To, before); err != nil {
 				return gap, err
 			}
 		}
 		for _, row := range rows {
+			if row.Erased() && w.Key != nil {
+				row = row.Sealed(w.Key(v))
+			}
 			if err := w.row(row); err != nil {
 				return gap, err
 			}
@@ -172,6 +183,9 @@ func (w *Writer) row(row *fsm.Write) error {
 			"keep them elsewhere and start the node without them", w.Dir, w.last, row.Seq)
 	}
 	w.follows = true
+	if row.Restored() != nil {
+		w.broken(row.Seq)
+	}
 	w.line = w.lines.append(w.line[:0], row)
 	return w.add(w.line, row.Seq, row.Chain)
 }
@@ -194,6 +208,20 @@ func (w *Writer) add(text []byte, last uint64, chain Hash) error {
 
 // rows reports whether the file has more than its header, so that no row is too long for any file.
 func (w *Writer) rows() bool { return w.file.Name() != filepath.Join(w.Dir, fileName(w.last+1)) }
+
+func (w *Writer) broken(row uint64) {
+	if w.Broken != nil {
+		w.Broken(row)
+	}
+}
+
+// Rotate begins a new file, so that all rows so far are in files that the writer does not touch again.
+func (w *Writer) Rotate() error {
+	if w.file == nil || !w.rows() {
+		return nil
+	}
+	return w.rotate()
+}
 
 // rotate ends the file and begins the next one, then removes the oldest ones that are too much.
 func (w *Writer) rotate() error {
@@ -221,6 +249,9 @@ func (w *Writer) rotate() error {
 	// The new file says which ones there are, so it must be on disk before others go.
 	if err := errors.Join(w.Sync(), syncDir(w.Dir)); err != nil {
 		return err
+	}
+	if excess > len(damaged) && w.Removed != nil {
+		w.Removed(oldest - 1)
 	}
 	for _, f := range append(damaged, list...)[:excess] {
 		if err := os.Remove(f.path); err != nil {

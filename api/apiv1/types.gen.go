@@ -135,6 +135,7 @@ const (
 	CodeNotTicketHolder        Code = "not_ticket_holder"
 	CodeOutcomeUnknown         Code = "outcome_unknown"
 	CodeOverloaded             Code = "overloaded"
+	CodePersonHasSeats         Code = "person_has_seats"
 	CodePoolChanged            Code = "pool_changed"
 	CodePoolEnded              Code = "pool_ended"
 	CodePoolExists             Code = "pool_exists"
@@ -168,6 +169,7 @@ const (
 	CodeRouteNotFound          Code = "route_not_found"
 	CodeSeatLimitReached       Code = "seat_limit_reached"
 	CodeSeatsReserved          Code = "seats_reserved"
+	CodeShareExceeded          Code = "share_exceeded"
 	CodeShuttingDown           Code = "shutting_down"
 	CodeSigningKeyInUse        Code = "signing_key_in_use"
 	CodeSigningKeyLimitReached Code = "signing_key_limit_reached"
@@ -323,6 +325,8 @@ func (e Code) Valid() bool {
 		return true
 	case CodeOverloaded:
 		return true
+	case CodePersonHasSeats:
+		return true
 	case CodePoolChanged:
 		return true
 	case CodePoolEnded:
@@ -388,6 +392,8 @@ func (e Code) Valid() bool {
 	case CodeSeatLimitReached:
 		return true
 	case CodeSeatsReserved:
+		return true
+	case CodeShareExceeded:
 		return true
 	case CodeShuttingDown:
 		return true
@@ -809,6 +815,90 @@ func (e GetBackupParamsSigningKey) Valid() bool {
 	}
 }
 
+// Defines values for GetReportParamsBy.
+const (
+	GetReportParamsByAll     GetReportParamsBy = "all"
+	GetReportParamsByDay     GetReportParamsBy = "day"
+	GetReportParamsByHour    GetReportParamsBy = "hour"
+	GetReportParamsByPool    GetReportParamsBy = "pool"
+	GetReportParamsByProduct GetReportParamsBy = "product"
+	GetReportParamsByReason  GetReportParamsBy = "reason"
+	GetReportParamsBySite    GetReportParamsBy = "site"
+	GetReportParamsByUser    GetReportParamsBy = "user"
+)
+
+// Valid indicates whether the value is a known member of the GetReportParamsBy enum.
+func (e GetReportParamsBy) Valid() bool {
+	switch e {
+	case GetReportParamsByAll:
+		return true
+	case GetReportParamsByDay:
+		return true
+	case GetReportParamsByHour:
+		return true
+	case GetReportParamsByPool:
+		return true
+	case GetReportParamsByProduct:
+		return true
+	case GetReportParamsByReason:
+		return true
+	case GetReportParamsBySite:
+		return true
+	case GetReportParamsByUser:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetReportParamsPer.
+const (
+	GetReportParamsPerPool    GetReportParamsPer = "pool"
+	GetReportParamsPerProduct GetReportParamsPer = "product"
+	GetReportParamsPerSite    GetReportParamsPer = "site"
+)
+
+// Valid indicates whether the value is a known member of the GetReportParamsPer enum.
+func (e GetReportParamsPer) Valid() bool {
+	switch e {
+	case GetReportParamsPerPool:
+		return true
+	case GetReportParamsPerProduct:
+		return true
+	case GetReportParamsPerSite:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetReportParamsReport.
+const (
+	GetReportParamsReportDenials  GetReportParamsReport = "denials"
+	GetReportParamsReportForecast GetReportParamsReport = "forecast"
+	GetReportParamsReportHolders  GetReportParamsReport = "holders"
+	GetReportParamsReportUsage    GetReportParamsReport = "usage"
+	GetReportParamsReportWhatIf   GetReportParamsReport = "what-if"
+)
+
+// Valid indicates whether the value is a known member of the GetReportParamsReport enum.
+func (e GetReportParamsReport) Valid() bool {
+	switch e {
+	case GetReportParamsReportDenials:
+		return true
+	case GetReportParamsReportForecast:
+		return true
+	case GetReportParamsReportHolders:
+		return true
+	case GetReportParamsReportUsage:
+		return true
+	case GetReportParamsReportWhatIf:
+		return true
+	default:
+		return false
+	}
+}
+
 // AccessRole The role of a token, certificate or user.
 type AccessRole string
 
@@ -948,6 +1038,9 @@ type AuditList struct {
 	// Previous The `before` of the previous page; absent if there is none.
 	Previous uint64     `json:"previous,omitempty"`
 	Rows     []AuditRow `json:"rows"`
+
+	// Searched How many rows the node read for this page.
+	Searched uint64 `json:"searched,omitempty"`
 }
 
 // AuditRange defines model for AuditRange.
@@ -963,11 +1056,17 @@ type AuditRow struct {
 	// Actor Who asked; absent if the leader did so itself.
 	Actor string `json:"actor,omitempty"`
 
+	// ActorName The name of the API token that the actor stands for.
+	ActorName string `json:"actor_name,omitempty"`
+
 	// Chain The SHA-256 over all rows up to this one.
 	Chain string `json:"chain"`
 
 	// Detail Why it was refused, with the numbers behind it.
 	Detail string `json:"detail,omitempty"`
+
+	// Erased Names were taken out of the row.
+	Erased bool `json:"erased,omitempty"`
 
 	// Event The event's name; only in events.
 	Event string `json:"event,omitempty"`
@@ -1742,6 +1841,13 @@ type LoginQuestion struct {
 	Name string `json:"name"`
 }
 
+// MadeToken Example: {"id":9,"name":"farm","role":"client"}
+type MadeToken struct {
+	ID   uint64 `json:"id"`
+	Name string `json:"name"`
+	Role string `json:"role"`
+}
+
 // Member A member, as the node that you ask sees it.
 type Member struct {
 	// Address Where other nodes reach it.
@@ -1887,6 +1993,9 @@ type NodeStatus struct {
 	// Disk Space on the file system with the node's data; absent if it is not known.
 	Disk *DiskSpace `json:"disk,omitempty"`
 
+	// Erased The index of the last erasure that is done on this node's disk.
+	Erased uint64 `json:"erased,omitempty"`
+
 	// HTTP Where this node serves this interface.
 	//
 	// Example: http://127.0.0.1:7001
@@ -2009,6 +2118,9 @@ type Notice struct {
 	Ticket uint64    `json:"ticket,omitempty"`
 	Time   time.Time `json:"time"`
 
+	// Token The API token that expires.
+	Token uint64 `json:"token,omitempty"`
+
 	// Used Seats in use.
 	Used uint64 `json:"used,omitempty"`
 
@@ -2056,6 +2168,46 @@ type Permit struct {
 
 	// Permit A permit and what leads to its key. docs/formats.md explains the documents.
 	Permit SignedPermit `json:"permit"`
+}
+
+// PersonFile Example: {"history":[],"made":"2026-09-01T08:00:00Z","missing":[],"name":"ann@acme.example","node":"lyon","stored":[]}
+type PersonFile struct {
+	History []PersonRecord `json:"history"`
+	Made    time.Time      `json:"made"`
+
+	// Missing Rows that this node does not have.
+	Missing []AuditRange   `json:"missing"`
+	Name    string         `json:"name"`
+	Node    string         `json:"node"`
+	Stored  []PersonRecord `json:"stored"`
+}
+
+// PersonForgotten Example: {"backups":[],"records":2}
+type PersonForgotten struct {
+	// Backups Those that were taken before, and may hold the name.
+	Backups []TakenBackup `json:"backups"`
+
+	// Records How many records of the state named the person.
+	Records uint64 `json:"records"`
+}
+
+// PersonName Example: {"name":"ann@acme.example"}
+type PersonName struct {
+	// Name A login or an e-mail address.
+	Name string `json:"name"`
+}
+
+// PersonRecord Example: {"data":{"name":"ann@acme.example"},"kind":"account"}
+type PersonRecord struct {
+	// Data What is stored or was asked.
+	Data    json.RawMessage `json:"data,omitempty"`
+	Kind    string          `json:"kind"`
+	Outcome string          `json:"outcome,omitempty"`
+
+	// Result What came of it.
+	Result json.RawMessage `json:"result,omitempty"`
+	Row    uint64          `json:"row,omitempty"`
+	Time   *time.Time      `json:"time,omitempty"`
 }
 
 // Pool Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
@@ -2204,6 +2356,9 @@ type Principal struct {
 	// Actor Your name in the audit trail.
 	Actor string `json:"actor"`
 
+	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	Customer string `json:"customer,omitempty"`
+
 	// Instance The instance's serial number, for the role instance.
 	Instance uint64 `json:"instance,omitempty"`
 
@@ -2212,6 +2367,12 @@ type Principal struct {
 
 	// Kind How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token.
 	Kind PrincipalKind `json:"kind"`
+
+	// Names It may see names in reports.
+	Names bool `json:"names,omitempty"`
+
+	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator.
+	Only string `json:"only,omitempty"`
 
 	// Person The name under which you have seats; absent: you are no person.
 	Person string `json:"person,omitempty"`
@@ -2571,6 +2732,9 @@ type Settings struct {
 	// OperatorAddress Address for notices that concern no contract, such as a lost node; absent: nobody gets them.
 	OperatorAddress string `json:"operator_address,omitempty"`
 
+	// PseudonymDays After how many days reports show pseudonyms; 0 is always (rule R5).
+	PseudonymDays uint64 `json:"pseudonym_days"`
+
 	// RequestBytes How many bytes of outcomes are remembered at most (rule E1).
 	RequestBytes uint64 `json:"request_bytes"`
 
@@ -2579,6 +2743,9 @@ type Settings struct {
 
 	// RequestTTLSeconds How long the outcome of a request id is remembered (rule E1).
 	RequestTTLSeconds uint64 `json:"request_ttl_seconds"`
+
+	// RetentionDays After how many days history is deleted; 36500 is never (rule R3).
+	RetentionDays uint64 `json:"retention_days,omitempty"`
 
 	// UsageHours For how many hours usage is kept.
 	UsageHours uint64 `json:"usage_hours"`
@@ -2599,12 +2766,49 @@ type SettingsChange struct {
 
 	// OperatorAddress An e-mail address; empty: nobody gets these notices.
 	OperatorAddress   *string `json:"operator_address,omitempty"`
+	PseudonymDays     *uint64 `json:"pseudonym_days,omitempty"`
 	RequestBytes      *uint64 `json:"request_bytes,omitempty"`
 	RequestLimit      *uint64 `json:"request_limit,omitempty"`
 	RequestTTLSeconds *uint64 `json:"request_ttl_seconds,omitempty"`
+	RetentionDays     *uint64 `json:"retention_days,omitempty"`
 	UsageHours        *uint64 `json:"usage_hours,omitempty"`
 	UsageLimit        *uint64 `json:"usage_limit,omitempty"`
 	WarnPercent       *uint64 `json:"warn_percent,omitempty"`
+}
+
+// Share Example: {"contract":"acme","lines":[],"site":"lyon"}
+type Share struct {
+	Contract string      `json:"contract"`
+	Lines    []ShareLine `json:"lines"`
+	Site     string      `json:"site"`
+}
+
+// ShareChange Example: {"areas":{"primary":100},"products":{"cad":20}}
+type ShareChange struct {
+	// Areas A number for each area, for at most 64 areas. Their names are like other names.
+	//
+	// Example: {"extranet":20,"primary":15}
+	Areas Quantities `json:"areas"`
+
+	// Products A number for each area, for at most 64 areas. Their names are like other names.
+	//
+	// Example: {"extranet":20,"primary":15}
+	Products Quantities `json:"products"`
+}
+
+// ShareLine Example: {"name":"cad","of":"product","share":20,"taken":12}
+type ShareLine struct {
+	Name string `json:"name"`
+
+	// Of area or product.
+	Of    string `json:"of"`
+	Share uint64 `json:"share"`
+	Taken uint64 `json:"taken"`
+}
+
+// ShareList Example: {"shares":[]}
+type ShareList struct {
+	Shares []Share `json:"shares"`
 }
 
 // SignedPermit A permit and what leads to its key. docs/formats.md explains the documents.
@@ -2760,6 +2964,13 @@ type Synced struct {
 	Results []SyncResult `json:"results"`
 }
 
+// TakenBackup Example: {"actor":"token-3","node":"lyon","time":"2026-09-01T08:00:00Z"}
+type TakenBackup struct {
+	Actor string    `json:"actor"`
+	Node  string    `json:"node"`
+	Time  time.Time `json:"time"`
+}
+
 // Ticket A place in the queue of a pool, or the seats that are offered to it. Position and number ahead are exact; `estimated_wait` depends on the pace of the last offers.
 //
 // Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
@@ -2819,6 +3030,9 @@ type Time = time.Time
 type Token struct {
 	Created time.Time `json:"created"`
 
+	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	Customer string `json:"customer,omitempty"`
+
 	// Expires When the token expires; absent: never.
 	Expires *time.Time `json:"expires,omitempty"`
 
@@ -2831,6 +3045,12 @@ type Token struct {
 	// Leases Leases taken with it that have not ended. Only for tokens with a limit.
 	Leases uint64 `json:"leases,omitempty"`
 
+	// Made In the answer to a revocation: the tokens in force that it made, also through other tokens.
+	Made []MadeToken `json:"made,omitempty"`
+
+	// Maker The actor who made it.
+	Maker string `json:"maker,omitempty"`
+
 	// MaxLeases How many leases a client can have with it at a time, including lingering ones; absent: no limit.
 	MaxLeases uint64 `json:"max_leases,omitempty"`
 
@@ -2840,11 +3060,20 @@ type Token struct {
 	// Name The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Name Name `json:"name"`
 
+	// Names It may see names in reports.
+	Names bool `json:"names,omitempty"`
+
+	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator.
+	Only string `json:"only,omitempty"`
+
 	// Pools For the role client, sorted.
 	Pools []Name `json:"pools,omitempty"`
 
 	// ReadOnly For the role instance: it changes nothing, and can't read the license key.
 	ReadOnly bool `json:"read_only,omitempty"`
+
+	// Revoked When it was revoked.
+	Revoked *time.Time `json:"revoked,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
@@ -2879,20 +3108,29 @@ type TokenBootstrap struct {
 
 // TokenCreation Example: {"expires":"2027-01-01T00:00:00Z","name":"render-farm","pools":["design"],"role":"client"}
 type TokenCreation struct {
+	// Customer Only the contracts of this customer, with their instances, pools and requests.
+	Customer string `json:"customer,omitempty"`
+
 	// Expires When the token expires; absent: never.
 	Expires *time.Time `json:"expires,omitempty"`
 
 	// Instance The instance's serial number, for the role instance.
 	Instance uint64 `json:"instance,omitempty"`
 
-	// MaxLeases How many leases the role client can have at a time; 0 is no limit. Absent: 10,000.
+	// MaxLeases How many leases the role client can have at a time; 0 is no limit. Absent: 250,000.
 	MaxLeases *uint64 `json:"max_leases,omitempty"`
 
-	// MaxTickets How many tickets the role client can have at a time; 0 is no limit. Absent: 1,000.
+	// MaxTickets How many tickets the role client can have at a time; 0 is no limit. Absent: 25,000.
 	MaxTickets *uint64 `json:"max_tickets,omitempty"`
 
 	// Name The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Name Name `json:"name"`
+
+	// Names It may see names in reports.
+	Names bool `json:"names,omitempty"`
+
+	// Only The one task that is left of the role: reports for an auditor, help-desk for a site-operator.
+	Only string `json:"only,omitempty"`
 
 	// Pools For the role client, sorted.
 	Pools []Name `json:"pools,omitempty"`
@@ -2908,6 +3146,15 @@ type TokenCreation struct {
 
 	// User The only user that a client can name; absent: any.
 	User string `json:"user,omitempty"`
+}
+
+// TokenLimits Example: {"max_leases":500000}
+type TokenLimits struct {
+	// MaxLeases 0 is no limit.
+	MaxLeases *uint64 `json:"max_leases,omitempty"`
+
+	// MaxTickets 0 is no limit.
+	MaxTickets *uint64 `json:"max_tickets,omitempty"`
 }
 
 // TokenList defines model for TokenList.
@@ -2932,6 +3179,9 @@ type Transfer struct {
 // Usage Example: {"hours":[{"denials":{},"high_water":9,"hour":"2026-09-01T08:00:00Z"},{"denials":{"pool_full":4},"high_water":10,"hour":"2026-09-01T09:00:00Z"}],"pool":"design"}
 type Usage struct {
 	Hours []UsageHour `json:"hours"`
+
+	// KeptFrom If earlier hours were asked for and are forgotten: the first hour that is known.
+	KeptFrom *time.Time `json:"kept_from,omitempty"`
 
 	// Pool The name of a contract, instance, area, product or pool: letters, digits, then also . _ -
 	Pool Name `json:"pool"`
@@ -3598,6 +3848,9 @@ type ListAuditParams struct {
 	// Row Also returns `row`. A page then ends after 4 MiB of rows.
 	Row *ListAuditParamsRow `form:"row,omitempty" json:"row,omitempty"`
 
+	// From Begin with the first row from this time on, as with `after`.
+	From *Time `form:"from,omitempty" json:"from,omitempty"`
+
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -3835,6 +4088,42 @@ type GetResponsibleParams struct {
 
 // SetResponsibleParams defines parameters for SetResponsible.
 type SetResponsibleParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListSharesParams defines parameters for ListShares.
+type ListSharesParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// RemoveShareParams defines parameters for RemoveShare.
+type RemoveShareParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// PutShareParams defines parameters for PutShare.
+type PutShareParams struct {
 	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
@@ -4309,6 +4598,9 @@ type GetLeaseParams struct {
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
+	// LicetHandle The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+	LicetHandle *string `json:"Licet-Handle,omitempty"`
+
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
@@ -4422,6 +4714,30 @@ type TestNoticeParams struct {
 
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ForgetPersonParams defines parameters for ForgetPerson.
+type ForgetPersonParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ShowPersonParams defines parameters for ShowPerson.
+type ShowPersonParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
@@ -4601,6 +4917,57 @@ type GetUsageParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// GetReportParams defines parameters for GetReport.
+type GetReportParams struct {
+	// Pool Only this pool; required for what-if.
+	Pool *Name `form:"pool,omitempty" json:"pool,omitempty"`
+
+	// Product Only this product.
+	Product *Name `form:"product,omitempty" json:"product,omitempty"`
+
+	// From The first moment.
+	From *Time `form:"from,omitempty" json:"from,omitempty"`
+
+	// To The first moment that is too late.
+	To *Time `form:"to,omitempty" json:"to,omitempty"`
+
+	// By For usage: day, hour or all. For denials: any but all.
+	By *GetReportParamsBy `form:"by,omitempty" json:"by,omitempty"`
+
+	// Per For usage, and without site for forecast.
+	Per *GetReportParamsPer `form:"per,omitempty" json:"per,omitempty"`
+
+	// Within Seconds within which asking again is the same need; default 600.
+	Within *int `form:"within,omitempty" json:"within,omitempty"`
+
+	// Idle Seconds after which a seat seems idle; default 43200.
+	Idle *int `form:"idle,omitempty" json:"idle,omitempty"`
+
+	// Seats For what-if: up to nine numbers of further seats, with commas.
+	Seats *string `form:"seats,omitempty" json:"seats,omitempty"`
+
+	// Names Show names in place of pseudonyms (rule R5).
+	Names *bool `form:"names,omitempty" json:"names,omitempty"`
+
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetReportParamsBy defines parameters for GetReport.
+type GetReportParamsBy string
+
+// GetReportParamsPer defines parameters for GetReport.
+type GetReportParamsPer string
+
+// GetReportParamsReport defines parameters for GetReport.
+type GetReportParamsReport string
+
 // ListRequestsParams defines parameters for ListRequests.
 type ListRequestsParams struct {
 	// Contract Lists the requests of this contract only.
@@ -4708,6 +5075,9 @@ type GetTicketParams struct {
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
+	// LicetHandle The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.
+	LicetHandle *string `json:"Licet-Handle,omitempty"`
+
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
@@ -4761,6 +5131,9 @@ type ListTokensParams struct {
 
 	// Limit The maximum length of a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Revoked List revoked tokens instead.
+	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`
 
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -4827,6 +5200,18 @@ type GetTokenParams struct {
 
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// LimitTokenParams defines parameters for LimitToken.
+type LimitTokenParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
@@ -4928,6 +5313,9 @@ type PutContractJSONRequestBody = ContractImport
 // SetResponsibleJSONRequestBody defines body for SetResponsible for application/json ContentType.
 type SetResponsibleJSONRequestBody = ResponsibleChange
 
+// PutShareJSONRequestBody defines body for PutShare for application/json ContentType.
+type PutShareJSONRequestBody = ShareChange
+
 // CreateInstanceJSONRequestBody defines body for CreateInstance for application/json ContentType.
 type CreateInstanceJSONRequestBody = InstanceCreation
 
@@ -4967,6 +5355,12 @@ type ReturnLeaseJSONRequestBody = Held
 // TestNoticeJSONRequestBody defines body for TestNotice for application/json ContentType.
 type TestNoticeJSONRequestBody = NoticeTest
 
+// ForgetPersonJSONRequestBody defines body for ForgetPerson for application/json ContentType.
+type ForgetPersonJSONRequestBody = PersonName
+
+// ShowPersonJSONRequestBody defines body for ShowPerson for application/json ContentType.
+type ShowPersonJSONRequestBody = PersonName
+
 // CreatePoolJSONRequestBody defines body for CreatePool for application/json ContentType.
 type CreatePoolJSONRequestBody = PoolDefinition
 
@@ -4999,6 +5393,9 @@ type CreateTokenJSONRequestBody = TokenCreation
 
 // BootstrapTokensJSONRequestBody defines body for BootstrapTokens for application/json ContentType.
 type BootstrapTokensJSONRequestBody = TokenBootstrap
+
+// LimitTokenJSONRequestBody defines body for LimitToken for application/json ContentType.
+type LimitTokenJSONRequestBody = TokenLimits
 
 // ChangeVendorKeysJSONRequestBody defines body for ChangeVendorKeys for application/json ContentType.
 type ChangeVendorKeysJSONRequestBody = VendorStatement

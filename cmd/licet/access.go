@@ -21,7 +21,10 @@ import (
 func accessFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "role", Usage: "`ROLE`, see above"},
-		&cli.StringFlag{Name: "site", Usage: "`SITE` of a site-operator"},
+		&cli.StringFlag{Name: "site", Usage: "`SITE` of a site-operator, or of who only reads reports"},
+		&cli.StringFlag{Name: "customer", Usage: "like --site: only the contracts of `CUSTOMER`, as they name it"},
+		&cli.StringFlag{Name: "only", Usage: "cut the role down to a `TASK`: reports for an auditor, help-desk for a site-operator"},
+		&cli.BoolFlag{Name: "names", Usage: "for a site-operator, or with --only reports: may see names in reports"},
 		&cli.StringFlag{Name: "instance", Usage: "`SERIAL` number of the instance"},
 		&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` of a client's pools"},
 		&cli.StringFlag{Name: "user", Usage: "the only `USER` of a client (default: any)"},
@@ -30,12 +33,13 @@ func accessFlags(more ...cli.Flag) []cli.Flag {
 
 // access reads accessFlags.
 func (s *session) access() (role fsm.Role, x fsm.Scope, err error) {
-	for _, flag := range []string{"role", "site", "user"} {
+	for _, flag := range []string{"role", "site", "user", "customer", "only"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
 			return "", x, s.usagef("--%s is empty", flag)
 		}
 	}
 	role, x.Site, x.User = fsm.Role(s.String("role")), s.String("site"), s.String("user")
+	x.Customer, x.Only, x.Names = s.String("customer"), s.String("only"), s.Bool("names")
 	if x.Pools, err = s.list("pools"); err != nil {
 		return "", x, err
 	}
@@ -61,6 +65,11 @@ func accessText(role fsm.Role, x fsm.Scope) string {
 	}
 	set("site", x.Site)
 	set("user", x.User)
+	set("customer", x.Customer)
+	set("only", x.Only)
+	if x.Names {
+		set("names", "true")
+	}
 	for _, pool := range x.Pools {
 		set("pool", pool)
 	}
@@ -80,7 +89,7 @@ func parseAccess(text string) (role fsm.Role, x fsm.Scope, err error) {
 	if err != nil {
 		return "", x, errors.New("its role is malformed")
 	}
-	x = fsm.Scope{Site: q.Get("site"), User: q.Get("user"), Pools: q["pool"]}
+	x = fsm.Scope{Site: q.Get("site"), User: q.Get("user"), Pools: q["pool"], Customer: q.Get("customer"), Only: q.Get("only"), Names: q.Has("names")}
 	if q.Has("instance") {
 		if x.Instance, err = strconv.ParseUint(q.Get("instance"), 10, 64); err != nil {
 			return "", x, errors.New("its role is malformed")

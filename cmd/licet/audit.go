@@ -62,7 +62,7 @@ func auditList(s *session) error {
 		}
 	}
 	a, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		return c.Audit(s.context(), page, o...)
+		return c.SearchAudit(s.context(), page, o...)
 	})
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func auditNotes(s *session, a *client.Answer[apiv1.AuditList]) {
 func showAuditList(p *page, x apiv1.AuditList) {
 	var rows [][]string
 	for _, row := range x.Rows {
-		rows = append(rows, []string{number(row.Seq), when(row.Time), row.Actor, row.Kind, string(row.Subject), row.Outcome})
+		rows = append(rows, []string{number(row.Seq), when(row.Time), actorOf(row), row.Kind, string(row.Subject), row.Outcome})
 	}
 	p.table([]string{"ROW", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME"}, rows)
 }
@@ -118,26 +118,27 @@ func auditShow(s *session) error {
 	return printAnswer(s, a, showAuditRow)
 }
 
-// findRequest looks for the newest row with a request id, page by page.
+// findRequest looks for the newest row with a request id.
 func findRequest(ctx context.Context, c *client.Client, id string, o []client.ReadOption) (uint64, error) {
-	page := client.AuditPage{RequestID: id, Limit: 1}
-	for {
-		a, err := c.Audit(ctx, page, o...)
-		switch {
-		case err != nil:
-			return 0, err
-		case len(a.Value.Rows) > 0:
-			return a.Value.Rows[0].Seq, nil
-		case a.Value.Previous == 0 || page.Before != 0 && a.Value.Previous >= page.Before:
-			return 0, failf(exitNotFound, "Ask the other nodes. Each has its own files with old rows.",
-				"node %s knows no write with request id %s", a.Node, id)
-		}
-		page.Before = a.Value.Previous
+	a, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
+	if err != nil {
+		return 0, err
 	}
+	if len(a.Value.Rows) == 0 {
+		return 0, failf(exitNotFound, "Ask the other nodes. Each has its own files with old rows.", "node %s knows no write with request id %s", a.Node, id)
+	}
+	return a.Value.Rows[0].Seq, nil
+}
+
+func actorOf(x apiv1.AuditRow) string {
+	if x.ActorName == "" {
+		return x.Actor
+	}
+	return x.Actor + " (" + x.ActorName + ")"
 }
 
 func showAuditRow(p *page, x apiv1.AuditRow) {
-	p.fields("row", number(x.Seq), "time", when(x.Time), "index", number(x.Index), "actor", x.Actor, "request id", x.RequestID,
+	p.fields("row", number(x.Seq), "time", when(x.Time), "index", number(x.Index), "actor", actorOf(x), "request id", x.RequestID,
 		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "chain", x.Chain, "source", string(x.Source))
 	if x.Detail == "" {
 		return

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -94,7 +95,7 @@ func auditExport(s *session) error {
 	if dir != "" {
 		err = trail.Walk(dir, after, e.row)
 	} else {
-		err = s.clusterRows(after, e.row)
+		err = s.clusterRows(after, e)
 	}
 	if err = errors.Join(err, e.err); err == nil {
 		if err = buffered.Flush(); err == nil {
@@ -141,8 +142,9 @@ func (s *session) newExport() (e *export, after uint64, err error) {
 }
 
 // clusterRows has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
-func (s *session) clusterRows(after uint64, visit func(w *fsm.Write, before *trail.Hash) (more bool)) error {
+func (s *session) clusterRows(after uint64, e *export) error {
 	_, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		after = e.skip(s.context(), c, after, o)
 		before, last := chainBefore(s, c, after), uint64(0)
 		for {
 			a, err := c.Audit(s.context(), client.AuditPage{After: &after, Limit: exportRows, Whole: true}, o...)
@@ -153,7 +155,7 @@ func (s *session) clusterRows(after uint64, visit func(w *fsm.Write, before *tra
 				last = a.Value.Last
 			}
 			var more bool
-			if before, after, more, err = visitPage(a, before, after, last, visit); err != nil || !more {
+			if before, after, more, err = visitPage(a, before, after, last, e.row); err != nil || !more {
 				return a, err
 			}
 			if a.Value.Next > after {
@@ -165,6 +167,19 @@ func (s *session) clusterRows(after uint64, visit func(w *fsm.Write, before *tra
 		}
 	})
 	return err
+}
+
+// skip is the row after which --from begins. A node that can't tell sends all rows, and the earlier ones are passed over.
+func (e *export) skip(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
+	if e.from.IsZero() {
+		return after
+	}
+	a, err := c.Audit(ctx, client.AuditPage{From: e.from, Limit: 1}, o...)
+	if err != nil || a.Value.Previous <= after+1 {
+		return after
+	}
+	e.lines.Next = a.Value.Previous
+	return a.Value.Previous - 1
 }
 
 // visitPage visits the rows of a page up to the last one, behind the row after, at which the chain is before. It returns the same of the

@@ -323,6 +323,9 @@ func showTrailVerdict(p *page, v *verdictOfTrail) {
 	}
 	for _, r := range v.Reports {
 		showReport(p, r)
+		if !v.anchored && r.Erased+r.Cut > 0 {
+			p.line("note: %s: only --public-key proves that it was the cluster that deleted or erased", clean(r.Dir))
+		}
 		if v.anchored {
 			showSigned(p, r)
 		}
@@ -354,6 +357,12 @@ func showReport(p *page, r *trail.Report) {
 	}
 	for _, g := range r.Gaps {
 		p.line("gap: %s: the node never had the %s", clean(r.Dir), g)
+	}
+	if r.Cut > 0 {
+		p.line("note: %s: the rows up to %d were deleted, as their time was over", clean(r.Dir), r.Cut)
+	}
+	if r.Erased > 0 {
+		p.line("note: %s: names were erased from %d rows", clean(r.Dir), r.Erased)
 	}
 	if r.Unfinished > 0 {
 		p.line("note: %s: row %d is unfinished; the node completes it when it goes on", clean(r.Dir), r.Unfinished)

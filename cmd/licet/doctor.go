@@ -186,6 +186,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []seen, members []apiv1.Me
 		d.ok("versions", "all members run %s", strings.Join(versions, ""))
 	}
 	d.examineContracts(c)
+	d.examineTokens(c)
 	d.examineSetback(nodes)
 	d.examineNames(c)
 }

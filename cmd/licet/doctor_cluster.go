@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 )
 
 func voters(members []apiv1.Member) (list []string) {
@@ -94,5 +95,24 @@ func (d *doctor) examineSetback(nodes []seen) {
 		d.warn("data", "Find out which node was started with an older disk or backup of its data. `licet audit list --kind note_setback` shows who noticed.",
 			"on %s, a program noticed that the cluster had gone on from an older copy of its data; seats may have been lent twice", when(*x.value.SetBack))
 		return
+	}
+}
+
+// examineTokens warns of API tokens that expire within 30 days.
+func (d *doctor) examineTokens(c *client.Client) {
+	all, err := pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+		return c.Tokens(d.context(), client.NumberPage{After: after})
+	}, func(l *apiv1.TokenList) uint64 { return l.Next })
+	if err != nil {
+		return
+	}
+	for _, x := range all.Value.Tokens {
+		if x.Expires == nil || x.State != apiv1.TokenStateActive {
+			continue
+		}
+		from, warns := (&fsm.Token{CreatedMs: x.Created.UnixMilli(), ExpiryMs: x.Expires.UnixMilli()}).WarnsFrom()
+		if warns && time.Now().UnixMilli() >= from && time.Until(*x.Expires) < 30*24*time.Hour {
+			d.warn("tokens", "Make a new one with `licet token create`, hand it out, and revoke this one.", "token %d (%s) expires at %s", x.ID, x.Name, when(*x.Expires))
+		}
 	}
 }

@@ -69,6 +69,8 @@ var noTable = map[string]string{
 	"notice test": "TestNoticesSurviveTheLeader of e2e", "notice resend": "TestNoticesSurviveTheLeader of e2e", "webhook test": "TestNoticesSurviveTheLeader of e2e",
 	"cluster leave": "it shows nothing", "cluster replace": "TestReplace", "mine": "TestConsoleWithIssuer of e2e",
 	"cluster recover": "TestDisaster of e2e", "backup": "TestDisaster of e2e", "restore": "TestDisaster of e2e",
+	"token limit": "scopes.txtar of e2e", "share list": "scopes.txtar of e2e", "share set": "scopes.txtar of e2e", "share remove": "scopes.txtar of e2e",
+	"person show": "TestForget of e2e", "person forget": "TestForget of e2e",
 	"debug backup": "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }
 

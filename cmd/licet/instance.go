@@ -96,12 +96,16 @@ func (s *session) changed(flag string) *string {
 // quantities reads a flag of the form AREA=NUMBER.
 func (s *session) quantities(flag string) (apiv1.Quantities, error) {
 	q := apiv1.Quantities{}
+	what := "area"
+	if flag == "product" {
+		what = flag
+	}
 	for _, text := range items(s.StringSlice(flag)) {
 		area, count, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, s.usagef("--%s: %.60q is not of the form AREA=NUMBER", flag, text)
+			return nil, s.usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(what))
 		}
-		if err := signed.CheckName("area", area); err != nil {
+		if err := signed.CheckName(what, area); err != nil {
 			return nil, s.usagef("--%s: %v", flag, err)
 		}
 		n, err := whole(count, 0, signed.MaxQuantity)
@@ -109,7 +113,7 @@ func (s *session) quantities(flag string) (apiv1.Quantities, error) {
 			return nil, s.usagef("--%s: %s: %v", flag, area, err)
 		}
 		if _, twice := q[area]; twice {
-			return nil, s.usagef("--%s: area %s is given twice", flag, area)
+			return nil, s.usagef("--%s: %s %s is given twice", flag, what, area)
 		}
 		q[area] = n
 	}

@@ -18,7 +18,7 @@ func leaseCommand(streams Streams) *cli.Command {
 			flags: viewFlags(&cli.StringFlag{Name: "pool", Usage: "only those of `POOL`"}, &cli.StringFlag{Name: "user", Usage: "only those of `USER`"},
 				&cli.StringFlag{Name: "project", Usage: "only connections to `PROJECT`"}),
 		}.command(streams),
-		verb{name: "show", usage: "show a lease", args: []string{"LEASE"}, flags: viewFlags(), run: leaseShow}.command(streams),
+		verb{name: "show", usage: "show a lease", args: []string{"LEASE"}, flags: viewFlags(handleFlag()), run: leaseShow}.command(streams),
 		verb{
 			name: "renew", usage: "renew a lease", args: []string{"LEASE"}, run: leaseRenew,
 			flags: writeFlags(handleFlag(), &cli.StringFlag{Name: "ttl", Usage: "keep the seats for `SECONDS` without a renewal (default: as before)"}),
@@ -135,6 +135,10 @@ func leaseShow(s *session) error {
 		return err
 	}
 	a, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Lease], error) {
+		o, err := s.withHandle(o)
+		if err != nil {
+			return nil, err
+		}
 		return c.Lease(s.context(), id, o...)
 	})
 	if err != nil {
@@ -223,4 +227,13 @@ func (s *session) printEnded(a *client.Answer[apiv1.LeaseEnded], err error) erro
 			p.line("Lease %d has ended.", x.Lease)
 		}
 	})
+}
+
+// withHandle adds the handle to a read, if one is given.
+func (s *session) withHandle(o []client.ReadOption) ([]client.ReadOption, error) {
+	if !s.IsSet("handle-file") && s.Getenv("LICET_HANDLE") == "" {
+		return o, nil
+	}
+	handle, err := s.handle()
+	return append(o, client.WithHandle(handle)), err
 }

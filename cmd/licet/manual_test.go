@@ -17,9 +17,9 @@ const manual = "../../docs/cli.md"
 var parts = map[string][]string{
 	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
 	"pools":     {"pool", "import", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
-	"records":   {"audit", "events", "report"},
+	"records":   {"audit", "events", "report", "person"},
 	"cluster":   {"status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
-	"access":    {"token", "keys", "vendor-key", "tls"},
+	"access":    {"token", "share", "keys", "vendor-key", "tls"},
 	"local":     {"verify", "vendor", "config", "server", "dev", "debug", "completion", "version", "help"},
 }
 

@@ -181,3 +181,14 @@ func wantsJSON(args []string, streams Streams) bool {
 	}
 	return streams.Getenv("LICET_OUTPUT") == outputJSON
 }
+
+// caveats say what a page's numbers lack. A spreadsheet is passed on alone, so it has them as its last rows.
+func (s *session) caveats(p *page, notes ...string) {
+	for _, note := range notes {
+		if s.note("%s", note); p.sheet && len(p.rows) > 0 {
+			row := make([]string, len(p.rows[0]))
+			row[0] = "note: " + note
+			p.rows = append(p.rows, row)
+		}
+	}
+}

@@ -461,5 +461,8 @@ func poolUsage(s *session) error {
 			rows = append(rows, []string{when(h.Hour), number(h.HighWater), strings.Join(denials, ", ")})
 		}
 		p.table([]string{"HOUR", "HIGH WATER", "DENIALS"}, rows)
+		if u.KeptFrom != nil {
+			s.caveats(p, "hours before "+when(*u.KeptFrom)+" are forgotten (settings usage_hours, usage_limit); `licet report usage` may still have them")
+		}
 	})
 }

@@ -15,7 +15,7 @@ func queueCommand(streams Streams) *cli.Command {
 	out := &cli.StringFlag{Name: "out", Usage: "write the secret handle, the same as the ticket's, to `FILE`, which only you can read"}
 	return group("queue", "the queue for seats",
 		verb{name: "list", usage: "list the tickets of a pool, the first in the queue first", args: []string{"POOL"}, flags: viewFlags(), run: queueList}.command(streams),
-		verb{name: "show", usage: "show a ticket", args: []string{"TICKET"}, flags: viewFlags(), run: queueShow}.command(streams),
+		verb{name: "show", usage: "show a ticket", args: []string{"TICKET"}, flags: viewFlags(handleFlag()), run: queueShow}.command(streams),
 		verb{
 			name: "wait", usage: "wait until a ticket advances or gets seats", args: []string{"TICKET"}, run: queueWait,
 			flags: readFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `TIME`, at most 60s (default 60s)"}),
@@ -71,6 +71,10 @@ func showTicket(p *page, x apiv1.Ticket) {
 
 func queueShow(s *session) error {
 	return s.readTicket(func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+		o, err := s.withHandle(o)
+		if err != nil {
+			return nil, err
+		}
 		return c.Ticket(s.context(), id, o...)
 	})
 }

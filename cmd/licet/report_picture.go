@@ -41,7 +41,7 @@ func (s *session) drawer() (chart.RendererProvider, error) {
 }
 
 // draw writes a picture, whole or not at all, if one is wanted.
-func (s *session) draw(c *chart.Chart) error {
+func (s *session) draw(c *chart.Chart, notes ...string) error {
 	provider, err := s.drawer()
 	if err != nil || provider == nil {
 		return err
@@ -50,9 +50,9 @@ func (s *session) draw(c *chart.Chart) error {
 		s.note("the report has nothing to draw")
 		return nil
 	}
-	c.Width, c.Height = 1200, 480
+	c.Width, c.Height = 1200, 480+noteHeight*len(notes)
 	c.TitleStyle.FontSize, c.TitleStyle.FontColor = 14, drawing.ColorBlack
-	c.Background.Padding = chart.Box{Top: 70, Left: 25, Right: 30, Bottom: 15, IsSet: true}
+	c.Background.Padding = chart.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + noteHeight*len(notes), IsSet: true}
 	if c.XAxis.TickStyle.TextRotationDegrees != 0 {
 		c.Background.Padding.Right = 100
 	}
@@ -62,7 +62,7 @@ func (s *session) draw(c *chart.Chart) error {
 	// The library would write the name across the numbers.
 	unit := c.YAxis.Name
 	c.YAxis.Name = ""
-	c.Elements = []chart.Renderable{legend(unit, c.Series)}
+	c.Elements = []chart.Renderable{legend(unit, c.Series), footnotes(notes, c.Height)}
 	file, err := saveTo(s.context(), s.String("picture"), publicMode)
 	if err == nil {
 		defer file.discard()
@@ -206,6 +206,13 @@ func timeAxis(points []reports.Point, step time.Duration) chart.XAxis {
 	return chart.XAxis{Name: "UTC", Ticks: append(ticks, chart.Tick{Value: float64(end.Unix())})}
 }
 
+func minTime(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
 func maxTime(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
@@ -307,4 +314,19 @@ func whatIfPicture(pool string, list []reports.Scenario) *chart.Chart {
 		bars[i] = bar{fmt.Sprintf("%d seats (%+d)", x.Size, x.More), x.Denials}
 	}
 	return barPicture(pool+": checkouts that would have been denied", "denials", bars)
+}
+
+const noteHeight = 18
+
+// footnotes say what the numbers lack: a picture is passed on without the terminal's output.
+func footnotes(notes []string, bottom int) chart.Renderable {
+	return func(r chart.Renderer, _ chart.Box, style chart.Style) {
+		r.ResetStyle()
+		r.SetFont(style.GetFont())
+		r.SetFontColor(drawing.ColorBlack)
+		r.SetFontSize(9)
+		for i, note := range notes {
+			r.Text("Note: "+note, 8, bottom+10-noteHeight*(len(notes)-i))
+		}
+	}
 }

@@ -1,22 +1,17 @@
 package main
 
 import (
-	"encoding/json"
+	"bytes"
 	"encoding/xml"
 	"errors"
-	"fmt"
 	"image/png"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/licet/licet/api/apiv1"
 )
 
 const reportsPage = "../../docs/reports.md"
@@ -121,83 +116,20 @@ func readPicture(name string) error {
 	}
 }
 
-// forgetful is a cluster that has forgotten the rows of the office's trail before a time, and knows its pool and leases all the same.
-func forgetful(t *testing.T, trail, before string) *fake {
-	t.Helper()
-	var held struct {
-		Holders []struct {
-			Lease                       uint64
-			Pool, Product, User, Client string
-			Seats                       uint64
-			Since                       time.Time
-		}
-	}
-	if err := json.Unmarshal([]byte(run(t, nil, "report", "holders", "--file", trail, "--to", before, "-o", "json").out), &held); err != nil {
-		t.Fatal(err)
-	}
-	leases := apiv1.LeaseList{}
-	for _, x := range held.Holders {
-		leases.Leases = append(leases.Leases, apiv1.Lease{ID: x.Lease, Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Count: x.Seats, Since: x.Since, Ends: x.Since.AddDate(0, 0, 1)})
-	}
-	if len(leases.Leases) == 0 {
-		t.Fatal("nobody had a seat then")
-	}
-	text, err := os.ReadFile(trail)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var rows []apiv1.AuditRow
-	for _, line := range strings.Split(strings.TrimSpace(string(text)), "\n") {
-		var row apiv1.AuditRow
-		if err := json.Unmarshal([]byte(line), &row); err != nil {
-			t.Fatal(err)
-		}
-		rows = append(rows, row)
-	}
-	first := slices.IndexFunc(rows, func(row apiv1.AuditRow) bool { return row.Time.Format(time.DateOnly) >= before })
-	f := newFake(t, 200, "")
-	answers := map[string]func(*http.Request) any{
-		"/v1/leases": func(*http.Request) any { return leases },
-		"/v1/pools": func(*http.Request) any {
-			return apiv1.PoolList{Pools: []apiv1.Pool{{State: apiv1.PoolStateActive, Definition: apiv1.PoolDefinition{
-				Name: "design", Contract: "acme", Size: 12, QueueLimit: 10, OfferTTL: 600, Products: map[string]apiv1.PoolProduct{"cad": {}, "simulation": {Cap: 4}},
-			}}}}
-		},
-		"/v1/audit": func(r *http.Request) any {
-			var after int
-			_, _ = fmt.Sscan(r.URL.Query().Get("after"), &after)
-			from := max(after, first)
-			to := min(from+20, len(rows))
-			page := apiv1.AuditList{Last: uint64(len(rows)), Rows: rows[from:to]}
-			if to < len(rows) {
-				page.Next = uint64(to)
-			}
-			return page
-		},
-	}
-	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		if answer := answers[r.URL.Path]; answer != nil {
-			_ = json.NewEncoder(w).Encode(answer(r))
-			return
-		}
-		w.WriteHeader(http.StatusNotFound)
-	})
-	return f
-}
-
-// What the first rows told, and are gone, the cluster tells: pools, and leases that are still out.
+// Each form of a report says what its numbers lack.
 func TestReportsOfAYoungTrail(t *testing.T) {
-	trail := officeFile(t)
-	cluster := at(forgetful(t, trail, "2026-08-07").Server)
-	for _, report := range []string{
-		"usage --by hour --from 2026-08-07 --to 2026-08-07T11:00:00Z", "usage --per product --by hour --from 2026-08-07 --to 2026-08-07T11:00:00Z",
-		"denials --from 2026-08-07", "what-if --pool design --seats 1 --from 2026-08-07 --to 2026-08-07T11:00:00Z",
-	} {
-		args := append([]string{"report"}, strings.Fields(report)...)
-		want, got := run(t, nil, append(args, "--file", trail)...), run(t, cluster, args...)
-		if got.out != want.out || got.code != exitOK || !strings.Contains(got.err, "the trail begins with row") {
-			t.Errorf("%s: exit code %d, %s\n%s\nout of the whole trail\n%s", report, got.code, got.err, got.out, want.out)
+	whole, err := os.ReadFile(officeFile(t))
+	young, picture := filepath.Join(t.TempDir(), "young.jsonl"), filepath.Join(t.TempDir(), "use.svg")
+	_, half, _ := bytes.Cut(whole[len(whole)*9/10:], []byte("\n"))
+	if err := errors.Join(err, os.WriteFile(young, half, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	as := func(form string) string { return run(t, nil, "report", "usage", "--file", young, "-o", form).out }
+	table := run(t, nil, "report", "usage", "--file", young, "--picture", picture)
+	drawn, err := os.ReadFile(picture)
+	for form, text := range map[string]string{"table": table.err, "json": as("json"), "csv": as("csv"), "picture": string(drawn)} {
+		if !strings.Contains(text, "so more may have been in use") {
+			t.Errorf("%s: %v, %.500s", form, err, text)
 		}
 	}
 }

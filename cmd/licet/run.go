@@ -61,7 +61,7 @@ func newApp(streams Streams) *cli.App {
 			contractCommand(streams), instanceCommand(streams), accountCommand(streams), requestCommand(streams), noticeCommand(streams), webhookCommand(streams),
 			poolCommand(streams), importCommand(streams), checkoutCommand(streams), runCommand(streams), explainCommand(streams), mineCommand(streams), leaseCommand(streams), borrowCommand(streams),
 			projectCommand(streams), queueCommand(streams), statusCommand(streams), topCommand(streams), aliveCommand(streams), readyCommand(streams), doctorCommand(streams),
-			clusterCommand(streams), gossipCommand(streams), auditCommand(streams), reportCommand(streams), eventsCommand(streams), tokenCommand(streams), settingsCommand(streams), keysCommand(streams), vendorKeyCommand(streams), verifyCommand(streams),
+			clusterCommand(streams), gossipCommand(streams), auditCommand(streams), reportCommand(streams), eventsCommand(streams), tokenCommand(streams), shareCommand(streams), personCommand(streams), settingsCommand(streams), keysCommand(streams), vendorKeyCommand(streams), verifyCommand(streams),
 			vendorCommand(streams), tlsCommand(streams), configCommand(streams), serverCommand(streams), devCommand(streams), versionCommand(streams), completionCommand(streams),
 			backupCommand(streams), restoreCommand(streams), debugCommand(streams),
 		},

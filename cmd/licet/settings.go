@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -51,6 +52,14 @@ var settings = []setting{
 	{
 		"offline_hours", "how long an application with accounts works without the cluster",
 		func(x *apiv1.Settings) uint64 { return x.OfflineHours }, func(x *apiv1.SettingsChange) **uint64 { return &x.OfflineHours },
+	},
+	{
+		"retention_days", "all nodes delete history after so many days; 36500 is never",
+		func(x *apiv1.Settings) uint64 { return x.RetentionDays }, func(x *apiv1.SettingsChange) **uint64 { return &x.RetentionDays },
+	},
+	{
+		"pseudonym_days", "reports show pseudonyms after so many days; 0 is always, 36500 is never",
+		func(x *apiv1.Settings) uint64 { return x.PseudonymDays }, func(x *apiv1.SettingsChange) **uint64 { return &x.PseudonymDays },
 	},
 }
 
@@ -133,6 +142,10 @@ func settingsSet(s *session) error {
 }
 
 func showSettings(p *page, x apiv1.Settings) {
+	if x.RetentionDays == 0 {
+		// An older node knows neither.
+		x.RetentionDays, x.PseudonymDays = fsm.ForEver, fsm.ForEver
+	}
 	var rows [][]string
 	for _, setting := range settings {
 		rows = append(rows, []string{setting.name, number(setting.value(&x))})

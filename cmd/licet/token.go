@@ -10,13 +10,14 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
 
 const rolesHelp = `The roles are:
-  operator       does everything except load contracts
-  site-operator  changes the instances and pools of --site
-  auditor        reads everything, changes nothing
+  operator       does everything except change vendor keys
+  site-operator  changes the instances and pools of --site or --customer; --only help-desk: finds and ends seats
+  auditor        reads everything, changes nothing; --only reports: reads reports, without names
   instance       manages the accounts of --instance and activates it
   client         uses seats of --pools, for --user or for any user
   vendor         loads contracts and answers license requests
@@ -37,14 +38,15 @@ func tokenCommand(streams Streams) *cli.Command {
 			name: "create", usage: "create a token with a role", args: []string{"NAME"}, run: tokenCreate,
 			flags: writeFlags(accessFlags(
 				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
-				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 10,000)", DefaultText: ""},
-				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 1,000)", DefaultText: ""},
+				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 250,000)", DefaultText: ""},
+				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 25,000)", DefaultText: ""},
 				&cli.BoolFlag{Name: "read-only", Usage: "with the role instance: read accounts and ask about logins, but change nothing"},
 				out())...),
 			about: rolesHelp + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.",
 		}.command(streams),
 		verb{
-			name: "list", usage: "list the tokens, without their secrets", flags: viewFlags(), run: tokenList,
+			name: "list", usage: "list the tokens, without their secrets", run: tokenList,
+			flags: viewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
 			about: "The last use of a token is exact to the hour.",
 		}.command(streams),
 		verb{
@@ -52,9 +54,15 @@ func tokenCommand(streams Streams) *cli.Command {
 		}.command(streams),
 		verb{name: "self", usage: "show who you are for the cluster, and your role", flags: readFlags(), run: tokenSelf}.command(streams),
 		verb{
+			name: "limit", usage: "change the limits of a client's token", args: []string{"TOKEN"}, run: tokenLimit,
+			flags: writeFlags(
+				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
+				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"}),
+		}.command(streams),
+		verb{
 			name: "revoke", usage: "revoke a token", args: []string{"TOKEN"}, flags: writeFlags(), run: tokenRevoke,
 			about: "TOKEN is the number in `licet token list`. Nodes refuse the token at once. You can't revoke the last operator's token\n" +
-				"that never expires.",
+				"that never expires. The command lists what the token made, which stays.",
 		}.command(streams),
 	)
 }
@@ -84,6 +92,7 @@ func tokenCreate(s *session) error {
 	}
 	wanted := apiv1.TokenCreation{
 		Name: s.args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User, ReadOnly: s.Bool("read-only"),
+		Customer: scope.Customer, Only: scope.Only, Names: scope.Names,
 	}
 	for flag, limit := range map[string]**uint64{"max-leases": &wanted.MaxLeases, "max-tickets": &wanted.MaxTickets} {
 		if s.IsSet(flag) {
@@ -101,6 +110,9 @@ func tokenCreate(s *session) error {
 	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.CreateToken(ctx, wanted)
 	})
+	if err == nil && a.Value.Expires != nil && (wanted.Expires == nil || wanted.Expires.Sub(*a.Value.Expires) > time.Second) {
+		s.note("the token expires at %s, together with the one that made it", when(*a.Value.Expires))
+	}
 	return s.printToken(a, err)
 }
 
@@ -132,6 +144,9 @@ func (s *session) printToken(a *client.Answer[apiv1.Token], err error) error {
 func tokenList(s *session) error {
 	all, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
 		return pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+			if s.Bool("revoked") {
+				return c.RevokedTokens(s.context(), client.NumberPage{After: after}, o...)
+			}
 			return c.Tokens(s.context(), client.NumberPage{After: after}, o...)
 		}, func(l *apiv1.TokenList) uint64 { return l.Next })
 	})
@@ -142,10 +157,10 @@ func tokenList(s *session) error {
 		var rows [][]string
 		for _, x := range list.Tokens {
 			rows = append(rows, []string{
-				number(x.ID), x.Name, string(x.Role), tokenScope(x), string(x.State), when(x.Created), moment(x.Expires, "never"), moment(x.Used, "not yet"),
+				number(x.ID), x.Name, string(x.Role), tokenScope(x), tokenState(x), when(x.Created), moment(x.Expires, "never"), moment(x.Used, "not yet"), x.Maker,
 			})
 		}
-		p.table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "STATE", "CREATED", "EXPIRES", "USED"}, rows)
+		p.table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "STATE", "CREATED", "EXPIRES", "USED", "MAKER"}, rows)
 	})
 }
 
@@ -171,7 +186,8 @@ func tokenSelf(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Principal) {
-		p.fields("actor", x.Actor, "proved by", string(x.Kind), "role", x.Role, "scope", scopeText(x.Site, x.Instance, x.Pools, x.User))
+		p.fields("actor", x.Actor, "proved by", string(x.Kind), "role", x.Role, "scope",
+			tokenScope(apiv1.Token{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, Customer: x.Customer, Only: x.Only, Names: x.Names}))
 		if x.Issuer != "" {
 			p.fields("issuer", x.Issuer, "subject", x.Subject)
 		}
@@ -195,6 +211,7 @@ func tokenRevoke(s *session) error {
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Token) {
 		p.line("Token %d (%s, %s) is revoked.", x.ID, clean(x.Name), clean(string(x.Role)))
+		s.showMade(p, x)
 	})
 }
 
@@ -212,7 +229,7 @@ func (s *session) tokenNumber() (uint64, error) {
 
 func showToken(p *page, x apiv1.Token) {
 	p.fields("token", number(x.ID), "name", x.Name, "role", string(x.Role), "scope", tokenScope(x),
-		"state", string(x.State), "created", when(x.Created), "expires", moment(x.Expires, "never"), "used", moment(x.Used, "not yet"))
+		"state", string(x.State), "created", when(x.Created), "expires", moment(x.Expires, "never"), "used", moment(x.Used, "not yet"), "maker", x.Maker)
 	for _, limit := range []struct {
 		name      string
 		has, most uint64
@@ -235,7 +252,16 @@ func tokenScope(x apiv1.Token) string {
 	if x.ReadOnly {
 		text += ", read-only"
 	}
-	return text
+	if x.Customer != "" {
+		text += ", customer " + x.Customer
+	}
+	if x.Only != "" {
+		text += ", only " + x.Only
+	}
+	if x.Names {
+		text += ", with names"
+	}
+	return strings.TrimPrefix(text, ", ")
 }
 
 // scopeText says what a role reaches, empty if that has no bounds.
@@ -250,4 +276,61 @@ func scopeText(site string, instance uint64, pools []string, user string) string
 		parts = append(parts, "instance "+number(instance))
 	}
 	return strings.Join(parts, ", ")
+}
+
+func tokenState(x apiv1.Token) string {
+	if x.Revoked != nil {
+		return "revoked"
+	}
+	return string(x.State)
+}
+
+func tokenLimit(s *session) error {
+	id, err := s.tokenNumber()
+	if err != nil {
+		return err
+	}
+	var limits apiv1.TokenLimits
+	for flag, limit := range map[string]**uint64{"max-leases": &limits.MaxLeases, "max-tickets": &limits.MaxTickets} {
+		if s.IsSet(flag) {
+			n, err := whole(s.String(flag), 0, fsm.MaxTokenLimit)
+			if err != nil {
+				return s.usagef("--%s: %v", flag, err)
+			}
+			*limit = &n
+		}
+	}
+	if limits == (apiv1.TokenLimits{}) {
+		return s.usagef("--max-leases or --max-tickets is missing")
+	}
+	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.LimitToken(ctx, id, limits)
+	})
+	if err != nil {
+		return err
+	}
+	return printAnswer(s, a, showToken)
+}
+
+// showMade lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
+func (s *session) showMade(p *page, x apiv1.Token) {
+	for _, made := range x.Made {
+		p.line("It made token %d (%s, %s), which still works: `licet token revoke %[1]d`", made.ID, clean(made.Name), clean(made.Role))
+	}
+	var all apiv1.AuditList
+	actor := "token-" + number(x.ID)
+	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool"} {
+		a, err := read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+			return c.SearchAudit(s.context(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
+		})
+		if err != nil {
+			s.note("`licet audit list --actor %s` shows what it made", actor)
+			return
+		}
+		all.Rows = append(all.Rows, a.Value.Rows...)
+	}
+	if len(all.Rows) > 0 {
+		p.line("\nWhat it made, up to 100 of each kind (`licet audit list --actor %s` shows all that it did):", actor)
+		showAuditList(p, all)
+	}
 }

@@ -210,6 +210,13 @@ groups:
           summary: "Contract {{ $labels.contract }} ends in {{ $value | humanizeDuration }}, grace included"
           description: "All its instances stop then, and its pools serve nothing any more."
           next: "Get the vendor's next revision and import it: `licet contract apply FILE`."
+      - alert: LicetTokenEnds
+        expr: max by (job) (licet_token_end_timestamp_seconds) - time() < 30 * 86400 > 0
+        labels: {severity: info}
+        annotations:
+          summary: "An API token expires in {{ $value | humanizeDuration }}"
+          description: "Whatever uses it stops working then."
+          next: "`licet doctor` names it. Make a new one, hand it out, and revoke the old one."
 
   - name: licet-service
     rules:

@@ -254,6 +254,15 @@ tests:
       - eval_time: 26h
         expr: 'ALERTS{alertname="LicetContractEnds", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetContractEnds",alertstate="firing",severity="info",job="licet",contract="acme"}', value: 1}]
+  - name: LicetTokenEnds
+    interval: 1m
+    input_series:
+      - {series: 'licet_token_end_timestamp_seconds{job="licet",instance="a:1"}', values: '2678400x2000'}
+    promql_expr_test:
+      - {eval_time: 1h, expr: 'ALERTS{alertname="LicetTokenEnds", alertstate="firing"}', exp_samples: []}
+      - eval_time: 26h
+        expr: 'ALERTS{alertname="LicetTokenEnds", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetTokenEnds",alertstate="firing",severity="info",job="licet"}', value: 1}]
   - name: LicetErrors
     interval: 1m
     input_series:

@@ -2432,6 +2432,8 @@ type NoticeRecord struct {
 	Ticket  uint64 `protobuf:"varint,24,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// The only webhook that it goes to; the others and the address don't get it.
 	Webhook       string `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
+	Token         uint64 `protobuf:"varint,26,opt,name=token,proto3" json:"token,omitempty"`
+	TokenName     string `protobuf:"bytes,27,opt,name=token_name,json=tokenName,proto3" json:"token_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2641,6 +2643,20 @@ func (x *NoticeRecord) GetWebhook() string {
 	return ""
 }
 
+func (x *NoticeRecord) GetToken() uint64 {
+	if x != nil {
+		return x.Token
+	}
+	return 0
+}
+
+func (x *NoticeRecord) GetTokenName() string {
+	if x != nil {
+		return x.TokenName
+	}
+	return ""
+}
+
 var File_fsm_fsmpb_account_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_account_proto_rawDesc = "" +
@@ -2825,7 +2841,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xfb\x04\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xb0\x05\n" +
 	"\fNoticeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1a\n" +
@@ -2854,7 +2870,10 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x04node\x18\x16 \x01(\tR\x04node\x12\x19\n" +
 	"\bsince_ms\x18\x17 \x01(\x03R\asinceMs\x12\x16\n" +
 	"\x06ticket\x18\x18 \x01(\x04R\x06ticket\x12\x18\n" +
-	"\awebhook\x18\x19 \x01(\tR\awebhook*w\n" +
+	"\awebhook\x18\x19 \x01(\tR\awebhook\x12\x14\n" +
+	"\x05token\x18\x1a \x01(\x04R\x05token\x12\x1d\n" +
+	"\n" +
+	"token_name\x18\x1b \x01(\tR\ttokenName*w\n" +
 	"\vBlockReason\x12\x1c\n" +
 	"\x18BLOCK_REASON_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12BLOCK_REASON_ADMIN\x10\x01\x12\x16\n" +

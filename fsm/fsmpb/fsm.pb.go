@@ -234,6 +234,10 @@ type Body struct {
 	//	*Body_CompleteRestoration
 	//	*Body_AdoptRules
 	//	*Body_NoteSetback
+	//	*Body_PutShare
+	//	*Body_LimitToken
+	//	*Body_NoteAccess
+	//	*Body_ForgetPerson
 	Kind          isBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -771,6 +775,42 @@ func (x *Body) GetNoteSetback() *NoteSetback {
 	return nil
 }
 
+func (x *Body) GetPutShare() *PutShare {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_PutShare); ok {
+			return x.PutShare
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetLimitToken() *LimitToken {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_LimitToken); ok {
+			return x.LimitToken
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetNoteAccess() *NoteAccess {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_NoteAccess); ok {
+			return x.NoteAccess
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetForgetPerson() *ForgetPerson {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ForgetPerson); ok {
+			return x.ForgetPerson
+		}
+	}
+	return nil
+}
+
 type isBody_Kind interface {
 	isBody_Kind()
 }
@@ -995,6 +1035,22 @@ type Body_NoteSetback struct {
 	NoteSetback *NoteSetback `protobuf:"bytes,91,opt,name=note_setback,json=noteSetback,proto3,oneof"`
 }
 
+type Body_PutShare struct {
+	PutShare *PutShare `protobuf:"bytes,100,opt,name=put_share,json=putShare,proto3,oneof"`
+}
+
+type Body_LimitToken struct {
+	LimitToken *LimitToken `protobuf:"bytes,101,opt,name=limit_token,json=limitToken,proto3,oneof"`
+}
+
+type Body_NoteAccess struct {
+	NoteAccess *NoteAccess `protobuf:"bytes,102,opt,name=note_access,json=noteAccess,proto3,oneof"`
+}
+
+type Body_ForgetPerson struct {
+	ForgetPerson *ForgetPerson `protobuf:"bytes,103,opt,name=forget_person,json=forgetPerson,proto3,oneof"`
+}
+
 func (*Body_Initialise) isBody_Kind() {}
 
 func (*Body_Expire) isBody_Kind() {}
@@ -1104,6 +1160,14 @@ func (*Body_CompleteRestoration) isBody_Kind() {}
 func (*Body_AdoptRules) isBody_Kind() {}
 
 func (*Body_NoteSetback) isBody_Kind() {}
+
+func (*Body_PutShare) isBody_Kind() {}
+
+func (*Body_LimitToken) isBody_Kind() {}
+
+func (*Body_NoteAccess) isBody_Kind() {}
+
+func (*Body_ForgetPerson) isBody_Kind() {}
 
 // Bulk carries up to 1,000 checkouts, renewals and check-ins, decided one after the
 // other, each on its own.
@@ -1853,7 +1917,10 @@ type Settings struct {
 	// Who is told what no contract is concerned by, such as a lost node; empty: nobody.
 	OperatorAddress *string `protobuf:"bytes,8,opt,name=operator_address,json=operatorAddress,proto3,oneof" json:"operator_address,omitempty"`
 	// For how long a permit holds (rule I7); absent: the default.
-	OfflineHours  uint64 `protobuf:"varint,9,opt,name=offline_hours,json=offlineHours,proto3" json:"offline_hours,omitempty"`
+	OfflineHours uint64 `protobuf:"varint,9,opt,name=offline_hours,json=offlineHours,proto3" json:"offline_hours,omitempty"`
+	// After how many days history is deleted, and reports show pseudonyms; absent: the default.
+	RetentionDays *uint64 `protobuf:"varint,10,opt,name=retention_days,json=retentionDays,proto3,oneof" json:"retention_days,omitempty"`
+	PseudonymDays *uint64 `protobuf:"varint,11,opt,name=pseudonym_days,json=pseudonymDays,proto3,oneof" json:"pseudonym_days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1951,6 +2018,20 @@ func (x *Settings) GetOfflineHours() uint64 {
 	return 0
 }
 
+func (x *Settings) GetRetentionDays() uint64 {
+	if x != nil && x.RetentionDays != nil {
+		return *x.RetentionDays
+	}
+	return 0
+}
+
+func (x *Settings) GetPseudonymDays() uint64 {
+	if x != nil && x.PseudonymDays != nil {
+		return *x.PseudonymDays
+	}
+	return 0
+}
+
 // Outcome is what a command came to. Recorded outcomes hold codes and numbers,
 // never sentences: wording may differ between builds, state may not.
 type Outcome struct {
@@ -1989,6 +2070,8 @@ type Outcome struct {
 	//	*Outcome_Delivery
 	//	*Outcome_Webhook
 	//	*Outcome_Notice
+	//	*Outcome_Share
+	//	*Outcome_Forgotten
 	Result        isOutcome_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2257,6 +2340,24 @@ func (x *Outcome) GetNotice() *NoticeRecord {
 	return nil
 }
 
+func (x *Outcome) GetShare() *ShareRecord {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Share); ok {
+			return x.Share
+		}
+	}
+	return nil
+}
+
+func (x *Outcome) GetForgotten() *PersonForgotten {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Forgotten); ok {
+			return x.Forgotten
+		}
+	}
+	return nil
+}
+
 type isOutcome_Result interface {
 	isOutcome_Result()
 }
@@ -2349,6 +2450,14 @@ type Outcome_Notice struct {
 	Notice *NoticeRecord `protobuf:"bytes,72,opt,name=notice,proto3,oneof"`
 }
 
+type Outcome_Share struct {
+	Share *ShareRecord `protobuf:"bytes,100,opt,name=share,proto3,oneof"`
+}
+
+type Outcome_Forgotten struct {
+	Forgotten *PersonForgotten `protobuf:"bytes,103,opt,name=forgotten,proto3,oneof"`
+}
+
 func (*Outcome_Contract) isOutcome_Result() {}
 
 func (*Outcome_Instance) isOutcome_Result() {}
@@ -2392,6 +2501,10 @@ func (*Outcome_Delivery) isOutcome_Result() {}
 func (*Outcome_Webhook) isOutcome_Result() {}
 
 func (*Outcome_Notice) isOutcome_Result() {}
+
+func (*Outcome_Share) isOutcome_Result() {}
+
+func (*Outcome_Forgotten) isOutcome_Result() {}
 
 // BulkDone has an outcome for each item of a Bulk, in its order.
 type BulkDone struct {
@@ -2877,6 +2990,10 @@ type Record struct {
 	//	*Record_Webhook
 	//	*Record_Told
 	//	*Record_RestorationPart
+	//	*Record_Share
+	//	*Record_RevokedToken
+	//	*Record_Backup
+	//	*Record_Forgotten
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3126,6 +3243,42 @@ func (x *Record) GetRestorationPart() *RestorationPartRecord {
 	return nil
 }
 
+func (x *Record) GetShare() *ShareRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Share); ok {
+			return x.Share
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetRevokedToken() *TokenRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_RevokedToken); ok {
+			return x.RevokedToken
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetBackup() *BackupRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Backup); ok {
+			return x.Backup
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetForgotten() *ForgottenRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Forgotten); ok {
+			return x.Forgotten
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -3222,6 +3375,22 @@ type Record_RestorationPart struct {
 	RestorationPart *RestorationPartRecord `protobuf:"bytes,80,opt,name=restoration_part,json=restorationPart,proto3,oneof"`
 }
 
+type Record_Share struct {
+	Share *ShareRecord `protobuf:"bytes,100,opt,name=share,proto3,oneof"`
+}
+
+type Record_RevokedToken struct {
+	RevokedToken *TokenRecord `protobuf:"bytes,101,opt,name=revoked_token,json=revokedToken,proto3,oneof"`
+}
+
+type Record_Backup struct {
+	Backup *BackupRecord `protobuf:"bytes,102,opt,name=backup,proto3,oneof"`
+}
+
+type Record_Forgotten struct {
+	Forgotten *ForgottenRecord `protobuf:"bytes,103,opt,name=forgotten,proto3,oneof"`
+}
+
 func (*Record_Meta) isRecord_Kind() {}
 
 func (*Record_Contract) isRecord_Kind() {}
@@ -3268,6 +3437,14 @@ func (*Record_Told) isRecord_Kind() {}
 
 func (*Record_RestorationPart) isRecord_Kind() {}
 
+func (*Record_Share) isRecord_Kind() {}
+
+func (*Record_RevokedToken) isRecord_Kind() {}
+
+func (*Record_Backup) isRecord_Kind() {}
+
+func (*Record_Forgotten) isRecord_Kind() {}
+
 type MetaRecord struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -3287,7 +3464,9 @@ type MetaRecord struct {
 	// The last time that the cluster turned out to have gone back; absent if it never did.
 	Setback *Setback `protobuf:"bytes,9,opt,name=setback,proto3" json:"setback,omitempty"`
 	// Since when the peaks of contracts are kept: the adoption of the first revision of the rules.
-	MeteredMs     int64 `protobuf:"varint,10,opt,name=metered_ms,json=meteredMs,proto3" json:"metered_ms,omitempty"`
+	MeteredMs int64 `protobuf:"varint,10,opt,name=metered_ms,json=meteredMs,proto3" json:"metered_ms,omitempty"`
+	// Absent until something is erased.
+	Erasure       *Erasure `protobuf:"bytes,11,opt,name=erasure,proto3" json:"erasure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3392,6 +3571,13 @@ func (x *MetaRecord) GetMeteredMs() int64 {
 	return 0
 }
 
+func (x *MetaRecord) GetErasure() *Erasure {
+	if x != nil {
+		return x.Erasure
+	}
+	return nil
+}
+
 // Setback is what a client noticed of a cluster that went on from an older copy of its data.
 type Setback struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3473,7 +3659,9 @@ type CountersRecord struct {
 	LastToken    uint64 `protobuf:"varint,11,opt,name=last_token,json=lastToken,proto3" json:"last_token,omitempty"`
 	LastDelivery uint64 `protobuf:"varint,12,opt,name=last_delivery,json=lastDelivery,proto3" json:"last_delivery,omitempty"`
 	// The last notice that deliveries were made of.
-	LastPosted    uint64 `protobuf:"varint,13,opt,name=last_posted,json=lastPosted,proto3" json:"last_posted,omitempty"`
+	LastPosted uint64 `protobuf:"varint,13,opt,name=last_posted,json=lastPosted,proto3" json:"last_posted,omitempty"`
+	// The first hour of which no row of usage was dropped.
+	UsageFrom     int64 `protobuf:"varint,14,opt,name=usage_from,json=usageFrom,proto3" json:"usage_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3595,6 +3783,13 @@ func (x *CountersRecord) GetLastDelivery() uint64 {
 func (x *CountersRecord) GetLastPosted() uint64 {
 	if x != nil {
 		return x.LastPosted
+	}
+	return 0
+}
+
+func (x *CountersRecord) GetUsageFrom() int64 {
+	if x != nil {
+		return x.UsageFrom
 	}
 	return 0
 }
@@ -3880,7 +4075,11 @@ type WriteRecord struct {
 	Chain []byte `protobuf:"bytes,11,opt,name=chain,proto3" json:"chain,omitempty"`
 	// True if the request id is that of another request (idempotency_mismatch): this
 	// row does not answer for it.
-	Stray         bool `protobuf:"varint,12,opt,name=stray,proto3" json:"stray,omitempty"`
+	Stray bool `protobuf:"varint,12,opt,name=stray,proto3" json:"stray,omitempty"`
+	// Only if names were erased: SHA-256 of the row as it was, by which it stays in the chain.
+	Original []byte `protobuf:"bytes,13,opt,name=original,proto3" json:"original,omitempty"`
+	// A node's signature of an erased row, in files and exports.
+	Seal          []byte `protobuf:"bytes,14,opt,name=seal,proto3" json:"seal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3999,6 +4198,20 @@ func (x *WriteRecord) GetStray() bool {
 	return false
 }
 
+func (x *WriteRecord) GetOriginal() []byte {
+	if x != nil {
+		return x.Original
+	}
+	return nil
+}
+
+func (x *WriteRecord) GetSeal() []byte {
+	if x != nil {
+		return x.Seal
+	}
+	return nil
+}
+
 // SnapshotHeader is the first frame of a snapshot.
 type SnapshotHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4088,7 +4301,7 @@ var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x15fsm/fsmpb/token.proto\"\x9a\x01\n" +
+	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x15fsm/fsmpb/token.proto\"\x9a\x01\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
@@ -4099,7 +4312,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x12\n" +
-	"\x04body\x18\x03 \x01(\fR\x04body\"\xf1\x1c\n" +
+	"\x04body\x18\x03 \x01(\fR\x04body\"\xe5\x1e\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -4168,7 +4381,13 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x14complete_restoration\x18Q \x01(\v2!.licet.fsm.v1.CompleteRestorationH\x00R\x13completeRestoration\x12;\n" +
 	"\vadopt_rules\x18Z \x01(\v2\x18.licet.fsm.v1.AdoptRulesH\x00R\n" +
 	"adoptRules\x12>\n" +
-	"\fnote_setback\x18[ \x01(\v2\x19.licet.fsm.v1.NoteSetbackH\x00R\vnoteSetbackB\x06\n" +
+	"\fnote_setback\x18[ \x01(\v2\x19.licet.fsm.v1.NoteSetbackH\x00R\vnoteSetback\x125\n" +
+	"\tput_share\x18d \x01(\v2\x16.licet.fsm.v1.PutShareH\x00R\bputShare\x12;\n" +
+	"\vlimit_token\x18e \x01(\v2\x18.licet.fsm.v1.LimitTokenH\x00R\n" +
+	"limitToken\x12;\n" +
+	"\vnote_access\x18f \x01(\v2\x18.licet.fsm.v1.NoteAccessH\x00R\n" +
+	"noteAccess\x12A\n" +
+	"\rforget_person\x18g \x01(\v2\x1a.licet.fsm.v1.ForgetPersonH\x00R\fforgetPersonB\x06\n" +
 	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"0\n" +
 	"\x04Bulk\x12(\n" +
 	"\x05items\x18\x01 \x03(\v2\x12.licet.fsm.v1.BodyR\x05items\"\x83\x01\n" +
@@ -4223,7 +4442,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
 	"\fForgetReport\x12\x16\n" +
-	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xf8\x02\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xf6\x03\n" +
 	"\bSettings\x12.\n" +
 	"\x13request_ttl_seconds\x18\x01 \x01(\x04R\x11requestTtlSeconds\x12#\n" +
 	"\rrequest_limit\x18\x02 \x01(\x04R\frequestLimit\x12#\n" +
@@ -4235,9 +4454,13 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\fwarn_percent\x18\x06 \x01(\x04R\vwarnPercent\x12#\n" +
 	"\ralarm_percent\x18\a \x01(\x04R\falarmPercent\x12.\n" +
 	"\x10operator_address\x18\b \x01(\tH\x00R\x0foperatorAddress\x88\x01\x01\x12#\n" +
-	"\roffline_hours\x18\t \x01(\x04R\fofflineHoursB\x13\n" +
-	"\x11_operator_address\"\xf8\n" +
-	"\n" +
+	"\roffline_hours\x18\t \x01(\x04R\fofflineHours\x12*\n" +
+	"\x0eretention_days\x18\n" +
+	" \x01(\x04H\x01R\rretentionDays\x88\x01\x01\x12*\n" +
+	"\x0epseudonym_days\x18\v \x01(\x04H\x02R\rpseudonymDays\x88\x01\x01B\x13\n" +
+	"\x11_operator_addressB\x11\n" +
+	"\x0f_retention_daysB\x11\n" +
+	"\x0f_pseudonym_days\"\xea\v\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -4268,7 +4491,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"signingKey\x12:\n" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x124\n" +
-	"\x06notice\x18H \x01(\v2\x1a.licet.fsm.v1.NoticeRecordH\x00R\x06noticeB\b\n" +
+	"\x06notice\x18H \x01(\v2\x1a.licet.fsm.v1.NoticeRecordH\x00R\x06notice\x121\n" +
+	"\x05share\x18d \x01(\v2\x19.licet.fsm.v1.ShareRecordH\x00R\x05share\x12=\n" +
+	"\tforgotten\x18g \x01(\v2\x1d.licet.fsm.v1.PersonForgottenH\x00R\tforgottenB\b\n" +
 	"\x06result\"=\n" +
 	"\bBulkDone\x121\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x15.licet.fsm.v1.OutcomeR\boutcomes\"[\n" +
@@ -4302,8 +4527,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06offers\x18\x05 \x03(\x04R\x06offers\x12\x18\n" +
 	"\atickets\x18\x06 \x03(\x04R\atickets\x12\x18\n" +
 	"\arenewed\x18\a \x03(\tR\arenewed\x12\x14\n" +
-	"\x05lines\x18\b \x03(\tR\x05lines\"\xa8\n" +
-	"\n" +
+	"\x05lines\x18\b \x03(\tR\x05lines\"\x92\f\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -4327,8 +4551,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12.\n" +
 	"\x04told\x18H \x01(\v2\x18.licet.fsm.v1.ToldRecordH\x00R\x04told\x12P\n" +
-	"\x10restoration_part\x18P \x01(\v2#.licet.fsm.v1.RestorationPartRecordH\x00R\x0frestorationPartB\x06\n" +
-	"\x04kind\"\xaa\x03\n" +
+	"\x10restoration_part\x18P \x01(\v2#.licet.fsm.v1.RestorationPartRecordH\x00R\x0frestorationPart\x121\n" +
+	"\x05share\x18d \x01(\v2\x19.licet.fsm.v1.ShareRecordH\x00R\x05share\x12@\n" +
+	"\rrevoked_token\x18e \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\frevokedToken\x124\n" +
+	"\x06backup\x18f \x01(\v2\x1a.licet.fsm.v1.BackupRecordH\x00R\x06backup\x12=\n" +
+	"\tforgotten\x18g \x01(\v2\x1d.licet.fsm.v1.ForgottenRecordH\x00R\tforgottenB\x06\n" +
+	"\x04kind\"\xdb\x03\n" +
 	"\n" +
 	"MetaRecord\x12\x1d\n" +
 	"\n" +
@@ -4346,11 +4574,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\asetback\x18\t \x01(\v2\x15.licet.fsm.v1.SetbackR\asetback\x12\x1d\n" +
 	"\n" +
 	"metered_ms\x18\n" +
-	" \x01(\x03R\tmeteredMs\"H\n" +
+	" \x01(\x03R\tmeteredMs\x12/\n" +
+	"\aerasure\x18\v \x01(\v2\x15.licet.fsm.v1.ErasureR\aerasure\"H\n" +
 	"\aSetback\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\x12\x17\n" +
-	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\"\xb9\x03\n" +
+	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\"\xd8\x03\n" +
 	"\x0eCountersRecord\x12\x1f\n" +
 	"\vlast_serial\x18\x01 \x01(\x04R\n" +
 	"lastSerial\x12\x1d\n" +
@@ -4374,7 +4603,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"last_token\x18\v \x01(\x04R\tlastToken\x12#\n" +
 	"\rlast_delivery\x18\f \x01(\x04R\flastDelivery\x12\x1f\n" +
 	"\vlast_posted\x18\r \x01(\x04R\n" +
-	"lastPosted\"\xf0\x01\n" +
+	"lastPosted\x12\x1d\n" +
+	"\n" +
+	"usage_from\x18\x0e \x01(\x03R\tusageFrom\"\xf0\x01\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -4403,7 +4634,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04note\x18\f \x01(\tR\x04note\x122\n" +
 	"\bpromised\x18\r \x03(\v2\x16.licet.fsm.v1.QuantityR\bpromised\x12\x1f\n" +
 	"\vpromised_ms\x18\x0e \x01(\x03R\n" +
-	"promisedMs\"\xaf\x02\n" +
+	"promisedMs\"\xdf\x02\n" +
 	"\vWriteRecord\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -4418,7 +4649,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aoutcome\x18\n" +
 	" \x01(\fR\aoutcome\x12\x14\n" +
 	"\x05chain\x18\v \x01(\fR\x05chain\x12\x14\n" +
-	"\x05stray\x18\f \x01(\bR\x05stray\"\xa0\x01\n" +
+	"\x05stray\x18\f \x01(\bR\x05stray\x12\x1a\n" +
+	"\boriginal\x18\r \x01(\fR\boriginal\x12\x12\n" +
+	"\x04seal\x18\x0e \x01(\fR\x04seal\"\xa0\x01\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
@@ -4515,38 +4748,47 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*TestNotice)(nil),            // 71: licet.fsm.v1.TestNotice
 	(*StageRestoration)(nil),      // 72: licet.fsm.v1.StageRestoration
 	(*CompleteRestoration)(nil),   // 73: licet.fsm.v1.CompleteRestoration
-	(*Quantity)(nil),              // 74: licet.fsm.v1.Quantity
-	(*AccountStatus)(nil),         // 75: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 76: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 77: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 78: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 79: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 80: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 81: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 82: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 83: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 84: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 85: licet.fsm.v1.ProjectStatus
-	(*TokenRecord)(nil),           // 86: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 87: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 88: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 89: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 90: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 91: licet.fsm.v1.NoticeRecord
-	(*AccountRecord)(nil),         // 92: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 93: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 94: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 95: licet.fsm.v1.EpisodeRecord
-	(*PoolRecord)(nil),            // 96: licet.fsm.v1.PoolRecord
-	(*LeaseRecord)(nil),           // 97: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 98: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 99: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 100: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 101: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 102: licet.fsm.v1.MeterRecord
-	(*ToldRecord)(nil),            // 103: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 104: licet.fsm.v1.RestorationPartRecord
-	(*VendorKeyRecord)(nil),       // 105: licet.fsm.v1.VendorKeyRecord
+	(*PutShare)(nil),              // 74: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 75: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 76: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 77: licet.fsm.v1.ForgetPerson
+	(*Quantity)(nil),              // 78: licet.fsm.v1.Quantity
+	(*AccountStatus)(nil),         // 79: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 80: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 81: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 82: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 83: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 84: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 85: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 86: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 87: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 88: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 89: licet.fsm.v1.ProjectStatus
+	(*TokenRecord)(nil),           // 90: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 91: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 92: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 93: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 94: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 95: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 96: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 97: licet.fsm.v1.PersonForgotten
+	(*AccountRecord)(nil),         // 98: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 99: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 100: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 101: licet.fsm.v1.EpisodeRecord
+	(*PoolRecord)(nil),            // 102: licet.fsm.v1.PoolRecord
+	(*LeaseRecord)(nil),           // 103: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 104: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 105: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 106: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 107: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 108: licet.fsm.v1.MeterRecord
+	(*ToldRecord)(nil),            // 109: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 110: licet.fsm.v1.RestorationPartRecord
+	(*BackupRecord)(nil),          // 111: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 112: licet.fsm.v1.ForgottenRecord
+	(*VendorKeyRecord)(nil),       // 113: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 114: licet.fsm.v1.Erasure
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -4605,73 +4847,84 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	73,  // 53: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 54: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	6,   // 55: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	2,   // 56: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	16,  // 57: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	74,  // 58: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	74,  // 59: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	74,  // 60: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	19,  // 61: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	21,  // 62: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	22,  // 63: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	16,  // 64: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	23,  // 65: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	18,  // 66: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	75,  // 67: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	76,  // 68: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	77,  // 69: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	78,  // 70: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	79,  // 71: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	80,  // 72: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	81,  // 73: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	82,  // 74: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	83,  // 75: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	84,  // 76: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	85,  // 77: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	86,  // 78: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	87,  // 79: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	88,  // 80: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	89,  // 81: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	90,  // 82: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	91,  // 83: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	17,  // 84: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	20,  // 85: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	74,  // 86: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	29,  // 87: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	74,  // 88: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	25,  // 89: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	28,  // 90: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	29,  // 91: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	30,  // 92: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	27,  // 93: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	92,  // 94: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	93,  // 95: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	79,  // 96: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	94,  // 97: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	95,  // 98: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	91,  // 99: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	96,  // 100: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	97,  // 101: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	98,  // 102: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	99,  // 103: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	100, // 104: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	101, // 105: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	102, // 106: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	86,  // 107: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	89,  // 108: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	90,  // 109: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	103, // 110: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	104, // 111: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	16,  // 112: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	105, // 113: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	26,  // 114: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	74,  // 115: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	74,  // 116: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	74,  // 117: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	118, // [118:118] is the sub-list for method output_type
-	118, // [118:118] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	74,  // 56: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	75,  // 57: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	76,  // 58: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	77,  // 59: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	2,   // 60: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	16,  // 61: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	78,  // 62: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	78,  // 63: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	78,  // 64: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	19,  // 65: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	21,  // 66: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	22,  // 67: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	16,  // 68: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	23,  // 69: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	18,  // 70: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	79,  // 71: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	80,  // 72: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	81,  // 73: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	82,  // 74: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	83,  // 75: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	84,  // 76: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	85,  // 77: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	86,  // 78: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	87,  // 79: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	88,  // 80: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	89,  // 81: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	90,  // 82: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	91,  // 83: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	92,  // 84: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	93,  // 85: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	94,  // 86: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	95,  // 87: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	96,  // 88: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	97,  // 89: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	17,  // 90: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	20,  // 91: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	78,  // 92: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	29,  // 93: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	78,  // 94: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	25,  // 95: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	28,  // 96: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	29,  // 97: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	30,  // 98: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	27,  // 99: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	98,  // 100: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	99,  // 101: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	83,  // 102: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	100, // 103: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	101, // 104: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	95,  // 105: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	102, // 106: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	103, // 107: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	104, // 108: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	105, // 109: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	106, // 110: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	107, // 111: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	108, // 112: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	90,  // 113: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	93,  // 114: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	94,  // 115: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	109, // 116: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	110, // 117: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	96,  // 118: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	90,  // 119: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	111, // 120: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	112, // 121: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	16,  // 122: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	113, // 123: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	26,  // 124: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	114, // 125: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	78,  // 126: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	78,  // 127: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	78,  // 128: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	129, // [129:129] is the sub-list for method output_type
+	129, // [129:129] is the sub-list for method input_type
+	129, // [129:129] is the sub-list for extension type_name
+	129, // [129:129] is the sub-list for extension extendee
+	0,   // [0:129] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -4683,6 +4936,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 	file_fsm_fsmpb_key_proto_init()
 	file_fsm_fsmpb_lease_proto_init()
 	file_fsm_fsmpb_notice_proto_init()
+	file_fsm_fsmpb_person_proto_init()
 	file_fsm_fsmpb_pool_proto_init()
 	file_fsm_fsmpb_quantity_proto_init()
 	file_fsm_fsmpb_queue_proto_init()
@@ -4744,6 +4998,10 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_CompleteRestoration)(nil),
 		(*Body_AdoptRules)(nil),
 		(*Body_NoteSetback)(nil),
+		(*Body_PutShare)(nil),
+		(*Body_LimitToken)(nil),
+		(*Body_NoteAccess)(nil),
+		(*Body_ForgetPerson)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[11].OneofWrappers = []any{}
 	file_fsm_fsmpb_fsm_proto_msgTypes[16].OneofWrappers = []any{}
@@ -4770,6 +5028,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Delivery)(nil),
 		(*Outcome_Webhook)(nil),
 		(*Outcome_Notice)(nil),
+		(*Outcome_Share)(nil),
+		(*Outcome_Forgotten)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
 		(*Fact_Number)(nil),
@@ -4799,6 +5059,10 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Webhook)(nil),
 		(*Record_Told)(nil),
 		(*Record_RestorationPart)(nil),
+		(*Record_Share)(nil),
+		(*Record_RevokedToken)(nil),
+		(*Record_Backup)(nil),
+		(*Record_Forgotten)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -86,6 +86,7 @@ type PostNotices struct {
 	Nodes    []*NodeSubject `protobuf:"bytes,5,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// Tickets with an offer, or of which that was told.
 	Tickets       []uint64 `protobuf:"varint,6,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
+	Tokens        []uint64 `protobuf:"varint,7,rep,packed,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -158,6 +159,13 @@ func (x *PostNotices) GetNodes() []*NodeSubject {
 func (x *PostNotices) GetTickets() []uint64 {
 	if x != nil {
 		return x.Tickets
+	}
+	return nil
+}
+
+func (x *PostNotices) GetTokens() []uint64 {
+	if x != nil {
+		return x.Tokens
 	}
 	return nil
 }
@@ -865,14 +873,15 @@ var File_fsm_fsmpb_notice_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_notice_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/fsmpb/notice.proto\x12\flicet.fsm.v1\"\xd9\x01\n" +
+	"\x16fsm/fsmpb/notice.proto\x12\flicet.fsm.v1\"\xf1\x01\n" +
 	"\vPostNotices\x12\x1c\n" +
 	"\tcontracts\x18\x01 \x03(\tR\tcontracts\x12\x14\n" +
 	"\x05pools\x18\x02 \x03(\tR\x05pools\x12/\n" +
 	"\x05areas\x18\x03 \x03(\v2\x19.licet.fsm.v1.AreaSubjectR\x05areas\x12\x1a\n" +
 	"\brequests\x18\x04 \x03(\x04R\brequests\x12/\n" +
 	"\x05nodes\x18\x05 \x03(\v2\x19.licet.fsm.v1.NodeSubjectR\x05nodes\x12\x18\n" +
-	"\atickets\x18\x06 \x03(\x04R\atickets\"9\n" +
+	"\atickets\x18\x06 \x03(\x04R\atickets\x12\x16\n" +
+	"\x06tokens\x18\a \x03(\x04R\x06tokens\"9\n" +
 	"\vAreaSubject\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\":\n" +

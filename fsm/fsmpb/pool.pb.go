@@ -1153,6 +1153,128 @@ func (x *MeterRecord) GetOverdraft() uint64 {
 	return 0
 }
 
+// PutShare says how much of a contract a site may have (rule P8).
+type PutShare struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Share *ShareRecord           `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	// The site has no limit from now on.
+	Remove        bool `protobuf:"varint,2,opt,name=remove,proto3" json:"remove,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutShare) Reset() {
+	*x = PutShare{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutShare) ProtoMessage() {}
+
+func (x *PutShare) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
+func (*PutShare) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *PutShare) GetShare() *ShareRecord {
+	if x != nil {
+		return x.Share
+	}
+	return nil
+}
+
+func (x *PutShare) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
+}
+
+type ShareRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Contract      string                 `protobuf:"bytes,1,opt,name=contract,proto3" json:"contract,omitempty"`
+	Site          string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
+	Areas         []*Quantity            `protobuf:"bytes,3,rep,name=areas,proto3" json:"areas,omitempty"`
+	Products      []*Quantity            `protobuf:"bytes,4,rep,name=products,proto3" json:"products,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareRecord) Reset() {
+	*x = ShareRecord{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareRecord) ProtoMessage() {}
+
+func (x *ShareRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
+func (*ShareRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ShareRecord) GetContract() string {
+	if x != nil {
+		return x.Contract
+	}
+	return ""
+}
+
+func (x *ShareRecord) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *ShareRecord) GetAreas() []*Quantity {
+	if x != nil {
+		return x.Areas
+	}
+	return nil
+}
+
+func (x *ShareRecord) GetProducts() []*Quantity {
+	if x != nil {
+		return x.Products
+	}
+	return nil
+}
+
 var File_fsm_fsmpb_pool_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_pool_proto_rawDesc = "" +
@@ -1259,7 +1381,15 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x05month\x18\x03 \x01(\x03R\x05month\x12\x12\n" +
 	"\x04peak\x18\x04 \x01(\x04R\x04peak\x12\x12\n" +
 	"\x04open\x18\x05 \x01(\x04R\x04open\x12\x1c\n" +
-	"\toverdraft\x18\x06 \x01(\x04R\toverdraftB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\toverdraft\x18\x06 \x01(\x04R\toverdraft\"S\n" +
+	"\bPutShare\x12/\n" +
+	"\x05share\x18\x01 \x01(\v2\x19.licet.fsm.v1.ShareRecordR\x05share\x12\x16\n" +
+	"\x06remove\x18\x02 \x01(\bR\x06remove\"\x9f\x01\n" +
+	"\vShareRecord\x12\x1a\n" +
+	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x12\n" +
+	"\x04site\x18\x02 \x01(\tR\x04site\x12,\n" +
+	"\x05areas\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\x05areas\x122\n" +
+	"\bproducts\x18\x04 \x03(\v2\x16.licet.fsm.v1.QuantityR\bproductsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_pool_proto_rawDescOnce sync.Once
@@ -1273,7 +1403,7 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PutPool)(nil),      // 0: licet.fsm.v1.PutPool
 	(*ActivatePool)(nil), // 1: licet.fsm.v1.ActivatePool
@@ -1288,7 +1418,9 @@ var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PoolRecord)(nil),   // 10: licet.fsm.v1.PoolRecord
 	(*UsageRecord)(nil),  // 11: licet.fsm.v1.UsageRecord
 	(*MeterRecord)(nil),  // 12: licet.fsm.v1.MeterRecord
-	(*Quantity)(nil),     // 13: licet.fsm.v1.Quantity
+	(*PutShare)(nil),     // 13: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),  // 14: licet.fsm.v1.ShareRecord
+	(*Quantity)(nil),     // 15: licet.fsm.v1.Quantity
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	3,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
@@ -1300,12 +1432,15 @@ var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	8,  // 6: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
 	9,  // 7: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
 	3,  // 8: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	13, // 9: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	15, // 9: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	14, // 10: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	15, // 11: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	15, // 12: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }
@@ -1320,7 +1455,7 @@ func file_fsm_fsmpb_pool_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -227,7 +227,13 @@ type TokenScope struct {
 	// The one user of a client; empty: any.
 	User string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
 	// Of an instance: it changes nothing.
-	ReadOnly      bool `protobuf:"varint,5,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	ReadOnly bool `protobuf:"varint,5,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	// The customer whose contracts it reaches; empty: any.
+	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The one task to which the role is cut down; empty: none.
+	Only string `protobuf:"bytes,7,opt,name=only,proto3" json:"only,omitempty"`
+	// It may see names in reports, although its role alone may not.
+	Names         bool `protobuf:"varint,8,opt,name=names,proto3" json:"names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +303,27 @@ func (x *TokenScope) GetReadOnly() bool {
 	return false
 }
 
+func (x *TokenScope) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *TokenScope) GetOnly() string {
+	if x != nil {
+		return x.Only
+	}
+	return ""
+}
+
+func (x *TokenScope) GetNames() bool {
+	if x != nil {
+		return x.Names
+	}
+	return false
+}
+
 type TokenRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -310,8 +337,12 @@ type TokenRecord struct {
 	// The last use that was noted; 0: none was.
 	UsedMs int64 `protobuf:"varint,8,opt,name=used_ms,json=usedMs,proto3" json:"used_ms,omitempty"`
 	// Limits of a client's token; 0: none.
-	MaxLeases     uint64 `protobuf:"varint,9,opt,name=max_leases,json=maxLeases,proto3" json:"max_leases,omitempty"`
-	MaxTickets    uint64 `protobuf:"varint,10,opt,name=max_tickets,json=maxTickets,proto3" json:"max_tickets,omitempty"`
+	MaxLeases  uint64 `protobuf:"varint,9,opt,name=max_leases,json=maxLeases,proto3" json:"max_leases,omitempty"`
+	MaxTickets uint64 `protobuf:"varint,10,opt,name=max_tickets,json=maxTickets,proto3" json:"max_tickets,omitempty"`
+	// The actor who made it; empty if older rules decided that.
+	Maker string `protobuf:"bytes,11,opt,name=maker,proto3" json:"maker,omitempty"`
+	// 0 unless it is revoked.
+	RevokedMs     int64 `protobuf:"varint,12,opt,name=revoked_ms,json=revokedMs,proto3" json:"revoked_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +447,81 @@ func (x *TokenRecord) GetMaxTickets() uint64 {
 	return 0
 }
 
+func (x *TokenRecord) GetMaker() string {
+	if x != nil {
+		return x.Maker
+	}
+	return ""
+}
+
+func (x *TokenRecord) GetRevokedMs() int64 {
+	if x != nil {
+		return x.RevokedMs
+	}
+	return 0
+}
+
+// LimitToken changes the limits of a client's token. Those that are absent stay.
+type LimitToken struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         uint64                 `protobuf:"varint,1,opt,name=token,proto3" json:"token,omitempty"`
+	MaxLeases     *uint64                `protobuf:"varint,2,opt,name=max_leases,json=maxLeases,proto3,oneof" json:"max_leases,omitempty"`
+	MaxTickets    *uint64                `protobuf:"varint,3,opt,name=max_tickets,json=maxTickets,proto3,oneof" json:"max_tickets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitToken) Reset() {
+	*x = LimitToken{}
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitToken) ProtoMessage() {}
+
+func (x *LimitToken) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitToken.ProtoReflect.Descriptor instead.
+func (*LimitToken) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LimitToken) GetToken() uint64 {
+	if x != nil {
+		return x.Token
+	}
+	return 0
+}
+
+func (x *LimitToken) GetMaxLeases() uint64 {
+	if x != nil && x.MaxLeases != nil {
+		return *x.MaxLeases
+	}
+	return 0
+}
+
+func (x *LimitToken) GetMaxTickets() uint64 {
+	if x != nil && x.MaxTickets != nil {
+		return *x.MaxTickets
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_token_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_token_proto_rawDesc = "" +
@@ -435,14 +541,17 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\vRevokeToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\"'\n" +
 	"\rNoteTokenUses\x12\x16\n" +
-	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\x83\x01\n" +
+	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\xc9\x01\n" +
 	"\n" +
 	"TokenScope\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\x04R\binstance\x12\x14\n" +
 	"\x05pools\x18\x03 \x03(\tR\x05pools\x12\x12\n" +
 	"\x04user\x18\x04 \x01(\tR\x04user\x12\x1b\n" +
-	"\tread_only\x18\x05 \x01(\bR\breadOnly\"\x9e\x02\n" +
+	"\tread_only\x18\x05 \x01(\bR\breadOnly\x12\x1a\n" +
+	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12\x12\n" +
+	"\x04only\x18\a \x01(\tR\x04only\x12\x14\n" +
+	"\x05names\x18\b \x01(\bR\x05names\"\xd3\x02\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -457,7 +566,19 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"max_leases\x18\t \x01(\x04R\tmaxLeases\x12\x1f\n" +
 	"\vmax_tickets\x18\n" +
 	" \x01(\x04R\n" +
-	"maxTicketsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"maxTickets\x12\x14\n" +
+	"\x05maker\x18\v \x01(\tR\x05maker\x12\x1d\n" +
+	"\n" +
+	"revoked_ms\x18\f \x01(\x03R\trevokedMs\"\x8b\x01\n" +
+	"\n" +
+	"LimitToken\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\x04R\x05token\x12\"\n" +
+	"\n" +
+	"max_leases\x18\x02 \x01(\x04H\x00R\tmaxLeases\x88\x01\x01\x12$\n" +
+	"\vmax_tickets\x18\x03 \x01(\x04H\x01R\n" +
+	"maxTickets\x88\x01\x01B\r\n" +
+	"\v_max_leasesB\x0e\n" +
+	"\f_max_ticketsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_token_proto_rawDescOnce sync.Once
@@ -471,13 +592,14 @@ func file_fsm_fsmpb_token_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_token_proto_rawDescData
 }
 
-var file_fsm_fsmpb_token_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_fsm_fsmpb_token_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_fsm_fsmpb_token_proto_goTypes = []any{
 	(*CreateToken)(nil),   // 0: licet.fsm.v1.CreateToken
 	(*RevokeToken)(nil),   // 1: licet.fsm.v1.RevokeToken
 	(*NoteTokenUses)(nil), // 2: licet.fsm.v1.NoteTokenUses
 	(*TokenScope)(nil),    // 3: licet.fsm.v1.TokenScope
 	(*TokenRecord)(nil),   // 4: licet.fsm.v1.TokenRecord
+	(*LimitToken)(nil),    // 5: licet.fsm.v1.LimitToken
 }
 var file_fsm_fsmpb_token_proto_depIdxs = []int32{
 	3, // 0: licet.fsm.v1.CreateToken.scope:type_name -> licet.fsm.v1.TokenScope
@@ -494,13 +616,14 @@ func file_fsm_fsmpb_token_proto_init() {
 	if File_fsm_fsmpb_token_proto != nil {
 		return
 	}
+	file_fsm_fsmpb_token_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_token_proto_rawDesc), len(file_fsm_fsmpb_token_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

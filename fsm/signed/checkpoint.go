@@ -25,6 +25,8 @@ type Checkpoint struct {
 	Row   uint64 `json:"row"`
 	// Chain is the chain after Row, in hex: a hash of all rows up to it.
 	Chain string `json:"chain"`
+	// Cut says that the node deleted the rows up to Row, as their time was over.
+	Cut bool `json:"cut,omitempty"`
 }
 
 // Sign returns the checkpoint as a document. It refuses what Validate refuses.

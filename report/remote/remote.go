@@ -1,59 +1,52 @@
-// Package remote gives reports what a cluster knows, through its API.
+// Package remote asks a cluster for reports.
 package remote
 
 import (
+	"bytes"
 	"context"
-	"maps"
-	"slices"
-	"time"
+	"encoding/json"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/report"
 )
 
-// Open has a ledger begin with what the cluster knows of pools, and of the leases of a pool or of all, from before its first row.
-func Open(ctx context.Context, c *client.Client, ledger *report.Ledger, pool string, at time.Time, options ...client.ReadOption) error {
-	var pools []*fsmpb.PoolRecord
-	for p, err := range c.AllPools(ctx, "", options...) {
-		if err != nil {
-			return err
-		}
-		if p.Created.Before(at) {
-			pools = append(pools, poolRecord(p))
-		}
+// Ask has a node make a report, and tells progress how far it is. Its errors are a *report.Fault, or the client's.
+func Ask(ctx context.Context, c *client.Client, q report.Question, progress func(percent int), options ...client.ReadOption) (*report.Answer, error) {
+	in := &lines{progress: progress}
+	_, err := c.Report(ctx, client.ReportQuestion{
+		Kind: q.Kind, Pool: q.Pool, Product: q.Product, From: q.From, To: q.To, By: q.By, Per: q.Per, Within: q.Within, Idle: q.Idle, Seats: q.More, Names: q.Names,
+	}, in, options...)
+	switch {
+	case err != nil:
+		return nil, err
+	case in.all.Fault != nil:
+		return nil, in.all.Fault
+	case in.all.Answer == nil:
+		return nil, &report.Fault{Code: report.Unreadable, Detail: "the node's report has no end"}
 	}
-	var leases []report.Lease
-	for x, err := range c.AllLeases(ctx, client.LeasePage{Pool: pool}, options...) {
-		if err != nil {
-			return err
-		}
-		if x.Since.Before(at) {
-			leases = append(leases, report.Lease{
-				ID: x.ID, Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Seats: x.Count,
-				Since: x.Since, Ends: x.Ends, Renewals: x.Renewals, Borrowed: x.Borrow,
-			})
-		}
-	}
-	ledger.Open(at, pools, leases)
-	return nil
+	in.all.Answer.Points, in.all.Answer.Holders = append([]report.Point{}, in.all.Points...), append([]report.Holder{}, in.all.Holders...)
+	return in.all.Answer, nil
 }
 
-// poolRecord is a pool as rows have it, without restrictions: who was barred is told by the rows.
-func poolRecord(p apiv1.Pool) *fsmpb.PoolRecord {
-	d := p.Definition
-	out := &fsmpb.Pool{
-		Name: d.Name, Contract: d.Contract, Size: d.Size, Shared: d.Shared, Linger: d.Linger, QueueLimit: d.QueueLimit, QueueLimitEach: d.QueueLimitEach, OfferTtl: d.OfferTTL,
-		TicketTtl: d.TicketTTL, TtlMin: d.TTLMin, TtlMax: d.TTLMax, TtlDefault: d.TTLDefault, Site: d.Site,
-	}
-	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
-		x := d.Products[name]
-		product := &fsmpb.PoolProduct{Name: name, Cap: x.Cap, MaxCheckoutDays: x.MaxCheckoutDays, LowWater: x.LowWater}
-		for _, r := range x.Reservations {
-			product.Reservations = append(product.Reservations, &fsmpb.Reservation{Name: r.Name, Seats: r.Seats, Users: r.Users, Domains: r.Domains, Groups: r.Groups})
+// lines puts the lines of a report together as they come.
+type lines struct {
+	progress func(percent int)
+	rest     []byte
+	all      report.Line
+}
+
+func (l *lines) Write(b []byte) (int, error) {
+	for part := range bytes.Lines(b) {
+		if l.rest = append(l.rest, part...); !bytes.HasSuffix(part, []byte("\n")) {
+			break
 		}
-		out.Products = append(out.Products, product)
+		var x report.Line
+		if err := json.Unmarshal(l.rest, &x); err != nil {
+			return 0, err
+		}
+		x.Points, x.Holders = append(l.all.Points, x.Points...), append(l.all.Holders, x.Holders...)
+		l.all, l.rest = x, l.rest[:0]
+		l.progress(x.Percent)
 	}
-	return &fsmpb.PoolRecord{Pool: out, Active: p.State == apiv1.PoolStateActive, CreatedMs: p.Created.UnixMilli()}
+	return len(b), nil
 }

@@ -1,0 +1,57 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// accessTime is how long a read waits for its row.
+const accessTime = 2 * time.Second
+
+// noteAccess leaves a row about a read (rule R2). The read goes on without it: a backup is needed most when nothing
+// can be written. Until the cluster has adopted the rule there is none, so that an upgrade can be undone.
+func (s *service) noteAccess(c *call, what, of string) {
+	if s.Node.View().Rules() < fsm.RulesOfPrivacy {
+		return
+	}
+	if err := s.writeAccess(c, what, of); err != nil {
+		s.Log.Warn("a read has no row in the audit trail", "what", what, "of", of, "actor", c.actor, "reason", err)
+	}
+}
+
+// writeAccess leaves one row for the same read of the same actor in a minute, as exports come in many pages.
+func (s *service) writeAccess(c *call, what, of string) error {
+	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(what+" "+of)))
+	if what == fsm.AccessBackup || what == fsm.AccessPerson {
+		id = exchangeOf(c.Context()).id
+	}
+	command, err := fsm.NewCommand(c.actor, id, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: what, Of: of}}})
+	if err != nil {
+		return err
+	}
+	if w := s.Node.View().Answered(c.actor, id); w != nil && bytes.Equal(w.Body(), command.Body) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, accessTime))
+	defer cancel()
+	o, err := s.Node.ProposeFor(ctx, c.principal, command)
+	if err == nil && o.Refusal != nil {
+		return refusal(o.Refusal)
+	}
+	return err
+}
+
+// noteRows is for reads of the trail. Where reports have pseudonyms, its rows are a way to the names.
+func (s *service) noteRows(c *call, export bool) {
+	if export {
+		s.noteAccess(c, fsm.AccessTrail, "")
+	} else if s.Node.View().Settings().PseudonymDays != fsm.ForEver {
+		s.noteAccess(c, fsm.AccessRows, "")
+	}
+}

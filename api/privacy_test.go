@@ -1,0 +1,101 @@
+package api_test
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+)
+
+func (f *fixture) getAs(token, path string) *reply {
+	return f.do(bearer(request{method: "GET", path: path}, token))
+}
+
+// R5
+func TestPseudonyms(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	f.take("design", "cad", "quist", "").want(409)
+	reader, trusted := f.token(`"name":"r","role":"auditor","only":"reports"`).Token, f.token(`"name":"t","role":"auditor","only":"reports","names":true`).Token
+	check := func(token, more string, named bool, rows int) {
+		t.Helper()
+		text := string(f.getAs(token, "/v1/reports/denials?by=user"+more).want(200).body)
+		if strings.Contains(text, "quist") != named || strings.Contains(text, `"of":"person-`) == named {
+			t.Errorf("names are wanted: %t; %s", named, text)
+		}
+		if got := bytes.Count(f.get("/v1/audit?kind=note_access").body, []byte(fsm.AccessNames)); got != rows {
+			t.Errorf("%d rows instead of %d", got, rows)
+		}
+	}
+	check(reader, "", false, 0)
+	if text := string(f.getAs(reader, "/v1/reports/holders").want(200).body); strings.Contains(text, "ann") || !strings.Contains(text, `"client":"machine-`) {
+		t.Error(text)
+	}
+	f.getAs(reader, "/v1/reports/holders?names=true").refused(apiv1.CodeForbidden)
+	f.send("PATCH", "/v1/settings", map[string]int{"pseudonym_days": 0, "request_ttl_seconds": fsm.MaxRequestTTL}).want(200)
+	check(trusted, "", false, 0)
+	check(trusted, "&names=true", true, 1)
+	f.send("PATCH", "/v1/settings", map[string]int{"pseudonym_days": 2}).want(200)
+	check(trusted, "", true, 2)
+	f.node.now = f.node.now.AddDate(0, 0, 3)
+	check(trusted, "", false, 3)
+}
+
+func TestWhatADesktopSees(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	f.pool(`{"name":"listed","contract":"acme","size":2,"shared":true,"restriction":{"exclude_emails":["quist@acme.example"]},
+"products":{"cad":{"restriction":{"exclude_emails":["quist@acme.example"]},"reservations":[{"name":"r","seats":1,"users":["quist"]}]}}}`)
+	desktop := f.token(`"name":"d","role":"client","pools":["design","listed"]`).Token
+	f.getAs(desktop, "/v1/leases/1").refused(apiv1.CodeForbidden)
+	f.do(bearer(request{method: "GET", path: "/v1/leases/1"}.with("Licet-Handle", "guessed"), desktop)).refused(apiv1.CodeForbidden)
+	f.getAs(f.token(`"name":"a","role":"client","pools":["design"],"user":"ann@acme.example"`).Token, "/v1/leases/1").want(200)
+	if x := into[apiv1.Ticket](f.getAs(desktop, "/v1/tickets/2").want(200)); x.User != "withheld" || x.Client != "withheld" {
+		t.Errorf("%+v", x)
+	}
+	if text := f.getAs(desktop, "/v1/pools/listed").want(200).body; bytes.Contains(text, []byte("quist")) {
+		t.Errorf("%s", text)
+	}
+	f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "listed", Product: "cad", User: "quist@acme.example.", Client: "ws"}).refused(apiv1.CodeUserBarred)
+}
+
+func TestWebhookAddressesAreSecret(t *testing.T) {
+	for _, rules := range []uint32{0, fsm.Rules} {
+		f := newFixtureWith(t, rules)
+		text := slices.Concat(f.send("PUT", "/v1/webhooks/chat", apiv1.WebhookDefinition{URL: "https://chat.example/T0?a=1&key=hush"}).want(200).body, f.get("/v1/webhooks").body, f.get("/v1/audit?renewals=false").body)
+		if rules > 0 {
+			text = append(text, f.audit("?row=true&kind=put_webhook").Rows[0].Row...)
+		}
+		if bytes.Contains(text, []byte("hush")) || bytes.Count(text, []byte("chat.example")) < 4 {
+			t.Errorf("%q", text)
+		}
+	}
+}
+
+// P8, R4
+func TestRefusalsOfSharesAndPeople(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	for _, x := range []struct {
+		method, path, body string
+		want               apiv1.Code
+	}{
+		{"PUT", "/v1/contracts/acme/shares/nantes", `{"areas":{"primary":2},"products":{"cad":1}}`, ""},
+		{"POST", "/v1/instances", `{"contract":"acme","name":"a","site":"nantes","allocation":{"primary":2}}`, ""},
+		{"POST", "/v1/instances", `{"contract":"acme","name":"b","site":"nantes","allocation":{"primary":1}}`, apiv1.CodeShareExceeded},
+		{"PATCH", "/v1/instances/1", `{"site":"nantes"}`, apiv1.CodeShareExceeded},
+		{"POST", "/v1/pools", `{"name":"a","contract":"acme","site":"nantes","size":1,"shared":true,"products":{"cad":{}}}`, ""},
+		{"POST", "/v1/pools", `{"name":"b","contract":"acme","site":"nantes","size":1,"shared":true,"products":{"cad":{}}}`, apiv1.CodeShareExceeded},
+		{"PUT", "/v1/pools/a", `{"name":"a","contract":"acme","site":"nantes","size":2,"shared":true,"products":{"cad":{}}}`, apiv1.CodeShareExceeded},
+		{"PUT", "/v1/contracts/acme/shares/nantes", `{"areas":{},"products":{"typo":1}}`, apiv1.CodeInvalid},
+		{"PUT", "/v1/contracts/none/shares/nantes", `{"areas":{},"products":{}}`, apiv1.CodeContractNotFound},
+		{"DELETE", "/v1/contracts/none/shares/nantes", "", apiv1.CodeContractNotFound},
+		{"GET", "/v1/contracts/none/shares", "", apiv1.CodeContractNotFound},
+		{"PATCH", "/v1/tokens/99", `{"max_leases":1}`, apiv1.CodeTokenNotFound},
+		{"POST", "/v1/people/forget", `{"name":"Ann@acme.example"}`, apiv1.CodePersonHasSeats},
+	} {
+		if a := f.do(request{method: x.method, path: x.path, body: x.body}); a.code() != x.want {
+			t.Errorf("%+v: %s", x, a.body)
+		}
+	}
+}

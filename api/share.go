@@ -1,0 +1,67 @@
+package api
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func (s *service) listShares(c *call) (*answer, error) {
+	id, err := contractID(c)
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.view(c)
+	if err != nil {
+		return nil, err
+	}
+	if _, found := v.Contract(id); !found {
+		return nil, noContract(id)
+	}
+	list := apiv1.ShareList{Shares: []apiv1.Share{}}
+	for _, x := range v.Shares(id) {
+		if v.Covers(c.principal, x.Site, id) {
+			list.Shares = append(list.Shares, shareOf(v, x))
+		}
+	}
+	return ok(list), nil
+}
+
+func (s *service) putShare(c *call) (*answer, error) {
+	return s.decideShare(c, &fsmpb.PutShare{Share: &fsmpb.ShareRecord{Areas: c.form.quantities("areas", 0), Products: c.form.quantities("products", 0)}})
+}
+
+func (s *service) removeShare(c *call) (*answer, error) {
+	return s.decideShare(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
+}
+
+func (s *service) decideShare(c *call, command *fsmpb.PutShare) (*answer, error) {
+	id, err := contractID(c)
+	command.Share.Contract, command.Share.Site = id, c.PathValue("site")
+	if err := signed.CheckName("site", command.Share.Site); err != nil {
+		c.form.fault("site", "%s", clipped(err))
+	}
+	if err := cmp.Or(err, c.form.done()); err != nil {
+		return nil, err
+	}
+	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
+	if err != nil {
+		return nil, err
+	}
+	return ok(shareOf(s.after(c, o), fsm.ShareFromProto(command.Share))), nil
+}
+
+func shareOf(v *fsm.View, x *fsm.Share) apiv1.Share {
+	out := apiv1.Share{Contract: x.Contract, Site: x.Site, Lines: []apiv1.ShareLine{}}
+	areas, products := v.Taken(x)
+	for _, q := range x.Areas {
+		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "area", Name: q.Name, Share: q.N, Taken: areas.Get(q.Name)})
+	}
+	for _, q := range x.Products {
+		out.Lines = append(out.Lines, apiv1.ShareLine{Of: "product", Name: q.Name, Share: q.N, Taken: products.Get(q.Name)})
+	}
+	return out
+}

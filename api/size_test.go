@@ -1,0 +1,54 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+func TestForgottenUsageIsNotInvented(t *testing.T) {
+	for _, rules := range []uint32{0, fsm.Rules} {
+		f := newFixtureWith(t, rules)
+		f.putContract("acme", 1, map[string]uint64{"primary": 1}, sampleProducts)
+		f.send("PATCH", "/v1/settings", map[string]int{"usage_limit": fsm.MinUsageLimit}).want(200)
+		var denied []*fsmpb.Body
+		for i := range 100 {
+			f.pool(fmt.Sprintf(`{"name":"p%d","contract":"acme","size":1,"shared":true,"products":{"cad":{}}}`, i))
+			denied = append(denied, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{Pool: fmt.Sprint("p", i), Product: "cad", User: "u", Client: "c", Count: 2, Holder: make([]byte, fsm.HolderSize)}}})
+		}
+		for range 15 {
+			f.node.now = f.node.now.Add(time.Hour)
+			f.node.propose(t, denied...)
+		}
+		u := into[apiv1.Usage](f.get("/v1/pools/p0/usage").want(200))
+		if u.KeptFrom == nil || len(u.Hours) < 9 || slices.ContainsFunc(u.Hours, func(h apiv1.UsageHour) bool { return len(h.Denials) == 0 }) {
+			t.Errorf("rules %d: %+v", rules, u)
+		}
+	}
+}
+
+func TestRefusedImportsLeaveNothingStaged(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	for i := range fsm.MaxStagings + 1 {
+		name := fmt.Sprint("Émile", i) // which the node stages once more, in its one form
+		sum := fsm.ListedSum([]*fsmpb.ListedAccount{{Name: name, Area: "none"}})
+		f.do(request{method: "PUT", path: fmt.Sprintf("/v1/instances/2/stagings/list%d/1", i), body: `{"accounts":[{"name":"` + name + `","area":"none"}]}`}).want(200)
+		f.do(request{method: "POST", path: "/v1/instances/2/imports/staged", body: fmt.Sprintf(`{"staging":"list%d","parts":1,"sha256":"%x"}`, i, sum)}).refused(apiv1.CodeImportRefused)
+	}
+}
+
+func TestLeasesAreFoundWithoutAWalk(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	for _, filter := range []fsm.LeaseFilter{{Users: []string{"ann@acme.example"}}, {Project: "x"}, {Pool: "tokens"}} {
+		read := 0
+		filter.Limit, filter.InPool = 10, func(string) bool { read++; return true }
+		if found := f.node.view().Leases(filter); len(found) == 0 || read != len(found) {
+			t.Errorf("%+v: %d read, %d found", filter, read, len(found))
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ReportQuestion has the parameters of GET /v1/reports/{report}. Those that are empty have their defaults.
+type ReportQuestion struct {
+	// Kind is usage, denials, holders, forecast or what-if.
+	Kind          string
+	Pool, Product string
+	From, To      time.Time
+	By, Per       string
+	// Within and Idle are rounded up to seconds.
+	Within, Idle time.Duration
+	Seats        []int64
+	Names        bool
+}
+
+// Report has a node make a report, and writes its lines of JSON to w as they come. The node stops when ctx ends.
+func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
+	r := get("/v1/reports/"+url.PathEscape(q.Kind), options)
+	r.accept, r.sink = "application/x-ndjson", w
+	r.moment("from", q.From)
+	r.moment("to", q.To)
+	seats := strings.ReplaceAll(strings.Trim(fmt.Sprint(q.Seats), "[]"), " ", ",")
+	for name, value := range map[string]string{"pool": q.Pool, "product": q.Product, "by": q.By, "per": q.Per, "seats": seats} {
+		if value != "" {
+			r.query.Set(name, value)
+		}
+	}
+	for name, d := range map[string]time.Duration{"within": q.Within, "idle": q.Idle} {
+		if d != 0 {
+			r.query.Set(name, strconv.Itoa(int(math.Ceil(d.Seconds()))))
+		}
+	}
+	if q.Names {
+		r.query.Set("names", "true")
+	}
+	return call[struct{}](ctx, c, r, nil)
+}

@@ -1,0 +1,175 @@
+package e2e
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+// filesWith lists the files below a path that have a text: plain, in base64 at any offset, or packed.
+func filesWith(t testing.TB, root, text string) (files []string) {
+	t.Helper()
+	forms := []string{text}
+	for skip := range 3 {
+		whole := []byte(text[skip:][:(len(text)-skip)/3*3])
+		forms = append(forms, base64.StdEncoding.EncodeToString(whole), base64.URLEncoding.EncodeToString(whole))
+	}
+	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error {
+		content, _ := os.ReadFile(path) // directories have none, and a node's temporary files go
+		if packed, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
+			content, _ = io.ReadAll(packed)
+		}
+		if slices.ContainsFunc(forms, func(form string) bool { return bytes.Contains(content, []byte(form)) }) {
+			files = append(files, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// forgotten waits until no file of the cluster has a text, logs included, and verifies each node's trail.
+func (c *Cluster) forgotten(text string) {
+	c.t.Helper()
+	eventually(c.t, "no file has the name", func() error {
+		if files := filesWith(c.t, c.dir, text); len(files) > 0 {
+			return fmt.Errorf("%v", files)
+		}
+		return nil
+	})
+	c.on(c.Leader(), "keys", "--out", c.path("cluster.pem"))
+	c.Settled()
+	verify := []string{"audit", "verify", "--public-key", c.path("cluster.pem")}
+	for _, n := range c.nodes {
+		verify = append(verify, "--dir", n.dataDir())
+	}
+	if out := c.on(c.Leader(), verify...); !strings.Contains(out, "names were erased") {
+		c.t.Error(out)
+	}
+}
+
+// R4
+func TestForget(t *testing.T) {
+	t.Parallel()
+	const zoe, part = "zoe.quistgaard@acme.example", "quistgaard"
+	c := startCluster(t, setup{set: map[string]string{"log.level": "debug"}})
+	old := filepath.Join(t.TempDir(), "old.backup")
+	do := func(line string, wants ...string) string {
+		t.Helper()
+		out := c.on(c.Leader(), strings.Fields(strings.ReplaceAll(line, "ZOE", zoe))...)
+		for _, want := range wants {
+			if !strings.Contains(out, want) {
+				t.Errorf("%s: no %q in %s", line, want, out)
+			}
+		}
+		return out
+	}
+	do("contract apply " + c.write("many.contract", c.sign(contractYAML("many", 1, 5)+"products:\n  cad: {model: floating, quantity: 5}\n")))
+	if err := servePool(c.http, apiv1.PoolDefinition{Name: "design", Size: 2, Note: "Ask " + zoe + ".", Restriction: &apiv1.Restriction{IncludeEmails: []string{zoe, "bob@acme.example"}}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{
+		"instance create many portal --allocate primary=2", "account create 1 ZOE --area primary", "account block 1 ZOE",
+		"token create desk --role client --pools design --user ZOE", "settings set operator_address=ZOE",
+		"checkout design cad --user ZOE --client quistgaard-laptop", "checkout design cad --user bob@acme.example --client ws",
+		"backup " + old, "lease revoke 1",
+	} {
+		do(line)
+	}
+	if _, err := c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: zoe}); err != nil {
+		t.Fatal(err)
+	}
+	file := do("person show ZOE", `"kind":"account"`, `"kind":"token"`, `"kind":"pool"`, `"kind":"notice"`, `"kind":"revoke"`, "quistgaard-laptop")
+	if strings.Contains(file, "bob@") || !json.Valid([]byte(file)) {
+		t.Errorf("not to be handed over: %s", file)
+	}
+	eventually(t, "the mail was tried", func() error {
+		if !strings.Contains(do("notice deliveries"), "dead") {
+			return errors.New("it waits")
+		}
+		return nil
+	})
+	c.Settled()
+	away := c.Follower()
+	away.Stop()
+	if files := filesWith(t, away.dataDir(), part); len(files) < 2 {
+		t.Fatalf("the search finds the name only in %v", files)
+	}
+
+	do("person forget ZOE", "disks cleared", "TAKEN BY")
+	away.Start()
+	c.WaitReady(away)
+	do("backup " + c.path("new.backup"))
+	do("audit export --out " + c.path("export.jsonl"))
+	c.forgotten(part)
+	do("audit verify --file "+c.path("export.jsonl")+" --public-key "+c.path("cluster.pem"), "whole")
+
+	// An older backup does not bring the name back, and reports go on with its other seats.
+	do("restore " + old + " --into " + c.Leader().mustStatus().Cluster)
+	eventually(t, "the report has the restored seat", func() error {
+		if out := do("report holders -o json", "a backup was restored"); !strings.Contains(out, "bob@") {
+			return errors.New(out)
+		}
+		return nil
+	})
+	c.Kill(c.nodes...)
+	for _, n := range c.nodes {
+		n.Start()
+	}
+	c.WaitReady(c.nodes...)
+	c.forgotten(part)
+}
+
+func TestEventsEndWithTheirToken(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	made, err := c.http.CreateToken(t.Context(), apiv1.TokenCreation{Name: "reader", Role: apiv1.AccessRoleAuditor})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, _ := http.NewRequestWithContext(t.Context(), "GET", c.nodes[0].URL()+"/v1/events", nil)
+	r.Header.Set("Authorization", "Bearer "+made.Value.Token)
+	stream, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stream.Body.Close()
+	c.on(c.nodes[0], "token", "revoke", "1")
+	if text, err := io.ReadAll(stream.Body); err != nil || stream.StatusCode != http.StatusOK || bytes.Contains(text, []byte("revoke_token")) {
+		t.Errorf("%v: %s", err, text)
+	}
+}
+
+// Erasing rewrites Raft's file and the trail while they are written to.
+func TestErasingLosesNoWrite(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{rest: 10 * time.Millisecond})
+	c.putContract("load", 1_000_000)
+	writes := c.startLoad("load", 3, true)
+	for _, n := range c.nodes {
+		writes.waitAcknowledged(30)
+		c.on(n, "person", "forget", "somebody")
+		writes.waitAcknowledged(30)
+		n.Kill()
+		n.Start()
+		c.WaitReady(n)
+	}
+	writes.check(writes.stop())
+	c.Settled()
+}

@@ -1,0 +1,201 @@
+//go:build size
+
+package e2e
+
+import (
+	"flag"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+var longer = flag.Int("longer", 1, "give the larger node so many `TIMES` as much history")
+
+// company is a node with the usual size, or a multiple of it.
+type company struct {
+	*Cluster
+	times  int
+	filled time.Time
+}
+
+func newCompany(t *testing.T, times, history int) company {
+	c := company{Cluster: newCluster(t, setup{nodes: sites[:1], set: map[string]string{"audit.total_bytes": "8 GiB", "raft.snapshot_threshold": "1000", "raft.snapshot_interval": "2s"}}), times: times}
+	n := c.nodes[0]
+	c.releasePorts()
+	contract := contractYAML("many", 1, 1_000_000) + "products:\n  cad: {model: floating, quantity: 1000000000}\n  sim: {model: floating, quantity: 10000}\n  team: {model: team, quantity: 1000000000}\n"
+	if out, err := exec.Command("go", "run", "./fill", "-config", c.write("fill.yaml", n.config(c.setup.set)), "-contract", c.write("many.contract", c.sign(contract)),
+		"-pools", fmt.Sprint(220*times), "-seats", fmt.Sprint(5000*times), "-rows", fmt.Sprint(49_000*times*history)).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c.filled = time.Now()
+	n.Start()
+	c.WaitReady(n)
+	var list, group strings.Builder
+	for i := range 5100 * times {
+		fmt.Fprintf(&list, "user-%d@acme.example,primary\n", i)
+		fmt.Fprintf(&group, "GROUP all u%d\n", i)
+	}
+	c.write("all.opt", group.String()+"INCLUDE cad GROUP all\n")
+	c.licet("instance create many portal --allocate primary=1000000")
+	c.licet("account import 1 " + c.write("all.csv", "name,area\n"+list.String()))
+	c.licet("account block 1 user-1@acme.example")
+	eventually(t, "the trail is indexed", func() error {
+		if a, err := c.http.Audit(t.Context(), client.AuditPage{RequestID: "unknown"}); err != nil || a.Value.Previous != 0 {
+			return fmt.Errorf("not yet: %w", err)
+		}
+		return nil
+	})
+	return c
+}
+
+func (c company) licet(line string) string { return c.on(c.nodes[0], strings.Fields(line)...) }
+
+func (c company) ago(d time.Duration) string { return c.filled.Add(-d).UTC().Format(time.RFC3339) }
+
+// request fails if the answer says that more rows were read than the most.
+func (c company) request(method, path, body string, most int) {
+	r := mustAsk(c.t, method, c.nodes[0].URL()+path, body)
+	read := 0
+	if m := rowsRead.FindStringSubmatch(r.body[max(0, len(r.body)-200):]); m != nil {
+		read, _ = strconv.Atoi(m[1])
+	}
+	if r.status >= 300 || read > most || most > 0 && read == 0 {
+		c.t.Fatalf("%s: %d rows were read, at most %d may be: %.300s", path, read, most, r)
+	}
+}
+
+var rowsRead = regexp.MustCompile(`"(?:rows|searched)":(\d+)`)
+
+// command is a run of licet on another machine, which takes no processor from the node.
+func (c company) command(line string) *exec.Cmd {
+	command := exec.Command("nice", append([]string{"-n", "19", program}, strings.Fields(line)...)...)
+	command.Env = append(cleanEnvironment(), "LICET_ENDPOINTS="+c.nodes[0].URL(), "LICET_TOKEN="+token)
+	return command
+}
+
+const scimUsers = "/scim/v2/instances/1/primary/Users"
+
+var questions = []struct {
+	name string
+	ask  func(c company)
+}{
+	{"`report usage` of the last hour, while people wait", func(c company) {
+		c.request("GET", "/v1/reports/usage?by=hour&from="+c.ago(time.Hour), "", 2000*c.times**longer)
+	}},
+	{"`audit export` of five minutes", func(c company) { c.licet("audit export --from " + c.ago(5*time.Minute)) }},
+	{"an old request id", func(c company) { c.request("GET", "/v1/audit?request_id=fill-2000", "", 3000) }},
+	{"an unknown request id", func(c company) { c.request("GET", "/v1/audit?request_id=unknown", "", 2000) }},
+	{"a FlexNet file with a group of everybody", func(c company) {
+		if _, _, errs := runLicet(c.t, nil, "import", "flexnet-options", c.path("all.opt"), "--name", "all", "--contract", "many", "--size", "9", "--domain", "acme.example"); !strings.Contains(errs, "1000") {
+			c.t.Fatal(errs)
+		}
+	}},
+	{"SCIM: create beside a blocked account", func(c company) {
+		c.request("POST", scimUsers, fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"new-%d","emails":[{"value":"new@acme.example"}]}`, time.Now().UnixNano()), 0)
+	}},
+	{"SCIM: filter by e-mail", func(c company) {
+		c.request("GET", scimUsers+"?filter="+url.QueryEscape(`emails.value eq "new@acme.example"`), "", 0)
+	}},
+	{"SCIM: one page", func(c company) { c.request("GET", fmt.Sprint(scimUsers, "?startIndex=", 4000*c.times), "", 0) }},
+	{"leases of a user", func(c company) { c.request("GET", "/v1/leases?user=user-4000@acme.example", "", 0) }},
+	{"leases of a project", func(c company) { c.request("GET", "/v1/leases?project=atlas", "", 0) }},
+	{"leases of a pool", func(c company) { c.request("GET", "/v1/leases?pool=pool-7", "", 0) }},
+}
+
+// TestSize prints times, and fails on counts alone.
+func TestSize(t *testing.T) {
+	usual, large := newCompany(t, 1, 1), newCompany(t, 10, *longer)
+	fmt.Println("| question | usual | ten times | ratio |\n| --- | --- | --- | --- |")
+	for _, q := range questions {
+		var ms [2][]float64
+		for range 11 {
+			for i, c := range []company{usual, large} {
+				began := time.Now()
+				q.ask(c)
+				ms[i] = append(ms[i], time.Since(began).Seconds()*1000)
+				slices.Sort(ms[i])
+			}
+		}
+		fmt.Printf("| %s | %.1f ms | %.1f ms | %.1f |\n", q.name, ms[0][5], ms[1][5], ms[1][5]/ms[0][5])
+	}
+	for _, line := range []string{"report usage", "report usage --by hour", "person show user-7@acme.example"} {
+		command, began := large.command(line), time.Now()
+		_ = command.Run() // the exit code is printed
+		fmt.Printf("%s, of the month: exit code %d after %.1f s, %d MB\n", line, command.ProcessState.ExitCode(), time.Since(began).Seconds(), command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss>>10)
+	}
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", large.nodes[0].cmd.Process.Pid))
+	fmt.Printf("the node's peak: %s\n", regexp.MustCompile(`VmHWM.*`).Find(status))
+	large.besideLongWork()
+	large.wholeSite()
+}
+
+// besideLongWork times 100 checkouts a second, each from when it was due.
+func (c company) besideLongWork() {
+	var over atomic.Bool
+	var work, asks sync.WaitGroup
+	for _, line := range []string{"report usage", "audit export --from " + c.ago(48*time.Hour), "backup " + c.path("size.backup")} {
+		work.Go(func() {
+			for !over.Load() {
+				if err := c.command(line).Run(); err != nil {
+					c.t.Errorf("%s: %v", line, err)
+					return
+				}
+			}
+		})
+	}
+	took, began := make([]time.Duration, 3000), time.Now()
+	for i := range took {
+		due := began.Add(time.Duration(i) * 10 * time.Millisecond)
+		<-time.After(time.Until(due))
+		asks.Go(func() {
+			if _, err := c.http.Checkout(c.t.Context(), apiv1.Checkout{Pool: "pool-3", Product: "cad", User: "ann", Client: "ws"}); err != nil {
+				c.t.Error(err)
+			}
+			took[i] = time.Since(due)
+		})
+	}
+	asks.Wait()
+	over.Store(true)
+	work.Wait()
+	slices.Sort(took)
+	fmt.Printf("checkouts beside reports, exports, backups and snapshots: median %s, p99 %s\n", took[1500], took[2970])
+}
+
+// wholeSite has 10,000 applications start within five seconds, each with a client of its own and default settings.
+func (c company) wholeSite() {
+	made, err := c.http.CreateToken(c.t.Context(), apiv1.TokenCreation{Name: "site", Role: apiv1.AccessRoleClient, Pools: []string{"pool-4"}})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	var all sync.WaitGroup
+	var first sync.Once
+	began := time.Now()
+	for i := range 10_000 {
+		<-time.After(time.Until(began.Add(time.Duration(i) * 500 * time.Microsecond)))
+		all.Go(func() {
+			own, err := client.New(client.Options{Endpoints: c.Endpoints(), Token: made.Value.Token})
+			if err == nil {
+				_, err = own.Checkout(c.t.Context(), apiv1.Checkout{Pool: "pool-4", Product: "cad", User: fmt.Sprint("user-", i), Client: "ws"})
+			}
+			if err != nil {
+				first.Do(func() { c.t.Error(err) })
+			}
+		})
+	}
+	c.licet("status")
+	all.Wait()
+	fmt.Printf("10,000 applications behind one address have their seats after %.1f s\n", time.Since(began).Seconds())
+}

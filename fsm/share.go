@@ -1,0 +1,158 @@
+package fsm
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// MaxShares is how many sites can have a share of one contract.
+const MaxShares = 1000
+
+// Share is the most that the instances and pools of a site may have of a contract, immutable (rule P8). Of what it
+// does not name they may have nothing.
+type Share struct {
+	Contract, Site  string
+	Areas, Products Quantities
+	hashed
+}
+
+func (x *Share) message(*encoder) (recordKind, message) { return 100, x.proto() }
+
+func (x *Share) proto() *fsmpb.ShareRecord {
+	return &fsmpb.ShareRecord{Contract: x.Contract, Site: x.Site, Areas: x.Areas.proto(), Products: x.Products.proto()}
+}
+
+// ShareFromProto reads the share that an outcome or a snapshot carries.
+func ShareFromProto(r *fsmpb.ShareRecord) *Share {
+	return &Share{Contract: r.GetContract(), Site: r.GetSite(), Areas: QuantitiesFromProto(r.GetAreas()), Products: QuantitiesFromProto(r.GetProducts())}
+}
+
+// putShare takes nothing away from a site that has more already; it only can't grow.
+func (s *State) putShare(o *fsmpb.Outcome, cmd *fsmpb.PutShare) {
+	areas, badAreas := checkAreas("areas", cmd.Share.GetAreas())
+	products, badProducts := checkAreas("products", cmd.Share.GetProducts())
+	x := &Share{Contract: cmd.Share.GetContract(), Site: cmd.Share.GetSite(), Areas: areas, Products: products}
+	if err := errors.Join(signed.CheckName("contract", x.Contract), signed.CheckName("site", x.Site), badAreas, badProducts); err != nil {
+		o.Refusal = invalid(err)
+		return
+	}
+	c, ok := s.contracts.get(x.Contract)
+	if !ok {
+		o.Refusal = refuse(ContractNotFound, "contract", x.Contract)
+		return
+	}
+	if cmd.Remove {
+		s.shares.delete(&s.digest, nameKey(x.Contract, x.Site))
+		return
+	}
+	if err := s.checkShare(c, x); err != nil {
+		o.Refusal = invalid(err)
+		return
+	}
+	s.shares.set(&s.digest, nameKey(x.Contract, x.Site), x)
+	o.Result = &fsmpb.Outcome_Share{Share: x.proto()}
+}
+
+func (s *State) checkShare(c *Contract, x *Share) error {
+	for _, area := range x.Areas {
+		if !c.Users.has(area.Name) {
+			return fmt.Errorf("areas: contract %s has no area %s", x.Contract, area.Name)
+		}
+	}
+	for _, product := range x.Products {
+		if _, granted := c.line(product.Name); !granted {
+			return fmt.Errorf("products: contract %s has no product %s", x.Contract, product.Name)
+		}
+	}
+	if _, known := s.shares.get(nameKey(x.Contract, x.Site)); !known && len(s.Shares(x.Contract)) >= MaxShares {
+		return fmt.Errorf("site: %d sites have a share of this contract, which is the maximum", MaxShares)
+	}
+	return nil
+}
+
+// Shares are those of a contract, by site.
+func (t *tables) Shares(contract string) (list []*Share) {
+	t.shares.rows.Ascend(nameKey(contract, ""), func(_ string, x *Share) bool {
+		if x.Contract == contract {
+			list = append(list, x)
+		}
+		return x.Contract == contract
+	})
+	return list
+}
+
+// Taken is what the site's instances and pools have of a share.
+func (t *tables) Taken(x *Share) (areas, products Quantities) {
+	t.byContract.keys.Ascend(contractInstance{contract: x.Contract}, func(k contractInstance) bool {
+		i, _ := t.instances.get(k.serial)
+		areas = areas.plus(x.ofInstance(i))
+		return k.contract == x.Contract
+	})
+	for _, p := range t.contractPools(x.Contract) {
+		products = products.plus(x.ofPool(p))
+	}
+	return areas, products
+}
+
+func (x *Share) ofInstance(i *Instance) Quantities {
+	if i == nil || i.Contract != x.Contract || i.Site != x.Site {
+		return nil
+	}
+	return i.Allocation
+}
+
+// ofPool counts all that a pool can have out, also a shared one, which promises nothing.
+func (x *Share) ofPool(p *Pool) (q Quantities) {
+	if p == nil || p.Contract != x.Contract || p.Site != x.Site {
+		return nil
+	}
+	for _, product := range p.Products {
+		q = append(q, Quantity{product.Name, min(p.Size, cmp.Or(product.Cap, p.Size))})
+	}
+	return q
+}
+
+// instanceShare refuses an instance, in place of another or of none, that would take its site beyond its share.
+func (t *tables) instanceShare(old, next *Instance) *fsmpb.Refusal {
+	if t.shares.len() == 0 {
+		return nil
+	}
+	x, ok := t.shares.get(nameKey(next.Contract, next.Site))
+	if !ok {
+		return nil
+	}
+	taken, _ := t.Taken(x)
+	return x.refuse(x.Areas, taken, next.Allocation.above(x.ofInstance(old)))
+}
+
+// poolShare is instanceShare for a pool. Seats that are out beyond a pool's size count: a site could otherwise fill a
+// pool, make it smaller, and open the next one.
+func (t *tables) poolShare(old, next *Pool) *fsmpb.Refusal {
+	x, ok := t.shares.get(nameKey(next.Contract, next.Site))
+	if !ok {
+		return nil
+	}
+	_, taken := t.Taken(x)
+	for _, p := range t.contractPools(x.Contract) {
+		if p.Site != x.Site || p.Name == next.Name {
+			continue
+		}
+		for _, u := range t.use(p).products {
+			taken = taken.plus(Quantities{{u.product, u.used}}.above(x.ofPool(p)))
+		}
+	}
+	return x.refuse(x.Products, taken, x.ofPool(next).above(x.ofPool(old)))
+}
+
+func (x *Share) refuse(most, taken, more Quantities) *fsmpb.Refusal {
+	for _, q := range more {
+		if asked := taken.Get(q.Name) + q.N; asked > most.Get(q.Name) {
+			return refuse(ShareExceeded, "contract", x.Contract, "site", x.Site, "line", q.Name, "asked", asked, "max", most.Get(q.Name))
+		}
+	}
+	return nil
+}

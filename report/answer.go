@@ -1,0 +1,127 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+)
+
+// Source is where a report's rows come from, and what its reader may see. Only Path and Yield are required.
+type Source struct {
+	// Path is a directory of the trail, or a file of copied rows.
+	Path string
+	// Last and Now are the newest row and the time of a node that runs. Without them the report ends with the files, and
+	// prefers rows, which can be verified, to saves.
+	Last uint64
+	Now  time.Time
+	// Covers reports whether the reader may see what a pool had at a time.
+	Covers func(pool string, at time.Time) bool
+	// Name is what a person, or a machine, is called in what happened at a time.
+	Name func(what, name string, at time.Time) string
+	// Yield is called between small steps, with how much is read. Its error ends the report.
+	Yield func(percent int) error
+}
+
+// Answer makes a report. Its errors are a *Fault, or those of Yield.
+func (s Source) Answer(q Question) (*Answer, error) {
+	if s.Covers == nil {
+		s.Covers = func(string, time.Time) bool { return true }
+	}
+	if s.Name == nil {
+		s.Name = func(_, name string, _ time.Time) string { return name }
+	}
+	q.Within, q.Idle = cmp.Or(q.Within, UsualWithin), cmp.Or(q.Idle, UsualIdle)
+	r := &reading{source: s, q: q}
+	fill := map[string]func() error{"usage": r.usage, "forecast": r.usage, "denials": r.denials, "holders": r.holders, "what-if": r.whatIf}[q.Kind]
+	err := fill()
+	if _, known := errors.AsType[*Fault](err); err != nil && !known {
+		err = faultf(Unreadable, "licet could not read the trail: %v", err)
+	}
+	return &r.Answer, cmp.Or(r.stopped, err)
+}
+
+func (r *reading) usage() (err error) {
+	if err := r.begin(r.q.From.Truncate(r.q.Step())); err != nil {
+		return err
+	}
+	r.use = Usage{Span: r.q.Span, Step: r.q.Step(), Split: cmp.Or(Split(r.q.Per), ByPool), Whole: r.q.By == "all", Until: r.end(r.source.Now)}
+	if err := r.run(0, r.use.Take); err != nil {
+		return err
+	}
+	if r.q.Kind == "usage" {
+		r.Points, err = r.use.Points(r.Until)
+		return err
+	}
+	r.Points, err = r.use.WholeDays(r.Until)
+	if n := len(r.use.unknown); n > 0 {
+		// A trend compares days by their distance, so it takes those after the last gap.
+		r.Points = slices.DeleteFunc(r.Points, func(p Point) bool { return p.From.Before(r.use.unknown[n-1][1]) })
+	}
+	r.Forecasts = Forecasts(r.Points)
+	return err
+}
+
+func (r *reading) denials() error {
+	if err := r.begin(r.q.From); err != nil {
+		return err
+	}
+	d := &Denials{Span: r.q.Span, Within: r.q.Within, By: map[string]func(*Event) string{
+		"user":    func(e *Event) string { return r.source.Name("person", e.User, e.At) },
+		"pool":    func(e *Event) string { return e.Pool },
+		"product": func(e *Event) string { return e.Product },
+		"site":    func(e *Event) string { return e.Site },
+		"hour":    func(e *Event) string { return moment(e.At.Truncate(time.Hour)) },
+		"day":     func(e *Event) string { return e.At.Format(time.DateOnly) },
+	}[r.q.By]}
+	err := r.run(d.Within, d.Take)
+	r.Denials = d.Counts(r.Until)
+	return err
+}
+
+func (r *reading) holders() error {
+	// Who has held a seat for longer seems idle in any case.
+	if err := r.begin(r.end(r.source.Now).Add(-r.q.Idle)); err != nil {
+		return err
+	}
+	h := &Holders{Span: r.q.Span, Idle: r.q.Idle}
+	if err := r.run(0, h.Take); err != nil {
+		return err
+	}
+	r.Holders = slices.DeleteFunc(h.List(r.ledger, r.Until), func(x Holder) bool { return !r.source.Covers(x.Pool, x.Since) })
+	for i := range r.Holders {
+		x := &r.Holders[i]
+		x.User, x.Client = r.source.Name("person", x.User, r.Until), r.source.Name("machine", x.Client, r.Until)
+		if x.Elsewhere != "" {
+			x.Elsewhere = r.source.Name("machine", x.Elsewhere, r.Until)
+		}
+	}
+	return nil
+}
+
+func (r *reading) whatIf() error {
+	// With other numbers of seats, other people would have had them when the report begins.
+	if err := r.begin(r.q.From.Add(-day)); err != nil {
+		return err
+	}
+	d := &Demand{Span: r.q.Span, Within: r.q.Within, Yield: r.yield}
+	if err := r.run(0, d.Take); err != nil {
+		return err
+	}
+	more := withZero(r.q.More)
+	for _, n := range more {
+		switch x, err := d.WhatIf(n, r.Until); {
+		case errors.Is(err, ErrNoPool):
+			return faultf(NoPool, "the trail has no pool %s", r.q.Pool)
+		case err != nil:
+			return faultf(NoReplay, "licet could not replay the demand: %v", err)
+		default:
+			r.Scenarios = append(r.Scenarios, x)
+		}
+	}
+	as := r.Scenarios[slices.Index(more, 0)]
+	for i := range r.Scenarios {
+		r.Scenarios[i].Vanished = int64(as.Denials) - int64(r.Scenarios[i].Denials) //nolint:gosec // G115: a count is far below 2^63
+	}
+	return nil
+}

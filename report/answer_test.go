@@ -1,0 +1,109 @@
+package report_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/report"
+	"github.com/licet/licet/trail"
+)
+
+// recorded is a cluster whose rows go into files.
+type recorded struct {
+	*cluster
+	files *trail.Writer
+}
+
+func record(t *testing.T, totalBytes int64) recorded {
+	t.Helper()
+	c, _ := office(t, 90)
+	files, _, err := trail.Open(trail.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 4 << 10, TotalBytes: totalBytes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { files.Close() })
+	r := recorded{c, files}
+	r.save()
+	return r
+}
+
+// hours has one more person keep a seat each hour, while another comes and goes.
+func (r recorded) hours(n int, written bool) {
+	for range n {
+		r.wait(59 * time.Minute)
+		r.ask("stays", "cad")
+		r.do(checkIn(r.ask("goes", "cad")))
+		r.ask("denied", "nothing")
+		if written {
+			r.save()
+		}
+		r.wait(time.Minute)
+	}
+}
+
+func (r recorded) save() {
+	_, unwritten := r.files.Append(r.state.View())
+	if _, err := trail.SaveSeats(r.files.Dir, r.state.View(), context.Background().Err); err != nil || unwritten != nil {
+		r.t.Fatal(err, unwritten)
+	}
+}
+
+// usage is by the hour, and must be what the state has counted.
+func (r recorded) usage(from time.Time) *report.Answer {
+	r.t.Helper()
+	r.save()
+	a, err := report.Source{Path: r.files.Dir, Last: r.files.Last(), Now: r.now, Yield: func(int) error { return nil }}.
+		Answer(report.Question{Kind: "usage", By: "hour", Span: report.Span{From: from, Product: "cad"}})
+	if err != nil || len(a.Points) == 0 {
+		r.t.Fatal(a, err)
+	}
+	for _, p := range a.Points {
+		if want := r.row(p); p.Peak != want.HighWater {
+			r.t.Fatalf("%+v, and the state has %+v", p, want)
+		}
+	}
+	return a
+}
+
+func TestReportBeginsWithASave(t *testing.T) {
+	r := record(t, 1<<30)
+	r.hours(20, true)
+	if a := r.usage(r.now.Add(-time.Hour)); a.Rows != 6 || a.Notes != nil {
+		t.Errorf("%d rows were read; %q", a.Rows, a.Notes)
+	}
+}
+
+func TestReportBeginsLaterWhereHistoryIsGone(t *testing.T) {
+	r := record(t, 16<<10)
+	r.hours(20, true)
+	if a := r.usage(epoch); a.From.Sub(epoch) < 10*time.Hour || !strings.Contains(fmt.Sprint(a.Notes), "nothing before "+a.From.Format(time.RFC3339)) {
+		t.Errorf("from %s; %q", a.From, a.Notes)
+	}
+}
+
+func TestReportLeavesOutAGap(t *testing.T) {
+	r := record(t, 1<<30)
+	r.hours(3, true)
+	r.hours(5, false)
+	r.hours(3, true)
+	if a := r.usage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that time out") {
+		t.Errorf("%+v", a)
+	}
+}
+
+func TestLongQueueCostsNothingForEachRow(t *testing.T) {
+	c, ledger := office(t, 10)
+	c.pool(&fsmpb.Pool{Name: "design", Size: 10, QueueLimit: 1000, Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}}})
+	for i := range 1000 {
+		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "sim", User: fmt.Sprint("u", i), Queue: true}))
+	}
+	before := ledger.Looked()
+	c.do(checkIn(c.ask("ann", "cad")))
+	if looked := ledger.Looked() - before; looked == 0 || looked > 4 {
+		t.Errorf("%d tickets were looked at", looked)
+	}
+}
