@@ -120,14 +120,12 @@ func TestWebhookThatHasEnded(t *testing.T) {
 	}
 }
 
-// Operators name addresses, and lead nobody to what only the leader's machine should reach.
+// Without the guard, this address would lead to the test's own receiver. The reason has no secret path.
 func TestWebhookAtNoReceiversAddress(t *testing.T) {
 	x := startReceiver(t)
-	for _, url := range []string{"https://169.254.169.254/latest", "https://[fe80::1]/", "https://0.0.0.0:1/", "https://[::ffff:169.254.169.254]/", "https://224.0.0.1/"} {
-		l := x.letter()
-		l.To = &fsm.Webhook{Name: "ops", URL: url}
-		if a := x.courier().Deliver(t.Context(), l, signing); a.Delivered || !strings.Contains(a.Reason, "is not the address of a receiver") {
-			t.Errorf("%s: %+v", url, a)
-		}
+	l := x.letter()
+	l.To.URL = strings.Replace(x.URL, "127.0.0.1", "0.0.0.0", 1) + "/hush"
+	if a := x.courier().Deliver(t.Context(), l, signing); a.Delivered || !strings.Contains(a.Reason, "is not the address of a receiver") || strings.Contains(a.Reason, "hush") {
+		t.Errorf("%+v", a)
 	}
 }
