@@ -122,3 +122,12 @@ func TestTokenExpiryIsTold(t *testing.T) {
 	}
 	equal(t, "notices", told, []string{"quarter 45", "quarter 30", "quarter 7", "quarter 1"})
 }
+
+func TestRestoringKeepsTheRetention(t *testing.T) {
+	r := themis(t)
+	backup := r.s.View().Fork()
+	r.must(retentionBody(90))
+	if err := backup.Succeed(r.s.View(), Restoration{Actor: "operator", RequestID: "r"}); err != nil || backup.meta.Settings.RetentionDays != 90 {
+		t.Errorf("%+v, %v", backup.meta.Settings, err)
+	}
+}

@@ -142,6 +142,10 @@ func (s *State) Succeed(present *View, r Restoration) error {
 func (s *State) takeIdentity(present *View, signing ed25519.PublicKey) error {
 	m := edit(present.meta)
 	m.Settings = s.meta.Settings
+	if m.ClusterID == s.meta.ClusterID {
+		// The audit trail goes on, and so does what was agreed about it.
+		m.Settings.RetentionDays, m.Settings.PseudonymDays = present.meta.Settings.RetentionDays, present.meta.Settings.PseudonymDays
+	}
 	m.Rules = max(m.Rules, s.meta.Rules)
 	m.VendorKeys = slices.Clone(m.VendorKeys)
 	for i, k := range m.VendorKeys {
