@@ -2,11 +2,13 @@ package api_test
 
 import (
 	"fmt"
+	"net/http/httptest"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -49,6 +51,28 @@ func TestLeasesAreFoundWithoutAWalk(t *testing.T) {
 		filter.Limit, filter.InPool = 10, func(string) bool { read++; return true }
 		if found := f.node.view().Leases(filter); len(found) == 0 || read != len(found) {
 			t.Errorf("%+v: %d read, %d found", filter, read, len(found))
+		}
+	}
+}
+
+func TestSearchGoesOnByItself(t *testing.T) {
+	f := newFixture(t)
+	batch := slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Expire{Expire: new(fsmpb.Expire)}}}, 1000)
+	for _, id := range []string{"first", "second"} {
+		f.putContract(id, 1, map[string]uint64{"primary": 1})
+		for range 21 {
+			f.node.propose(t, batch...)
+		}
+	}
+	server := httptest.NewServer(f.handler)
+	defer server.Close()
+	c, err := client.New(client.Options{Endpoints: []string{server.URL}, Token: f.issue("ann", fsm.Auditor, fsm.Scope{})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, after := range []*uint64{nil, new(uint64)} {
+		if a, err := c.SearchAudit(t.Context(), client.AuditPage{After: after, Kind: "put_contract"}); err != nil || seqs(a.Value) != "2 21003" {
+			t.Errorf("%+v, %v", a, err)
 		}
 	}
 }

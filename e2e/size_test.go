@@ -33,16 +33,8 @@ type company struct {
 
 func newCompany(t *testing.T, times, history int) company {
 	c := company{Cluster: newCluster(t, setup{nodes: sites[:1], set: map[string]string{"audit.total_bytes": "8 GiB", "raft.snapshot_threshold": "1000", "raft.snapshot_interval": "2s"}}), times: times}
-	n := c.nodes[0]
-	c.releasePorts()
-	contract := contractYAML("many", 1, 1_000_000) + "products:\n  cad: {model: floating, quantity: 1000000000}\n  sim: {model: floating, quantity: 10000}\n  team: {model: team, quantity: 1000000000}\n"
-	if out, err := exec.Command("go", "run", "./fill", "-config", c.write("fill.yaml", n.config(c.setup.set)), "-contract", c.write("many.contract", c.sign(contract)),
-		"-pools", fmt.Sprint(220*times), "-seats", fmt.Sprint(5000*times), "-rows", fmt.Sprint(49_000*times*history)).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	c.startFilled(220*times, 5000*times, 49_000*times*history)
 	c.filled = time.Now()
-	n.Start()
-	c.WaitReady(n)
 	var list, group strings.Builder
 	for i := range 5100 * times {
 		fmt.Fprintf(&list, "user-%d@acme.example,primary\n", i)

@@ -92,7 +92,7 @@ func (x *Index) Update(dir string, last uint64, yield func() error) error {
 			rows = 0
 		}
 		if rows, x.next = rows+1, w.Seq; rows == Block {
-			x.put((w.Seq-1)/Block, f)
+			x.put((w.Seq-1)/Block, new(*f))
 		}
 		stopped = yield()
 		return stopped == nil && w.Seq < end

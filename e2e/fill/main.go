@@ -1,10 +1,11 @@
-// Command fill has a stopped node live through a month of checkouts in minutes, for `make size`. It runs the node's own
+// Command fill has a stopped node live through a month of checkouts in minutes, for tests. It runs the node's own
 // code with a clock that it moves itself.
 package main
 
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -67,6 +68,9 @@ func run() error {
 	if text, err := signed.Received(string(document), signed.ContractKind); err == nil {
 		f.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: text}}})
 	}
+	f.do(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+		Name: "month", Role: string(fsm.Auditor), Hash: make([]byte, sha256.Size), ExpiryMs: time.Now().Add(48 * time.Hour).UnixMilli(),
+	}}})
 	f.live()
 	return f.node.Stop(context.Background())
 }
@@ -109,7 +113,7 @@ func (f *filler) do(body *fsmpb.Body) (o *fsmpb.Outcome) {
 func each(n int, do func(i int)) {
 	const workers = 1000
 	var all sync.WaitGroup
-	for w := range workers {
+	for w := range min(n, workers) {
 		all.Go(func() {
 			for i := w; i < n; i += workers {
 				do(i)
