@@ -91,11 +91,15 @@ func auditNotes(s *session, a *client.Answer[apiv1.AuditList]) {
 }
 
 func showAuditList(p *page, x apiv1.AuditList) {
+	header := []string{"ROW", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME"}
+	if p.sheet || slices.ContainsFunc(x.Rows, func(row apiv1.AuditRow) bool { return row.ActorName != "" }) {
+		header = append(header, "TOKEN")
+	}
 	var rows [][]string
 	for _, row := range x.Rows {
-		rows = append(rows, []string{number(row.Seq), when(row.Time), actorOf(row), row.Kind, string(row.Subject), row.Outcome})
+		rows = append(rows, []string{number(row.Seq), when(row.Time), row.Actor, row.Kind, string(row.Subject), row.Outcome, row.ActorName}[:len(header)])
 	}
-	p.table([]string{"ROW", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME"}, rows)
+	p.table(header, rows)
 }
 
 func auditShow(s *session) error {
@@ -130,15 +134,8 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 	return a.Value.Rows[0].Seq, nil
 }
 
-func actorOf(x apiv1.AuditRow) string {
-	if x.ActorName == "" {
-		return x.Actor
-	}
-	return x.Actor + " (" + x.ActorName + ")"
-}
-
 func showAuditRow(p *page, x apiv1.AuditRow) {
-	p.fields("row", number(x.Seq), "time", when(x.Time), "index", number(x.Index), "actor", actorOf(x), "request id", x.RequestID,
+	p.fields("row", number(x.Seq), "time", when(x.Time), "index", number(x.Index), "actor", x.Actor, "token", x.ActorName, "request id", x.RequestID,
 		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "chain", x.Chain, "source", string(x.Source))
 	if x.Detail == "" {
 		return

@@ -67,7 +67,10 @@ var stateOnly = map[string]int{
 var elsewhere = map[string]string{
 	"D1": "TestViewConcurrently and the digests after each script", "D3": "TestD3LeadersClockJumps", "E2": "TestLeaderKilled", "E3": "TestAllKilled",
 	"not_initialised": "TestInitialise: a cluster that serves is initialised",
-	"N1":              "TestAnySpellingIsOnePerson and the others of api/spelling_test.go: the state machine knows A to Z alone",
+	"P8":              "e2e/testdata/scopes.txtar", "R1": "e2e/testdata/scopes.txtar", "R2": "e2e/testdata/scopes.txtar",
+	"R3": "TestRetention", "R4": "TestForget", "R5": "TestPseudonyms",
+	"share_exceeded": "TestRefusalsOfSharesAndPeople", "person_has_seats": "TestRefusalsOfSharesAndPeople",
+	"N1": "TestAnySpellingIsOnePerson and the others of api/spelling_test.go: the state machine knows A to Z alone",
 	// The scripts' requests all come with a token that may do everything.
 	"forbidden": "TestEveryRouteWithEveryRole and e2e/testdata/roles.txtar", "already_bootstrapped": "e2e/testdata/roles.txtar",
 	"last_operator_token": "TestTokenModel and e2e/testdata/roles.txtar", "token_not_found": "TestTokenModel", "token_expired": "TestTokenModel",
