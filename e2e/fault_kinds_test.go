@@ -12,6 +12,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/licet/licet/client"
 )
 
 // Disks of nodes in fault runs.
@@ -122,6 +124,8 @@ var faultTable = []faultKind{
 	// Clocks, which failpoints set.
 	{name: "clock-off", alone: true, do: onNode("", func(r *faultRun, n *Node) func() { return r.setClock(n, 500+r.draw.IntN(3500)) })},
 	{name: "clock-wrong", alone: true, do: onNode("", func(r *faultRun, n *Node) func() { return r.setClock(n, 10_000+r.draw.IntN(36_000_000)) })},
+	// Erasing a name, for which all nodes write their files anew.
+	{name: "forget", do: (*faultRun).forget},
 	// Members.
 	{name: "transfer", do: onNode("", func(r *faultRun, n *Node) func() { r.lead(n); return func() {} })},
 	{name: "join-and-remove", alone: true, replaces: true, do: (*faultRun).joinAndRemove},
@@ -130,6 +134,13 @@ var faultTable = []faultKind{
 		r.lost[n] = true
 		return func() { r.cure(n) }
 	})},
+}
+
+// forget may fail beside another fault.
+func (r *faultRun) forget(*plannedFault) func() {
+	_, err := r.c.newClient(client.Options{Endpoints: r.c.Endpoints(), Timeout: 3 * time.Second}).ForgetPerson(r.t.Context(), "somebody")
+	r.say("somebody is to be forgotten (%v)", err)
+	return func() {}
 }
 
 // onNode is a fault of one node with a disk, or any disk.

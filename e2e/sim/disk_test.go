@@ -52,8 +52,8 @@ func (d *disk) put(other *disk) {
 }
 
 // open is a process's store; those of earlier processes have crashed or been closed.
-func (d *disk) open() *store {
-	return &store{disk: d, closed: make(gate)}
+func (d *disk) open(deleting func()) *store {
+	return &store{disk: d, deleting: deleting, closed: make(gate)}
 }
 
 // gate is closed when something is over.
@@ -103,7 +103,9 @@ type store struct {
 	gone bool
 	// writing is what is being written just now.
 	writing []*change
-	closed  gate
+	// deleting is called before entries go, so that the witness misses none.
+	deleting func()
+	closed   gate
 }
 
 // change is made once, by the write itself or by a crash in the midst of it.
@@ -188,6 +190,7 @@ func (s *store) StoreLogs(ls []*raft.Log) error {
 }
 
 func (s *store) DeleteRange(from, to uint64) error {
+	s.deleting()
 	d := s.disk
 	return s.write(func() {
 		for i := from; i <= to; i++ {

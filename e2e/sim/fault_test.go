@@ -61,6 +61,7 @@ var inject = map[string]func(*world, fault, *site){
 	"add":         (*world).addMember,
 	"remove":      (*world).removeMember,
 	"restore":     (*world).restore,
+	"forget":      (*world).forget,
 }
 
 // drawFaults draws what goes wrong within a span, apart times further apart than where most goes wrong.
@@ -241,6 +242,19 @@ func (w *world) narrow(f fault, s *site) {
 	s.start()
 }
 
+// forget has all nodes delete their log and their snapshots for a new one, as they do to erase a name. Meanwhile one is cut off, so it may
+// keep entries that no majority had.
+func (w *world) forget(f fault, s *site) {
+	links := between([]*site{s}, w.members(), true, true)
+	w.network.setCut(true, links...)
+	person := &fsmpb.ForgetPerson{Marks: fsm.Marks([]string{"somebody"})}
+	if o, err := newClient(w, fmt.Sprint("forget", f.number)).write(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: person}}); err == nil && o.Refusal != nil {
+		w.violate("nobody is forgotten: %s", o.Refusal.Code)
+	}
+	w.wait(f.lasts)
+	w.network.setCut(false, links...)
+}
+
 func (w *world) slowDisk(f fault, s *site) {
 	s.disk.set(time.Duration(f.by*float64(500*time.Millisecond)), false, false)
 	w.wait(f.lasts)
@@ -316,19 +330,20 @@ func (w *world) addMember(f fault, _ *site) {
 
 func (w *world) removeMember(f fault, s *site) {
 	if list := w.members(); len(list) > 3 {
-		_ = w.remove(list[f.other%len(list)], s.id) // it is noted
+		_ = w.remove(list[f.other%len(list)], s) // it is noted
 	}
 }
 
 // remove asks a site to have a member removed.
-func (w *world) remove(asked *site, id string) error {
+func (w *world) remove(asked, s *site) error {
 	n := asked.node()
 	if n == nil {
 		return errDown
 	}
 	ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
 	defer cancel()
-	err := n.Remove(ctx, id, theOperator)
-	w.note("%s is to be removed: %v", id, err)
+	s.removed.Store(true)
+	err := n.Remove(ctx, s.id, theOperator)
+	w.note("%s is to be removed: %v", s.id, err)
 	return err
 }

@@ -50,7 +50,7 @@ func (w *world) loseDisk(f fault, s *site) {
 // removeLost removes a site while it asks to join, which nobody allows: it stays out.
 func (w *world) removeLost(s *site) {
 	leader := w.leader()
-	if leader == nil || leader == s || w.remove(leader, s.id) != nil {
+	if leader == nil || leader == s || w.remove(leader, s) != nil {
 		return
 	}
 	for range 10 {
@@ -83,8 +83,8 @@ func (w *world) turnBack(s *site, age time.Duration) {
 		w.violate("the data directory of %s: %v", s.id, err)
 	}
 	knows := func() bool {
-		// One that started anew may not have asked since.
-		return seen > older.last && leads != nil && leader != s && leader == w.leader() && leader.node() == leads && w.network.open(s.id, leader.id)
+		// One that started anew may not have asked since, and it knows nothing of a node that was removed.
+		return !s.removed.Load() && seen > older.last && leads != nil && leader != s && leader == w.leader() && leader.node() == leads && w.network.open(s.id, leader.id)
 	}
 	// A packet that is lost may keep it from being told in time.
 	for range 5 {
@@ -145,6 +145,7 @@ func (s *site) wipe() {
 	s.world.mu.Lock()
 	s.retired = false
 	s.world.mu.Unlock()
+	s.removed.Store(false)
 	s.disk.put(newDisk(nil))
 	if err := os.RemoveAll(s.dir); err != nil {
 		s.world.violate("the data directory of %s: %v", s.id, err)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,6 +35,8 @@ type site struct {
 	process *process
 	// retired sites are no members any more, and stay down.
 	retired bool
+	// removed: somebody asked for that, and it may have happened.
+	removed atomic.Bool
 	// deliver takes notices to people; nil where nobody is told anything.
 	deliver func(context.Context, *fsm.Letter, ed25519.PrivateKey) fsm.Attempt
 }
@@ -141,7 +144,7 @@ func (s *site) start() {
 
 // launch begins a process, which nobody watches yet. The caller has the turn.
 func (s *site) launch() (*process, error) {
-	p := &process{store: s.disk.open(), ended: make(chan struct{})}
+	p := &process{store: s.disk.open(s.world.witness.look), ended: make(chan struct{})}
 	var err error
 	if p.node, err = cluster.Start(s.options(p.store)); err != nil {
 		return nil, err
