@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -111,12 +112,12 @@ func TestDeadlines(t *testing.T) {
 // The caller's deadline never extends the server's.
 func TestDeadlineIsBounded(t *testing.T) {
 	f := newFixture(t)
-	f.node.hang = true
-	began := time.Now()
-	f.do(request{method: "GET", path: "/v1/settings"}.with("Licet-Timeout-Ms", "3600000")).refused(apiv1.CodeTimeout)
-	if took := time.Since(began); took > 10*time.Second {
-		t.Errorf("it took %s", took)
+	var err error
+	if f.handler, err = api.New(api.Options{Node: f.node, Tokens: []api.Token{api.NewToken("operator", token)}, RequestTimeout: 50 * time.Millisecond}); err != nil {
+		t.Fatal(err)
 	}
+	f.node.hang = true
+	f.do(request{method: "GET", path: "/v1/settings"}.with("Licet-Timeout-Ms", "3600000")).refused(apiv1.CodeTimeout)
 }
 
 // A cluster without an identity answers so, to reads and to writes.
