@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/names"
 	"github.com/licet/licet/report"
@@ -92,17 +93,18 @@ func oneOf(words []string) func(field, text string) error {
 	}
 }
 
-// ownPools covers the pools that are a principal's now, but not earlier pools of the same names.
-func ownPools(v *fsm.View, p fsm.Principal) func(pool string, at time.Time) bool {
+// ownPools covers the pools that are a principal's now, for the times in which they were. It covers no earlier pools
+// of the same names.
+func ownPools(v *fsm.View, p fsm.Principal) func(*fsmpb.Pool, time.Time) bool {
 	created := map[string]int64{}
 	for _, x := range v.Pools("", "", math.MaxInt) {
 		if v.Covers(p, x.Site, x.Contract) {
 			created[x.Name] = x.CreatedMs
 		}
 	}
-	return func(pool string, at time.Time) bool {
-		since, own := created[pool]
-		return own && at.UnixMilli() >= since
+	return func(was *fsmpb.Pool, at time.Time) bool {
+		since, own := created[was.Name]
+		return own && at.UnixMilli() >= since && (was.Contract == "" || v.Covers(p, was.Site, was.Contract))
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // Source is where a report's rows come from, and what its reader may see. Only Path and Yield are required.
@@ -15,8 +17,9 @@ type Source struct {
 	// prefers rows, which can be verified, to saves.
 	Last uint64
 	Now  time.Time
-	// Covers reports whether the reader may see what a pool had at a time.
-	Covers func(pool string, at time.Time) bool
+	// Covers reports whether the reader may see a pool, as it was defined at a time. If the rows don't tell how, it
+	// has a name alone.
+	Covers func(pool *fsmpb.Pool, at time.Time) bool
 	// Name is what a person, or a machine, is called in what happened at a time.
 	Name func(what, name string, at time.Time) string
 	// Yield is called between small steps, with how much is read. Its error ends the report.
@@ -26,15 +29,18 @@ type Source struct {
 // Answer makes a report. Its errors are a *Fault, or those of Yield.
 func (s Source) Answer(q Question) (*Answer, error) {
 	if s.Covers == nil {
-		s.Covers = func(string, time.Time) bool { return true }
+		s.Covers = func(*fsmpb.Pool, time.Time) bool { return true }
 	}
 	if s.Name == nil {
 		s.Name = func(_, name string, _ time.Time) string { return name }
 	}
 	q.Within, q.Idle = cmp.Or(q.Within, UsualWithin), cmp.Or(q.Idle, UsualIdle)
-	r := &reading{source: s, q: q}
+	r := &reading{source: s, q: q, covered: map[string]bool{}}
 	fill := map[string]func() error{"usage": r.usage, "forecast": r.usage, "denials": r.denials, "holders": r.holders, "what-if": r.whatIf}[q.Kind]
 	err := fill()
+	if err == nil && q.Pool != "" && r.ledger.pools[q.Pool] == nil {
+		r.note("there was no pool %s in this time", q.Pool)
+	}
 	if _, known := errors.AsType[*Fault](err); err != nil && !known {
 		err = faultf(Unreadable, "licet could not read the trail: %v", err)
 	}
@@ -74,7 +80,11 @@ func (r *reading) denials() error {
 		"hour":    func(e *Event) string { return moment(e.At.Truncate(time.Hour)) },
 		"day":     func(e *Event) string { return e.At.Format(time.DateOnly) },
 	}[r.q.By]}
-	err := r.run(d.Within, d.Take)
+	err := r.run(d.Within, func(e *Event) {
+		if e.Kind == Granted || !r.use.leavesOut(e.At, e.At) {
+			d.Take(e)
+		}
+	})
 	r.Denials = d.Counts(r.Until)
 	return err
 }
@@ -88,7 +98,7 @@ func (r *reading) holders() error {
 	if err := r.run(0, h.Take); err != nil {
 		return err
 	}
-	r.Holders = slices.DeleteFunc(h.List(r.ledger, r.Until), func(x Holder) bool { return !r.source.Covers(x.Pool, x.Since) })
+	r.Holders = slices.DeleteFunc(h.List(r.ledger, r.Until), func(x Holder) bool { return !r.covers(x.Pool, x.Since) })
 	for i := range r.Holders {
 		x := &r.Holders[i]
 		x.User, x.Client = r.source.Name("person", x.User, r.Until), r.source.Name("machine", x.Client, r.Until)
@@ -100,8 +110,7 @@ func (r *reading) holders() error {
 }
 
 func (r *reading) whatIf() error {
-	// With other numbers of seats, other people would have had them when the report begins.
-	if err := r.begin(r.q.From.Add(-day)); err != nil {
+	if err := r.begin(r.q.start()); err != nil {
 		return err
 	}
 	d := &Demand{Span: r.q.Span, Within: r.q.Within, Yield: r.yield}

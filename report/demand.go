@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -24,6 +26,8 @@ type Demand struct {
 	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
 	Yield func() error
 
+	// begun: the events have come to the start of the replay.
+	begun       bool
 	needs       []*need
 	open        map[needOf]*need
 	leases      map[uint64]*need
@@ -46,6 +50,9 @@ type need struct {
 	// patience is how long it waited in the queue before it gave up, zero if it did not.
 	queued   time.Time
 	patience time.Duration
+	ticket   uint64
+	// older needs began before the replay, which has only the rest of them.
+	older bool
 }
 
 // Take goes on by an event.
@@ -53,8 +60,41 @@ func (d *Demand) Take(e *Event) {
 	if d.open == nil {
 		d.open, d.leases, d.tokens, d.mono = map[needOf]*need{}, map[uint64]*need{}, map[string]bool{}, map[string]bool{}
 	}
+	if !d.begun && !e.At.Before(d.start()) {
+		d.begin()
+	}
 	if e.Pool == d.Pool && len(d.needs) <= MaxNeeds {
 		d.take(e)
+	}
+}
+
+// start is a day before the report: with other numbers of seats, other people would have had them when it begins.
+func (s Span) start() time.Time { return s.From.Add(-day) }
+
+// begin keeps of the earlier events only what a save of seats tells too, so that a replay is the same wherever the
+// reading began: the pool, who has seats and who waits.
+func (d *Demand) begin() {
+	at, waiting := d.start(), slices.DeleteFunc(slices.Collect(maps.Values(d.open)), func(n *need) bool { return n.queued.IsZero() })
+	slices.SortFunc(waiting, func(a, b *need) int { return cmp.Compare(a.ticket, b.ticket) })
+	maps.DeleteFunc(d.open, func(_ needOf, n *need) bool { return n.queued.IsZero() })
+	d.begun, d.needs, d.tokens, d.mono = true, nil, map[string]bool{}, map[string]bool{}
+	keep := func(n *need, with need) {
+		x := n.ask
+		with.ask = &fsmpb.Checkout{Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Project: x.Project, Queue: !with.queued.IsZero()}
+		if x.Project == "" {
+			with.ask.Count = x.Count
+		}
+		with.asked, with.older = []time.Time{at}, true
+		*n, d.needs, d.tokens[x.Product] = with, append(d.needs, n), x.Project != ""
+	}
+	for _, lease := range slices.Sorted(maps.Keys(d.leases)) {
+		keep(d.leases[lease], need{began: at})
+	}
+	for _, n := range waiting {
+		keep(n, need{queued: at})
+	}
+	if n := len(d.definitions); n > 0 {
+		d.definitions = []*Event{{At: at, definition: d.definitions[n-1].definition}}
 	}
 }
 
@@ -68,7 +108,8 @@ func (d *Demand) take(e *Event) {
 		d.leases[e.Lease] = n
 		delete(d.open, of(e))
 	case Queued:
-		d.need(e).queued = e.At
+		n := d.need(e)
+		n.queued, n.ticket = e.At, e.Ticket
 	case Dropped:
 		if n := d.open[of(e)]; n != nil && !n.queued.IsZero() {
 			n.patience = max(e.At.Sub(n.queued), time.Second)
@@ -95,8 +136,10 @@ func (d *Demand) need(e *Event) *need {
 	n := d.open[of(e)]
 	if n == nil || n.queued.IsZero() && e.At.Sub(n.asked[len(n.asked)-1]) > d.Within {
 		n = &need{ask: e.ask}
-		d.needs = append(d.needs, n)
 		d.open[of(e)] = n
+		if d.begun {
+			d.needs = append(d.needs, n)
+		}
 	}
 	// To claim an offer is not to ask again.
 	if e.Ticket == 0 || e.Kind == Queued || len(n.asked) == 0 {
@@ -112,7 +155,7 @@ func (d *Demand) need(e *Event) *need {
 func (d *Demand) usual() map[string]time.Duration {
 	held := map[string][]time.Duration{}
 	for _, n := range d.needs {
-		if n.held > 0 {
+		if n.held > 0 && !n.older {
 			held[n.ask.Product] = append(held[n.ask.Product], n.held)
 		}
 	}

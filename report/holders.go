@@ -50,15 +50,19 @@ func (h *Holders) Take(e *Event) {
 	if h.last == nil {
 		h.last = map[userKey]*Event{}
 	}
-	if e.Kind == Granted && h.has(e) {
-		h.last[userKey{e.Pool, e.Product, e.User}] = &Event{At: e.At, Client: e.Client}
+	key := userKey{e.Pool, e.Product, e.User}
+	if e.Kind == Granted && h.has(e) && (h.last[key] == nil || !e.At.Before(h.last[key].At)) {
+		h.last[key] = &Event{At: e.At, Client: e.Client}
 	}
 }
 
 // List is who has seats at a moment, in the order in which they took them.
 func (h *Holders) List(l *Ledger, at time.Time) []Holder {
-	list := []Holder{}
-	for _, x := range l.Leases() {
+	list, leases, newest := []Holder{}, l.Leases(), map[userKey]*Lease{}
+	for _, x := range leases {
+		newest[x.userKey()] = x
+	}
+	for _, x := range leases {
 		if !h.has(&Event{Pool: x.Pool, Product: x.Product}) {
 			continue
 		}
@@ -67,10 +71,14 @@ func (h *Holders) List(l *Ledger, at time.Time) []Holder {
 			Since: x.Since, Sign: x.Renewed,
 		}
 		last := h.last[x.userKey()]
+		if last == nil || at.Sub(last.At) > h.Idle {
+			// Of older seats, a save tells only those that are still out.
+			last = &Event{At: newest[x.userKey()].Since, Client: newest[x.userKey()].Client}
+		}
 		switch {
 		case x.Lingering:
 			o.Idle = Lingers
-		case last != nil && last.Client != x.Client && last.At.After(x.Since):
+		case last.Client != x.Client && last.At.After(x.Since):
 			o.Idle, o.Elsewhere = Elsewhere, last.Client
 		case !x.Borrowed && at.Sub(x.Since) >= h.Idle:
 			o.Idle = Unbroken

@@ -49,8 +49,9 @@ type Event struct {
 	Lease, Ticket uint64
 	// ask is what was asked for, as far as the row tells.
 	ask *fsmpb.Checkout
-	// definition is a pool as it is from now on.
+	// definition is a pool as it is from now on; a deleted one goes with its last lease.
 	definition *fsmpb.PoolRecord
+	deleted    bool
 }
 
 // Kind says what happened.
@@ -529,7 +530,7 @@ func (l *Ledger) defined(body *fsmpb.Body, x *fsmpb.PoolChanged) {
 			l.setOffered(p, t, false)
 		}
 	}
-	l.tell(&Event{Kind: Defined, At: l.End, Pool: x.Pool.Pool.Name, Site: x.Pool.Pool.Site, definition: x.Pool})
+	l.tell(&Event{Kind: Defined, At: l.End, Pool: x.Pool.Pool.Name, Site: x.Pool.Pool.Site, definition: x.Pool, deleted: x.Deleted || x.Pool.Deleting})
 }
 
 // pool finds a pool, or notes one of which the rows did not tell yet.

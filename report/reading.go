@@ -21,6 +21,8 @@ type reading struct {
 	ledger *Ledger
 	use    Usage
 	saves  []trail.Save
+	// covered says of each pool whether the reader may see it at present.
+	covered map[string]bool
 	// open is the save with which the ledger goes on when it comes to its row; nil if there is none.
 	open *trail.Save
 	// after is the row after which the reading begins.
@@ -116,11 +118,7 @@ func (r *reading) beginLate(first *fsm.Write, needed time.Time) {
 
 // run tells take what happened, up to some time after the report's end.
 func (r *reading) run(longer time.Duration, take func(*Event)) error {
-	r.ledger = NewLedger(func(e *Event) {
-		if r.source.Covers(e.Pool, e.At) {
-			take(e)
-		}
-	})
+	r.ledger = NewLedger(r.onlyCovered(take))
 	now, fault := r.source.Now, r.catchUp(r.after)
 	err := trail.Walk(r.source.Path, r.after, func(w *fsm.Write, _ *trail.Hash) bool {
 		if fault != nil || r.source.Last != 0 && w.Seq > r.source.Last {

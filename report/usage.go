@@ -66,7 +66,9 @@ type Usage struct {
 	expected int
 
 	series map[useOf]*series
-	points int
+	// defined are the series that each pool's last definition has.
+	defined map[string][]useOf
+	points  int
 }
 
 type useOf struct{ pool, product, site string }
@@ -75,6 +77,8 @@ type useOf struct{ pool, product, site string }
 type series struct {
 	used int64
 	size uint64
+	// removed: the pool was deleted, or lost the product. Its last seats may still be out.
+	removed bool
 	// first is when anything was known of it.
 	first time.Time
 	// began is since when the present point counts, at until when it did.
@@ -91,7 +95,7 @@ type series struct {
 // Take goes on by an event.
 func (u *Usage) Take(e *Event) {
 	if u.series == nil {
-		u.series = map[useOf]*series{}
+		u.series, u.defined = map[useOf]*series{}, map[string][]useOf{}
 	}
 	switch {
 	case e.Kind == Defined:
@@ -126,15 +130,31 @@ func (u *Usage) define(e *Event) {
 		return
 	}
 	p := poolState{PoolRecord: e.definition}
-	if u.Split == ByPool && u.Product == "" {
-		u.at(useOf{pool: e.Pool}, e.At).size = p.Pool.Size
-		return
-	}
-	for _, x := range p.Pool.Products {
-		if u.Product == "" || u.Product == x.Name {
-			u.at(useOf{pool: e.Pool, product: x.Name}, e.At).size = p.limit(x.Name)
+	for _, of := range u.defined[e.Pool] {
+		if s := u.at(of, e.At); !s.removed {
+			s.removed, s.moved = true, true
 		}
 	}
+	u.defined[e.Pool] = u.seriesOf(p.Pool)
+	for _, of := range u.defined[e.Pool] {
+		s := u.at(of, e.At)
+		if s.absent() {
+			s.first, s.began = e.At, e.At
+		}
+		s.size, s.removed = p.limit(of.product), e.deleted
+	}
+}
+
+func (u *Usage) seriesOf(p *fsmpb.Pool) (list []useOf) {
+	if u.Split == ByPool && u.Product == "" {
+		return []useOf{{pool: p.Name}}
+	}
+	for _, x := range p.Products {
+		if u.Product == "" || u.Product == x.Name {
+			list = append(list, useOf{pool: p.Name, product: x.Name})
+		}
+	}
+	return list
 }
 
 // at finds what is used, counted up to a moment.
@@ -172,12 +192,20 @@ func (u *Usage) close(s *series, at time.Time) {
 		p.Average = s.seconds / took
 	}
 	p.Size = s.size
-	if at.After(u.From) && (u.To.IsZero() || p.From.Before(u.To)) && !slices.ContainsFunc(u.unknown, func(x [2]time.Time) bool { return at.After(x[0]) && !p.From.After(x[1]) }) {
+	if at.After(u.From) && (u.To.IsZero() || p.From.Before(u.To)) && !s.absent() && !u.leavesOut(p.From, at) {
 		u.add(s, p)
 	}
 	s.point.From, s.point.Peak, s.point.Denials = s.point.From.Add(u.Step), uint64(max(s.used, 0)), 0
 	s.began, s.moved, s.seconds = at, false, 0
 }
+
+// leavesOut reports whether a time touches one of which rows are missing.
+func (u *Usage) leavesOut(from, to time.Time) bool {
+	return slices.ContainsFunc(u.unknown, func(x [2]time.Time) bool { return to.After(x[0]) && !from.After(x[1]) })
+}
+
+// absent reports that the present point is of nothing that exists.
+func (s *series) absent() bool { return s.removed && !s.moved && s.point.Peak == 0 }
 
 func (u *Usage) add(s *series, p Point) {
 	if s.steps++; u.Whole && len(s.done) > 0 {
@@ -227,14 +255,11 @@ func (p *poolState) limit(product string) uint64 {
 	return min(p.Pool.Products[i].Cap, p.Pool.Size)
 }
 
-// WholeDays are the points of days that were recorded from beginning to end; u's steps are days.
+// WholeDays are the points of what still exists, of days that were recorded from beginning to end; u's steps are days.
 func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
-	first := map[useOf]time.Time{}
-	for of, s := range u.series {
-		first[of] = s.first
-	}
 	points, err := u.Points(until)
 	return slices.DeleteFunc(points, func(p Point) bool {
-		return p.From.Before(first[useOf{p.Pool, p.Product, p.Site}]) || p.From.Add(u.Step).After(until)
+		s := u.series[useOf{p.Pool, p.Product, p.Site}]
+		return s.removed || p.From.Before(s.first) || p.From.Add(u.Step).After(until)
 	}), err
 }

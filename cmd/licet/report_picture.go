@@ -118,25 +118,20 @@ func usagePicture(points []reports.Point, step time.Duration, split reports.Spli
 	var most uint64
 	for i, line := range lines[:min(len(lines), mostLines)] {
 		name := strings.Join(named(split, line[0]), ", ")
-		x := chart.ContinuousSeries{Name: cmp.Or(name, "no site"), Style: chart.Style{StrokeColor: lineColours[i], StrokeWidth: 2}}
-		size := chart.ContinuousSeries{Name: "size", Style: chart.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}}
+		style, peak := chart.Style{StrokeColor: lineColours[i], StrokeWidth: 2}, func(p reports.Point) uint64 { return p.Peak }
 		for _, p := range line {
-			for _, at := range []time.Time{p.From, p.From.Add(step)} {
-				x.XValues, x.YValues = append(x.XValues, float64(at.Unix())), append(x.YValues, float64(p.Peak))
-				size.XValues, size.YValues = append(size.XValues, float64(at.Unix())), append(size.YValues, float64(p.Size))
-			}
-
 			most = max(most, p.Peak, p.Size)
 		}
 		if len(lines) > 1 {
-			c.Series = append(c.Series, x)
+			c.Series = append(c.Series, stairs(cmp.Or(name, "no site"), style, line, step, peak)...)
 			continue
 		}
 		c.Title = name + ": " + strings.ToLower(c.Title[:1]) + c.Title[1:]
-		x.Name, x.Style.FillColor = "in use", blue.WithAlpha(60)
-		c.Series = append(c.Series, x)
+		style.FillColor = blue.WithAlpha(60)
+		c.Series = append(c.Series, stairs("in use", style, line, step, peak)...)
 		if line[0].Size > 0 {
-			c.Series = append(c.Series, size)
+			style = chart.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
+			c.Series = append(c.Series, stairs("size", style, line, step, func(p reports.Point) uint64 { return p.Size })...)
 		}
 		c.Series = append(c.Series, denialDots(line, step)...)
 	}
@@ -146,6 +141,19 @@ func usagePicture(points []reports.Point, step time.Duration, split reports.Spli
 		c.YAxis = countAxis("seats", most)
 	}
 	return c
+}
+
+// stairs is a line of one value of points. It has a gap where points are missing.
+func stairs(name string, style chart.Style, line []reports.Point, step time.Duration, value func(reports.Point) uint64) (parts []chart.Series) {
+	x := chart.ContinuousSeries{Name: name, Style: style}
+	for i, p := range line {
+		if i > 0 && p.From.Sub(line[i-1].From) > step {
+			parts, x = append(parts, x), chart.ContinuousSeries{Style: style}
+		}
+		x.XValues = append(x.XValues, float64(p.From.Unix()), float64(p.From.Add(step).Unix()))
+		x.YValues = append(x.YValues, float64(value(p)), float64(value(p)))
+	}
+	return append(parts, x)
 }
 
 // denialDots mark when checkouts were denied.

@@ -109,7 +109,14 @@ func (s *session) answer(q reports.Question) (a *reports.Answer, err error) {
 		return nil, err
 	}
 	if path != "" {
-		if err := mustBeWhole(path); err != nil {
+		verified := make(chan error, 1)
+		go func() { verified <- mustBeWhole(path) }()
+		select {
+		case err = <-verified:
+		case <-s.context().Done():
+			err = s.context().Err()
+		}
+		if err != nil {
 			return nil, err
 		}
 		return reports.Source{Path: path, Yield: func(int) error { return s.context().Err() }}.Answer(q)
