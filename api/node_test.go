@@ -12,6 +12,7 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,6 +44,8 @@ var epoch = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // fakeNode is a cluster of one replica: real rules, no Raft.
 type fakeNode struct {
+	// rowsRead counts the rows of the trail that were asked for.
+	rowsRead atomic.Int64
 	// dir makes a directory for the trail.
 	dir       func() string
 	mu        sync.Mutex
@@ -301,7 +304,9 @@ func (n *fakeNode) Trail(ctx context.Context, v *fsm.View, after uint64, limit i
 			rows = append(rows, w)
 		}
 	}
-	return append(rows, v.WritesAfter(max(after, v.OldestWrite()-1), limit-len(rows))...), nil
+	rows = append(rows, v.WritesAfter(max(after, v.OldestWrite()-1), limit-len(rows))...)
+	n.rowsRead.Add(int64(len(rows)))
+	return rows, nil
 }
 
 func (n *fakeNode) SignLicenseKey(ctx context.Context, k *signed.LicenseKey) (string, error) {

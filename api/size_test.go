@@ -7,10 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/trail"
 )
 
 func TestForgottenUsageIsNotInvented(t *testing.T) {
@@ -73,6 +76,64 @@ func TestSearchGoesOnByItself(t *testing.T) {
 	for _, after := range []*uint64{nil, new(uint64)} {
 		if a, err := c.SearchAudit(t.Context(), client.AuditPage{After: after, Kind: "put_contract"}); err != nil || seqs(a.Value) != "2 21003" {
 			t.Errorf("%+v, %v", a, err)
+		}
+	}
+}
+
+func TestMismatchedListsLeaveNothingStaged(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	for i := range fsm.MaxStagings + 1 {
+		f.do(request{method: "PUT", path: fmt.Sprintf("/v1/instances/2/stagings/list%d/1", i), body: `{"accounts":[{"name":"zoe","area":"primary"}]}`}).want(200)
+		f.do(request{method: "POST", path: "/v1/instances/2/imports/staged", body: fmt.Sprintf(`{"staging":"list%d","parts":1,"sha256":"%064d"}`, i, 0)}).refused(apiv1.CodeStagingMismatch)
+	}
+}
+
+func TestUsageOutlastsAChangeOfProducts(t *testing.T) {
+	f := newFixture(t)
+	f.putContract("acme", 1, map[string]uint64{"primary": 1}, func(c *signed.Contract) {
+		c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 9}, "sim": {Model: signed.Floating, Quantity: 9}}
+	})
+	const pool = `{"name":"p","contract":"acme","size":5,"products":{%s}}`
+	change := func(products string) {
+		f.node.now = f.node.now.Add(time.Hour)
+		f.do(request{method: "PUT", path: "/v1/pools/p", body: fmt.Sprintf(pool, products)}).want(200)
+	}
+	f.pool(fmt.Sprintf(pool, `"cad":{}`))
+	f.returned(f.take("p", "cad", "ann", `,"count":3`).want(201)).want(200)
+	change(`"cad":{},"sim":{}`)
+	f.returned(f.take("p", "sim", "ann", `,"count":5`).want(201)).want(200)
+	f.take("p", "sim", "ann", `,"count":6`).want(409)
+	change(`"cad":{}`)
+	change(`"cad":{}`)
+	f.take("p", "cad", "ann", "").want(201)
+	var got []string
+	for _, h := range into[apiv1.Usage](f.get("/v1/pools/p/usage").want(200)).Hours {
+		got = append(got, fmt.Sprint(h.HighWater, len(h.Denials)))
+	}
+	if want := []string{"3 0", "5 1", "0 0", "1 0"}; !slices.Equal(got, want) {
+		t.Errorf("peaks and denials are %q instead of %q", got, want)
+	}
+}
+
+// `licet audit export --from` begins with this question.
+func TestATimeIsFoundWithoutAWalk(t *testing.T) {
+	f := newFixture(t)
+	for range 50 {
+		f.node.now = f.node.now.Add(time.Second)
+		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Expire{Expire: new(fsmpb.Expire)}}}, 1000)...)
+	}
+	page := f.audit("?limit=1&from=" + f.node.now.UTC().Format(time.RFC3339))
+	if read := f.node.rowsRead.Load(); page.Rows[0].Seq != page.Last-999 || read > 2*trail.Block {
+		t.Errorf("row %d of %d was found by reading %d", page.Rows[0].Seq, page.Last, read)
+	}
+}
+
+func TestDirectoriesFindAnAddressWithoutAWalk(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	f.scim("POST", "/Users", fmt.Sprintf(entraUser, "zoe")).want(201)
+	for filter, want := range map[string]int{`emails[type eq "work"].value eq "ZOE@acme.example"`: 1, `externalId eq "none"`: 0, `displayName eq "Zoe Z"`: 3} {
+		if got := api.AccountsExamined(t, f.node.view(), 2, "primary", filter); got != want {
+			t.Errorf("%s: %d accounts were read instead of %d", filter, got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -50,7 +51,7 @@ func (s *service) hours(q *query) (from, to int64) {
 	case from > to:
 		q.fault("from", "from: it is after to")
 	case to-from > maxUsage:
-		q.fault("from", fmt.Sprintf("from: %d hours are more than %d", to-from, maxUsage))
+		q.fault("from", fmt.Sprintf("from: %d hours are more than %d; a report of usage covers longer times", to-from, maxUsage))
 	}
 	return from, to
 }
@@ -64,52 +65,51 @@ func productOf(p fsm.PoolStatus, name string) *fsmpb.PoolProduct {
 	return nil
 }
 
-// usageOf fills in the hours that have no row: until the next row, use was what that row opens
+// usageOf fills in the hours that have no row: until a product's next row, its use was what that row opens
 // with, and after the last one it is what it is now.
 func usageOf(v *fsm.View, pool fsm.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
-	hours := make([]apiv1.UsageHour, 0, max(0, to-from))
-	of, rest := product, map[int64][]*fsm.Usage{}
-	if product == "" {
-		// Denials have rows of the product that was asked for, or of the pool if it has no such product.
-		others := make([]string, 0, len(pool.Products))
-		for _, x := range pool.Products {
-			others = append(others, x.Name)
-		}
-		if len(others) == 1 {
-			// The only product's use is that of the pool.
-			of, others[0] = others[0], ""
-		}
-		for _, name := range others {
-			for _, row := range v.Usage(pool.Name, name, from, to, maxUsage+1) {
-				rest[row.Hour] = append(rest[row.Hour], row)
-			}
-		}
+	hours := make([]apiv1.UsageHour, max(0, to-from))
+	for i := range hours {
+		hours[i] = apiv1.UsageHour{Hour: time.UnixMilli((from + int64(i)) * hourMs).UTC(), Denials: map[string]uint64{}}
 	}
-	rows := v.Usage(pool.Name, of, from, 1<<40, maxUsage+1)
-	for h := from; h < to; h++ {
-		out := apiv1.UsageHour{Hour: time.UnixMilli(h * hourMs).UTC(), HighWater: usedNow(pool, of), Denials: map[string]uint64{}}
-		if len(rows) > 0 {
-			out.HighWater = rows[0].Open
+	products := []string{product}
+	if product == "" {
+		// The pool has rows of its own only while it has several products, and it may have had others.
+		products = v.ProductsWithUsage(pool.Name)
+		for _, x := range pool.Use.Products {
+			products = append(products, x.Name)
 		}
-		counted := rest[h]
-		if len(rows) > 0 && rows[0].Hour == h {
-			out.HighWater = rows[0].HighWater
-			counted, rows = append(counted, rows[0]), rows[1:]
-		}
-		for _, row := range counted {
-			for _, q := range row.Denials {
-				out.Denials[q.Name] += q.N
+		products = slices.Compact(slices.Sorted(slices.Values(products)))
+	}
+	open := make([]uint64, len(hours))
+	for _, name := range products {
+		rows, now := v.Usage(pool.Name, name, from, 1<<40, maxUsage+1), usedNow(pool, name)
+		for i := range hours {
+			x, used := &hours[i], now
+			if len(rows) > 0 {
+				used = rows[0].Open
+			}
+			if name != "" {
+				open[i] += used
+			}
+			x.HighWater = max(x.HighWater, open[i])
+			if len(rows) > 0 && rows[0].Hour == from+int64(i) {
+				addUsage(x, rows[0])
+				rows = rows[1:]
 			}
 		}
-		hours = append(hours, out)
 	}
 	return hours
 }
 
-func usedNow(pool fsm.PoolStatus, product string) uint64 {
-	if product == "" {
-		return pool.Use.Used
+func addUsage(x *apiv1.UsageHour, row *fsm.Usage) {
+	x.HighWater = max(x.HighWater, row.HighWater)
+	for _, q := range row.Denials {
+		x.Denials[q.Name] += q.N
 	}
+}
+
+func usedNow(pool fsm.PoolStatus, product string) uint64 {
 	for _, x := range pool.Use.Products {
 		if x.Name == product {
 			return x.Used

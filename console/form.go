@@ -123,7 +123,7 @@ func (v *visit) receive(f *form) error {
 	var long *http.MaxBytesError
 	switch {
 	case errors.As(err, &long):
-		return refuse(http.StatusRequestEntityTooLarge, "This is too long for this form. Check that it is the right file or text.")
+		return refuse(http.StatusRequestEntityTooLarge, "This is too long for this form, which takes %d KB. Check that it is the right file or text.", cmp.Or(f.most, maxFile)>>10)
 	case err != nil && !errors.Is(err, http.ErrNotMultipart):
 		return refuse(http.StatusBadRequest, "The form did not arrive completely. Send it again.")
 	}

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"net/url"
@@ -124,14 +125,24 @@ func TestSize(t *testing.T) {
 		fmt.Printf("| %s | %.1f ms | %.1f ms | %.1f |\n", q.name, ms[0][5], ms[1][5], ms[1][5]/ms[0][5])
 	}
 	for _, line := range []string{"report usage", "report usage --by hour", "person show user-7@acme.example"} {
-		command, began := large.command(line), time.Now()
+		before, command, began := large.peak(), large.command(line), time.Now()
 		_ = command.Run() // the exit code is printed
-		fmt.Printf("%s, of the month: exit code %d after %.1f s, %d MB\n", line, command.ProcessState.ExitCode(), time.Since(began).Seconds(), command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss>>10)
+		fmt.Printf("%s, of the month: exit code %d after %.1f s; the command takes %d MiB, and the node %d MiB at most, after %d MiB before\n",
+			line, command.ProcessState.ExitCode(), time.Since(began).Seconds(), command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss>>10, large.peak(), before)
 	}
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", large.nodes[0].cmd.Process.Pid))
-	fmt.Printf("the node's peak: %s\n", regexp.MustCompile(`VmHWM.*`).Find(status))
 	large.besideLongWork()
 	large.wholeSite()
+}
+
+// peak is the most memory that the node has had since the last call, in MiB.
+func (c company) peak() int {
+	dir := fmt.Sprint("/proc/", c.nodes[0].cmd.Process.Pid)
+	status, err := os.ReadFile(dir + "/status")
+	if err = errors.Join(err, os.WriteFile(dir+"/clear_refs", []byte("5"), 0o600)); err != nil {
+		c.t.Fatal(err)
+	}
+	kib, _ := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]))
+	return kib >> 10
 }
 
 // besideLongWork times 100 checkouts a second, each from when it was due.

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/binary"
+	"math"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -152,6 +153,21 @@ func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {
 		return len(rows) < limit
 	})
 	return rows
+}
+
+// ProductsWithUsage are those of which a pool has rows; the pool as a whole is the empty name.
+func (v *View) ProductsWithUsage(pool string) (products []string) {
+	for from := usageKey(pool, "", 0); ; {
+		var next *Usage
+		v.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
+			next = row
+			return false
+		})
+		if next == nil || next.Pool != pool {
+			return products
+		}
+		products, from = append(products, next.Product), usageKey(pool, next.Product, math.MaxInt64)
+	}
 }
 
 // UsageFrom is the first hour of which no row was dropped. Before it, a missing row does not mean that nothing happened.

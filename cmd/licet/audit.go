@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,6 +21,7 @@ func auditCommand(streams Streams) *cli.Command {
 				&cli.StringFlag{Name: "limit", Usage: "show at most `N` rows, 1 to 1000"},
 				&cli.StringFlag{Name: "after", Usage: "only rows after row `N`"},
 				&cli.StringFlag{Name: "before", Usage: "only rows before row `N`"},
+				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"},
 				&cli.StringFlag{Name: "actor", Usage: "only writes of `ACTOR`"},
 				&cli.StringFlag{Name: "kind", Usage: "only writes of `KIND`, such as create_instance"},
 				&cli.StringFlag{Name: "outcome", Usage: "only writes with `OUTCOME`: ok, or a code such as contract_exhausted"},
@@ -36,7 +39,28 @@ func auditCommand(streams Streams) *cli.Command {
 }
 
 func auditList(s *session) error {
-	page := client.AuditPage{Actor: s.String("actor"), Kind: s.String("kind"), Outcome: s.String("outcome"), RequestID: s.String("request-id")}
+	wanted, err := s.auditPage()
+	if err != nil {
+		return err
+	}
+	a, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		return c.SearchAudit(s.context(), wanted, o...)
+	})
+	if err != nil {
+		return err
+	}
+	if err := printAnswer(s, a, func(p *page, x apiv1.AuditList) {
+		showAuditList(p, x)
+		s.caveats(p, missingRows(a)...)
+	}); err != nil {
+		return err
+	}
+	auditNotes(s, a, wanted)
+	return nil
+}
+
+func (s *session) auditPage() (page client.AuditPage, err error) {
+	page = client.AuditPage{Actor: s.String("actor"), Kind: s.String("kind"), Outcome: s.String("outcome"), RequestID: s.String("request-id")}
 	numbers := map[string]func(uint64){
 		"limit":  func(n uint64) { page.Limit = int(min(n, 1<<30)) },
 		"after":  func(n uint64) { page.After = &n },
@@ -52,40 +76,41 @@ func auditList(s *session) error {
 		}
 		n, err := whole(s.String(flag), least, maxExact)
 		if err != nil {
-			return s.usagef("--%s: %v", flag, err)
+			return page, s.usagef("--%s: %v", flag, err)
 		}
 		numbers[flag](n)
 	}
 	for _, flag := range []string{"actor", "kind", "outcome", "request-id"} {
 		if s.IsSet(flag) && s.String(flag) == "" {
-			return s.usagef("--%s is empty", flag)
+			return page, s.usagef("--%s is empty", flag)
 		}
 	}
-	a, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		return c.SearchAudit(s.context(), page, o...)
-	})
-	if err != nil {
-		return err
+	if s.IsSet("from") {
+		page.From, err = s.timeOf("from", false)
 	}
-	if err := printAnswer(s, a, showAuditList); err != nil {
-		return err
-	}
-	auditNotes(s, a)
-	return nil
+	return page, err
 }
 
-// auditNotes says where rows came from, and which were not to be had.
-func auditNotes(s *session, a *client.Answer[apiv1.AuditList]) {
+func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
+	for _, m := range a.Value.Missing {
+		notes = append(notes, fmt.Sprintf("node %s does not have the rows %d to %d; unless they were deleted for their age, another node may", a.Node, m.From, m.To))
+	}
+	return notes
+}
+
+// auditNotes says where rows came from, and how to see more.
+func auditNotes(s *session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
+	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
+		s.note("no row fits; `licet audit list` shows how kinds and outcomes are spelled")
+	}
 	if len(a.Value.Rows) > 0 && a.Value.Rows[0].Source == apiv1.AuditSourceFile {
 		s.note("rows before %d come from the files of node %s", a.Value.Oldest, a.Node)
 	}
-	for _, m := range a.Value.Missing {
-		s.note("node %s does not have the rows %d to %d; ask the others", a.Node, m.From, m.To)
-	}
-	if a.Value.Previous > 0 && !s.IsSet("after") {
+	forward := s.IsSet("after") || s.IsSet("from")
+	if a.Value.Previous > 0 && !forward {
 		s.note("--before %d shows older rows", a.Value.Previous)
 	}
-	if a.Value.Next > 0 && s.IsSet("after") {
+	if a.Value.Next > 0 && forward {
 		s.note("--after %d shows newer rows", a.Value.Next)
 	}
 }
@@ -129,7 +154,8 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 		return 0, err
 	}
 	if len(a.Value.Rows) == 0 {
-		return 0, failf(exitNotFound, "Ask the other nodes. Each has its own files with old rows.", "node %s knows no write with request id %s", a.Node, id)
+		said := append([]string{fmt.Sprintf("node %s knows no write with request id %s", a.Node, id)}, missingRows(a)...)
+		return 0, failf(exitNotFound, "Ask the other nodes. Each has its own files with old rows.", "%s", strings.Join(said, "; "))
 	}
 	return a.Value.Rows[0].Seq, nil
 }

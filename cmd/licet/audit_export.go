@@ -41,9 +41,12 @@ type export struct {
 	lines    trail.Copy
 	from, to time.Time
 	buffer   []byte
-	// first and last are the rows that were written, skipped is whether rows that are no longer there were asked for.
+	// first and last are the rows that were written.
 	first, last uint64
-	err         error
+	// missing is how many of the rows asked for are not there; completeFrom is the time after the last of them.
+	missing      uint64
+	completeFrom time.Time
+	err          error
 }
 
 // row takes a row, and says whether those behind it are wanted.
@@ -52,6 +55,9 @@ func (e *export) row(w *fsm.Write, before *trail.Hash) (more bool) {
 	if at.Before(e.from) {
 		e.lines.Next = w.Seq + 1
 		return true
+	}
+	if next := max(e.lines.Next, 1); w.Seq > next {
+		e.missing, e.completeFrom = e.missing+w.Seq-next, at
 	}
 	if !e.to.IsZero() && !at.Before(e.to) {
 		return false
@@ -109,12 +115,21 @@ func auditExport(s *session) error {
 		return failf(exitInternal, "", "the files can't be read: %v", pathError(err))
 	case err != nil:
 		return err
-	case e.first == 0:
+	}
+	e.tell(s)
+	return nil
+}
+
+// tell says what was exported, and what could not be.
+func (e *export) tell(s *session) {
+	if e.first == 0 {
 		s.note("there are no such rows")
-	default:
+	} else {
 		s.note("rows %d to %d were exported", e.first, e.last)
 	}
-	return nil
+	if e.missing > 0 {
+		s.note("%d rows from before %s are missing; unless they were deleted for their age, another node may have them", e.missing, when(e.completeFrom))
+	}
 }
 
 func (s *session) newExport() (e *export, after uint64, err error) {

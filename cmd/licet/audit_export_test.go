@@ -90,6 +90,9 @@ func TestAuditExport(t *testing.T) {
 		if strings.Join(seqs, " ") != c.seqs {
 			t.Errorf("%s: rows %v", c.args, seqs)
 		}
+		if strings.Contains(got.err, "1 rows from before 1970-01-05T00:00:00Z are missing") != strings.Contains(string(text), `"gap"`) {
+			t.Errorf("%s: %s", c.args, got.err)
+		}
 		want := exitOK
 		if strings.Contains(string(text), `"gap"`) {
 			want = exitNotFound

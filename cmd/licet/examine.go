@@ -82,10 +82,10 @@ func (f *findings) readiness(v *apiv1.NodeStatus) {
 
 func replaceIt(id string) string { return "Run `licet cluster replace " + id + "`." }
 
-// turnedAway is why nodes that answer tell nothing: they do not take the token. It is nil unless all do so.
+// turnedAway is why nodes that answer tell nothing: they do not take the token, or are overloaded. It is nil unless all do so.
 func turnedAway(nodes []seen) (refusal *failure) {
 	for _, x := range nodes {
-		if code := client.CodeOf(x.err); code != apiv1.CodeUnauthorized && code != apiv1.CodeForbidden {
+		if code := client.CodeOf(x.err); code != apiv1.CodeUnauthorized && code != apiv1.CodeForbidden && code != apiv1.CodeOverloaded {
 			return nil
 		}
 		refusal, _ = asFailure(x.err)

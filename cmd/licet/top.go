@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -134,6 +135,7 @@ func (o *overview) show(p *page) {
 		o.showMembers(p)
 	}
 	var rows [][]string
+	var kept *time.Time
 	for i, x := range o.Pools {
 		peak, denied := "", ""
 		if hours := o.Usage[i].Hours; hours != nil {
@@ -145,6 +147,7 @@ func (o *overview) show(p *page) {
 				}
 			}
 			peak, denied = number(most), number(denials)
+			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
 		}
 		rows = append(rows, []string{
 			x.Definition.Name, fmt.Sprintf("%d %%", fullness(x)), number(x.Use.Used), number(x.Definition.Size), peak, number(x.Use.Waiting), denied, string(x.State),
@@ -153,6 +156,9 @@ func (o *overview) show(p *page) {
 	if len(rows) > 0 {
 		p.line("")
 		p.table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE"}, rows)
+	}
+	if kept != nil {
+		p.line("PEAK and DENIED begin at %s: the cluster has dropped earlier hours.", when(*kept))
 	}
 	if len(o.Tickets) > 0 {
 		p.line("")
