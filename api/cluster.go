@@ -102,6 +102,7 @@ func (s *service) createJoinToken(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.noteAccess(c, fsm.AccessJoin, node)
 	return ok(apiv1.JoinToken{Node: node, Token: token, Expires: expires}), nil
 }
 

@@ -6678,6 +6678,7 @@ components:
       properties:
         records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
         backups: {type: array, items: {$ref: "#/components/schemas/TakenBackup"}, description: "Those that were taken before, and may hold the name."}
+        other_names: {type: array, items: {type: string}, description: "Further logins and addresses in the person's accounts. They are not forgotten.", x-go-type-skip-optional-pointer: true}
       example: {records: 2, backups: []}
     TokenCreation:
       type: object

@@ -23,11 +23,12 @@ func (s *service) forgetPerson(c *call) (*answer, error) {
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
+	others := s.Node.View().OtherNames(names.Spellings(name))
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: &fsmpb.ForgetPerson{Marks: fsm.Marks(names.Spellings(name))}}})
 	if err != nil {
 		return nil, err
 	}
-	out := apiv1.PersonForgotten{Records: o.GetForgotten().GetRecords(), Backups: []apiv1.TakenBackup{}}
+	out := apiv1.PersonForgotten{Records: o.GetForgotten().GetRecords(), Backups: []apiv1.TakenBackup{}, OtherNames: others}
 	for _, x := range s.after(c, o).BackupsBefore(o.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{Time: time.UnixMilli(x.WallMs).UTC(), Actor: x.Actor, Node: x.Node})
 	}
@@ -46,7 +47,9 @@ func (s *service) showPerson(c *call) (*answer, error) {
 	}
 	return s.reading(c, v, "application/json", func(r *reading) {
 		s.noteAccess(c, fsm.AccessPerson, "")
-		f := &personFile{reading: r, person: fsm.EraserOf(names.Spellings(name)), spellings: names.Spellings(name), own: map[matter]bool{}}
+		spellings := names.Spellings(name)
+		spellings = append(spellings, v.OtherNames(spellings)...)
+		f := &personFile{reading: r, person: fsm.EraserOf(spellings), spellings: spellings, own: map[matter]bool{}}
 		f.text(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), s.Node.Wall().UTC().Format(time.RFC3339)))
 		f.line(names.Person(name))
 		f.begin(`,"stored":[`)

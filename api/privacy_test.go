@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -97,5 +98,21 @@ func TestRefusalsOfSharesAndPeople(t *testing.T) {
 		if a := f.do(request{method: x.method, path: x.path, body: x.body}); a.code() != x.want {
 			t.Errorf("%+v: %s", x, a.body)
 		}
+	}
+}
+
+// R4: a directory gives people a login and an address.
+func TestPersonWithTwoNames(t *testing.T) {
+	f, _ := newAccountFixture(t)
+	f.scim("POST", "/Users", fmt.Sprintf(entraUser, "z7")).want(201)
+	for _, name := range []string{"z7", "zoe@acme.example"} {
+		file := string(f.send("POST", "/v1/people/search", apiv1.PersonName{Name: name}).want(200).body)
+		if !strings.Contains(file, `"name":"z7"`) || !strings.Contains(file, "create_account") || strings.Contains(file, "somebody else") {
+			t.Errorf("%s: %s", name, file)
+		}
+	}
+	forgotten := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "zoe@acme.example"}).want(200))
+	if !slices.Equal(forgotten.OtherNames, []string{"z7"}) {
+		t.Errorf("%+v", forgotten)
 	}
 }

@@ -16,6 +16,7 @@ const (
 	AccessKey      = "license_key"
 	AccessNames    = "report_names"
 	AccessPerson   = "person"
+	AccessJoin     = "join_token"
 )
 
 // MaxBackups is of how many backups the state knows.

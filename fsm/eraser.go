@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -193,14 +194,14 @@ func (e *Eraser) HideOthers(m proto.Message) {
 
 // prose puts an asterisk in place of each name, so that no text grows beyond its bound.
 func (e *Eraser) prose(text string, row uint64) string {
-	const apart = " ,;:!?()<>[]\"'/="
+	const apart = " ,;:!?()<>[]{}\"'`/=*#|&«»“”„‘’\u00a0\u202f"
 	for from := 0; from < len(text); from++ {
-		if from > 0 && strings.IndexByte(apart, text[from-1]) < 0 {
+		if before, _ := utf8.DecodeLastRuneInString(text[:from]); from > 0 && before != '@' && !strings.ContainsRune(apart, before) {
 			continue
 		}
 		for to := min(len(text), from+MaxLine); to > from; to-- {
-			rest := strings.TrimLeft(text[to:], ".")
-			if (rest == "" || strings.IndexByte(apart, rest[0]) >= 0) && e.forgot(text[from:to]) > row {
+			after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[to:], "."))
+			if (size == 0 || strings.ContainsRune(apart, after)) && e.forgot(text[from:to]) > row {
 				text = text[:from] + "*" + text[to:]
 				break
 			}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -56,6 +57,36 @@ func (v *View) About(person *Eraser) []proto.Message {
 	f.endSeats()
 	f.run()
 	return f.found
+}
+
+// OtherNames are the further logins and addresses in the accounts that have a name, sorted. An address that several
+// accounts of an instance share is nobody's own.
+func (v *View) OtherNames(spellings []string) (others []string) {
+	for _, i := range v.instances.rows.Values() {
+		for _, name := range spellings {
+			named, _ := v.accounts.get(accountKey(i.Serial, name))
+			if a := cmp.Or(named, v.onlyOneWith(i.Serial, name)); a != nil {
+				others = append(others, lower(a.Name))
+				for _, email := range a.Profile.GetEmails() {
+					if v.onlyOneWith(i.Serial, email.Value) == a {
+						others = append(others, lower(email.Value))
+					}
+				}
+			}
+		}
+	}
+	slices.Sort(others)
+	return slices.DeleteFunc(slices.Compact(others), func(name string) bool { return slices.Contains(spellings, name) })
+}
+
+func (v *View) onlyOneWith(serial uint64, email string) (only *Account) {
+	for a := range v.FindAccounts(serial, WithEmail, email, 0) {
+		if only != nil {
+			return nil
+		}
+		only = a
+	}
+	return only
 }
 
 // forgetAgain keeps a restored backup from bringing back the people who were forgotten after its last row.
@@ -137,10 +168,14 @@ func (f *forgetting) inAccounts() {
 				f.dropCounts(i, countsOf(a))
 				f.freed(i, a.Area)
 			}
-		case a.Profile != nil:
-			erase(f, &fsmpb.AccountRecord{Serial: a.Serial, Name: a.Name, Profile: a.Profile}, func(r *fsmpb.AccountRecord) {
+		case a.Profile != nil || a.fixedID != "":
+			erase(f, a.proto(), func(r *fsmpb.AccountRecord) {
 				next := edit(a)
-				next.Profile = r.Profile
+				if next.Profile = r.Profile; r.Id != a.fixedID {
+					// The id was made of a former name. No other id has a dot.
+					next.fixedID = fmt.Sprintf("%d.%d", f.names.last, len(f.found))
+				}
+				f.dropAccount(a)
 				f.setAccount(next)
 			})
 		}

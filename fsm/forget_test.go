@@ -78,10 +78,29 @@ func TestForgetInSteps(t *testing.T) {
 	}
 }
 
+// R4: the id by which a directory knows an account has its first name, in base64.
+func TestForgetAFormerName(t *testing.T) {
+	r := themis(t)
+	r.must(personBody(1, "maiden.name"))
+	was, _ := r.s.View().Account(1, "maiden.name")
+	r.must(&fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{Serial: 1, Name: "maiden.name", NewName: "married", KeepId: true}}})
+	r.must(forgetBody("maiden.name"))
+	r.finishErasure()
+	if bytes.Contains(snapshotBytes(t, r.s.View()), []byte(was.DirectoryID())) {
+		t.Error("the state has the id")
+	}
+	is, _ := r.s.View().Account(1, "married")
+	if found, _ := r.s.View().AccountByID(1, is.DirectoryID()); found != is {
+		t.Errorf("id %s leads to %v", is.DirectoryID(), found)
+	}
+	checkRestored(t, r.s)
+}
+
 // R4: a name is a whole word.
 func TestErasedProse(t *testing.T) {
 	for text, want := range map[string]string{
 		"ask Ann.": "ask *.", "<ann>, (Ann Lee)": "<*>, (*)", "joann, ann-marie, ann.lee, ann@x": "joann, ann-marie, ann.lee, ann@x",
+		"@ann, {ann}, *ann*, «\u00a0ann\u00a0», éann, anné": "@*, {*}, ***, «\u00a0*\u00a0», éann, anné",
 	} {
 		if got := EraserOf([]string{"ann", "ann lee"}).prose(text, 0); got != want {
 			t.Errorf("%q: %q", text, got)

@@ -279,7 +279,7 @@ func (v *View) CoversPool(p Principal, name string) bool {
 
 func (v *View) judgeSite(p Principal, t target) (Verdict, string) {
 	switch {
-	case t.relabels:
+	case t.relabels, t.fresh && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site):
 		return Denied, "a site is given and taken by operators"
 	case t.rejects:
 		return Denied, "it may withdraw a request, but not reject it"
@@ -297,6 +297,11 @@ func (v *View) judgeSite(p Principal, t target) (Verdict, string) {
 		return Granted, ""
 	}
 	return sited(seen && ok, t.held, v.CoversPool(p, pool))
+}
+
+func (v *View) hasOtherSite(pool, site string) bool {
+	x, ok := v.pools.get(pool)
+	return ok && x.Site != site
 }
 
 func sited(seen, held, own bool) (Verdict, string) {

@@ -256,7 +256,7 @@ var meanings = map[Code]meaning{
 
 	Forbidden:           {403, "The role {role} may not do this ({reason}).", "Ask an operator for a token that may: `licet token create`. `licet token self` says what this one may do."},
 	AlreadyBootstrapped: {409, "The first operator's token was made before: there are {operators} without an expiry.", "Make further ones with `licet token create`. If all are lost, do it with the token of a node's auth.operator_token_file."},
-	TokenNotFound:       {404, "There is no token {token}; it may have been revoked.", "`licet token list` shows the tokens."},
+	TokenNotFound:       {404, "There is no token {token}; it may have been revoked.", "`licet token list` shows the tokens, and with --revoked those that are revoked."},
 	TokenExpired:        {409, "A token that ends at {expiry} would have ended already.", "Give it a later expiry."},
 	TokenLimitReached:   {409, "There are {max} tokens, which is the maximum.", "Revoke those that nobody uses any more: `licet token list` shows the last uses."},
 	LastOperator:        {409, "Token {token} ({name}) is the last one of an operator that does not expire.", "Make another one first: `licet token create --role operator`."},

@@ -85,33 +85,40 @@ func (t *tables) Shares(contract string) (list []*Share) {
 	return list
 }
 
-// Taken is what the site's instances and pools have of a share.
+// Taken is what the site's instances and pools have of a share. Accounts and seats beyond an allocation or a size
+// count: a site could otherwise fill a pool, make it smaller, and open the next one.
 func (t *tables) Taken(x *Share) (areas, products Quantities) {
 	t.byContract.keys.Ascend(contractInstance{contract: x.Contract}, func(k contractInstance) bool {
 		i, _ := t.instances.get(k.serial)
-		areas = areas.plus(x.ofInstance(i))
+		areas = areas.plus(t.takenByInstance(x, i))
 		return k.contract == x.Contract
 	})
 	for _, p := range t.contractPools(x.Contract) {
-		products = products.plus(x.ofPool(p))
+		products = products.plus(t.takenByPool(x, p))
 	}
 	return areas, products
 }
 
-func (x *Share) ofInstance(i *Instance) Quantities {
+func (t *tables) takenByInstance(x *Share, i *Instance) Quantities {
 	if i == nil || i.Contract != x.Contract || i.Site != x.Site {
 		return nil
 	}
-	return i.Allocation
+	accounts, _ := t.counted.Get(i.Serial)
+	return i.Allocation.plus(accounts.active.above(i.Allocation))
 }
 
-// ofPool counts all that a pool can have out, also a shared one, which promises nothing.
-func (x *Share) ofPool(p *Pool) (q Quantities) {
+// takenByPool counts all that a pool can have out, also a shared one, which promises nothing.
+func (t *tables) takenByPool(x *Share, p *Pool) (q Quantities) {
 	if p == nil || p.Contract != x.Contract || p.Site != x.Site {
 		return nil
 	}
 	for _, product := range p.Products {
 		q = append(q, Quantity{product.Name, min(p.Size, cmp.Or(product.Cap, p.Size))})
+	}
+	if now, ok := t.pools.get(p.Name); ok {
+		for _, u := range t.use(now).products {
+			q = q.plus(Quantities{{u.product, u.used}}.above(q))
+		}
 	}
 	return q
 }
@@ -126,26 +133,17 @@ func (t *tables) instanceShare(old, next *Instance) *fsmpb.Refusal {
 		return nil
 	}
 	taken, _ := t.Taken(x)
-	return x.refuse(x.Areas, taken, next.Allocation.above(x.ofInstance(old)))
+	return x.refuse(x.Areas, taken, t.takenByInstance(x, next).above(t.takenByInstance(x, old)))
 }
 
-// poolShare is instanceShare for a pool. Seats that are out beyond a pool's size count: a site could otherwise fill a
-// pool, make it smaller, and open the next one.
+// poolShare is instanceShare for a pool.
 func (t *tables) poolShare(old, next *Pool) *fsmpb.Refusal {
 	x, ok := t.shares.get(nameKey(next.Contract, next.Site))
 	if !ok {
 		return nil
 	}
 	_, taken := t.Taken(x)
-	for _, p := range t.contractPools(x.Contract) {
-		if p.Site != x.Site || p.Name == next.Name {
-			continue
-		}
-		for _, u := range t.use(p).products {
-			taken = taken.plus(Quantities{{u.product, u.used}}.above(x.ofPool(p)))
-		}
-	}
-	return x.refuse(x.Products, taken, x.ofPool(next).above(x.ofPool(old)))
+	return x.refuse(x.Products, taken, t.takenByPool(x, next).above(t.takenByPool(x, old)))
 }
 
 func (x *Share) refuse(most, taken, more Quantities) *fsmpb.Refusal {

@@ -2187,6 +2187,9 @@ type PersonForgotten struct {
 	// Backups Those that were taken before, and may hold the name.
 	Backups []TakenBackup `json:"backups"`
 
+	// OtherNames Further logins and addresses in the person's accounts. They are not forgotten.
+	OtherNames []string `json:"other_names,omitempty"`
+
 	// Records How many records of the state named the person.
 	Records uint64 `json:"records"`
 }

@@ -71,12 +71,16 @@ func contractShow(s *session) error {
 	return printAnswer(s, a, showContract)
 }
 
-func contractList(s *session) error {
-	all, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
+func (s *session) allContracts() (*client.Answer[apiv1.ContractList], error) {
+	return read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
 		return pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
 			return c.Contracts(s.context(), client.ContractPage{After: after}, o...)
 		}, func(l *apiv1.ContractList) string { return l.Next })
 	})
+}
+
+func contractList(s *session) error {
+	all, err := s.allContracts()
 	if err != nil {
 		return err
 	}

@@ -69,6 +69,12 @@ func personForget(s *session) error {
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.PersonForgotten) {
 		p.fields("forgotten", s.args[0], "records", number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		if len(x.OtherNames) > 0 {
+			p.line("\nThe person's accounts have further names. Forget each of them, too: %s", clean(strings.Join(x.OtherNames, ", ")))
+		}
+		if x.Records == 0 {
+			p.line("\nNo account, list or token had this name. If you expected one, check the spelling.")
+		}
 		p.line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
 		var rows [][]string
 		for _, b := range x.Backups {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,6 +59,7 @@ func tokenCommand(streams Streams) *cli.Command {
 			flags: writeFlags(
 				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
 				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"}),
+			about: "What the token holds stays. What it took while it had no limit at all does not count.",
 		}.command(streams),
 		verb{
 			name: "revoke", usage: "revoke a token", args: []string{"TOKEN"}, flags: writeFlags(), run: tokenRevoke,
@@ -113,7 +115,18 @@ func tokenCreate(s *session) error {
 	if err == nil && a.Value.Expires != nil && (wanted.Expires == nil || wanted.Expires.Sub(*a.Value.Expires) > time.Second) {
 		s.note("the token expires at %s, together with the one that made it", when(*a.Value.Expires))
 	}
+	if err == nil && scope.Customer != "" {
+		s.noteUnknownCustomer(scope.Customer)
+	}
 	return s.printToken(a, err)
+}
+
+// noteUnknownCustomer refuses nothing: the contract may be loaded later.
+func (s *session) noteUnknownCustomer(name string) {
+	all, err := s.allContracts()
+	if err == nil && !slices.ContainsFunc(all.Value.Contracts, func(c apiv1.Contract) bool { return c.Customer == name }) {
+		s.note("no contract is for %q, so the token reaches nothing yet; `licet contract list` shows the customers", name)
+	}
 }
 
 // printToken shows a token that was made: its secret once, in a file if --out is set.
@@ -319,7 +332,7 @@ func (s *session) showMade(p *page, x apiv1.Token) {
 	}
 	var all apiv1.AuditList
 	actor := "token-" + number(x.ID)
-	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool"} {
+	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool", "put_share", "note_access"} {
 		a, err := read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 			return c.SearchAudit(s.context(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
 		})
@@ -330,7 +343,7 @@ func (s *session) showMade(p *page, x apiv1.Token) {
 		all.Rows = append(all.Rows, a.Value.Rows...)
 	}
 	if len(all.Rows) > 0 {
-		p.line("\nWhat it made, up to 100 of each kind (`licet audit list --actor %s` shows all that it did):", actor)
+		p.line("\nWhat it made or took, up to 100 of each kind (`licet audit list --actor %s` shows all that it did):", actor)
 		showAuditList(p, all)
 	}
 }
