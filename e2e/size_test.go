@@ -86,7 +86,8 @@ var questions = []struct {
 	ask  func(c company)
 }{
 	{"`report usage` of the last hour, while people wait", func(c company) {
-		c.request("GET", "/v1/reports/usage?by=hour&from="+c.ago(time.Hour), "", 2000*c.times**longer)
+		// The rows of two days: the filled node's last save can be that old.
+		c.request("GET", "/v1/reports/usage?by=hour&from="+c.ago(time.Hour), "", 3500*c.times**longer)
 	}},
 	{"`audit export` of five minutes", func(c company) { c.licet("audit export --from " + c.ago(5*time.Minute)) }},
 	{"an old request id", func(c company) { c.request("GET", "/v1/audit?request_id=fill-2000", "", 3000) }},

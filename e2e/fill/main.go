@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/trail"
 	"github.com/licet/licet/transport"
 )
 
@@ -149,8 +151,20 @@ func (f *filler) live() {
 			f.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: ask(hour*pairs+i, i, "cad", ""), Holder: holder}}})
 		})
 		if hour == (days-1)*24 {
-			// A node saves the seats each day, but looks only once a second.
-			<-time.After(3 * time.Second)
+			f.awaitSave()
 		}
+	}
+}
+
+// awaitSave returns when the seats were saved within the last day. A node looks only once a second, which is days here.
+func (f *filler) awaitSave() {
+	v := f.node.View()
+	dir, err := f.node.History(context.Background(), v)
+	if err != nil {
+		log.Fatal(err)
+	}
+	recent := func(x trail.Save) bool { return v.Clock().WallMs-x.WallMs < (24 * time.Hour).Milliseconds() }
+	for !slices.ContainsFunc(trail.Saves(dir), recent) {
+		<-time.After(100 * time.Millisecond)
 	}
 }
