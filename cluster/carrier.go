@@ -45,6 +45,9 @@ type carrierOptions struct {
 	stopped <-chan struct{}
 	// term is Raft's current term.
 	term func() uint64
+	// applied is the last entry that Raft has applied; logs is its log.
+	applied func() uint64
+	logs    raft.LogStore
 	// to is what is dialled for a member. Raft keeps connections by that, so it must name the member: otherwise a node that gave its
 	// address to another would go on answering in the other's place, and count twice.
 	to func(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress
@@ -66,6 +69,11 @@ func (c carrier) receive() {
 			switch args := message.Command.(type) {
 			case *raft.AppendEntriesRequest:
 				c.told.Store(&told{args.Term, args.PrevLogEntry, args.PrevLogEntry + uint64(len(args.Entries)), args.LeaderCommitIndex, time.Now()})
+				c.skipApplied(args)
+			case *raft.InstallSnapshotRequest:
+				if c.answerApplied(message, args) {
+					continue
+				}
 			case *raft.RequestVoteRequest:
 				args.ID = c.candidate(args.ID)
 			case *raft.RequestPreVoteRequest:

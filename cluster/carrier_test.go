@@ -37,8 +37,8 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	var node Node
-	carrier := newCarrier(tcp, carrierOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm, plainAddress})
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
+	carrier := newCarrier(tcp, carrierOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm, node.appliedByRaft, logs, plainAddress})
 	r, err := raft.NewRaft(c, nowhere{}, logs, logs, raft.NewInmemSnapshotStore(), carrier)
 	if err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raf
 	t.Helper()
 	var node Node
 	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
-	carrier := newCarrier(wire, carrierOptions{candidate: node.candidate, term: node.currentTerm, to: plainAddress})
+	carrier := newCarrier(wire, carrierOptions{candidate: node.candidate, term: node.currentTerm, applied: node.appliedByRaft, logs: disk, to: plainAddress})
 	snapshots := raft.NewInmemSnapshotStore()
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour

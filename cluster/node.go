@@ -273,7 +273,7 @@ func (n *Node) openRaft() error {
 		Stream:  wary{n.stream, n.hears},
 		MaxPool: 3, Timeout: raftTimeout, Logger: log, MsgpackUseNewTimeFormat: true,
 		MaxRPCsInFlight: appendsUnderway,
-	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm, transport.NodeAddress[raft.ServerID, raft.ServerAddress]})
+	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm, n.appliedByRaft, logs, transport.NodeAddress[raft.ServerID, raft.ServerAddress]})
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
 	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout

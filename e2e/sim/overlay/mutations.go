@@ -146,6 +146,12 @@ var mutations = []mutation{
 	{name: "heartbeats overtake votes", edits: []edit{
 		{"cluster/heartbeat.go", "(func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(c.heartbeat)", "(own func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(own)"},
 	}, test: "./cluster TestHeartbeatsOvertakeNoVote"},
+	{name: "a follower refuses what it has applied and not in its log", edits: []edit{
+		{"cluster/carrier.go", "\t\t\t\tc.skipApplied(args)\n", ""},
+	}, test: "./cluster TestAppendAfterASnapshotCanBeRepeated"},
+	{name: "a follower goes back to a late snapshot", edits: []edit{
+		{"cluster/carrier.go", "if c.answerApplied(message, args) {", "if args.Term == 0 {"},
+	}, test: "./cluster TestLateSnapshotTakesNobodyBack"},
 	{name: "votes are not written to disk", edits: []edit{
 		{"cluster/store.go", "err := s.do(\"write a vote\", func() error { return s.bolt.Set(key, value) })", "var err error"},
 	}, test: "./cluster TestOneVoteATerm"},
