@@ -111,7 +111,7 @@ func TestDivergentLogMeetsASnapshot(t *testing.T) {
 			if first, err := old.node.FirstIndex(); err != nil || first <= at {
 				t.Errorf("the log begins at %d (%v), within the snapshot that ends at %d", first, err, at)
 			}
-			if n := len(log.with("copied to local snapshot")); n < 1 || n > 2 {
+			if n := len(log.with("creating new snapshot")); n < 1 || n > 2 {
 				t.Errorf("the snapshot was sent %d times", n)
 			}
 
