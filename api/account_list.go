@@ -108,7 +108,7 @@ func (s *service) decideList(c *call, serial uint64, staged **fsmpb.StagedList, 
 		if p.status() >= http.StatusInternalServerError || p.code == apiv1.CodeForbidden {
 			return nil, err
 		}
-		keep = keep || slices.Contains([]apiv1.Code{apiv1.CodeStagingIncomplete, apiv1.CodeTooManyMissing, apiv1.CodeIdempotencyMismatch}, p.code)
+		keep = keep || slices.Contains([]apiv1.Code{apiv1.CodeStagingIncomplete, apiv1.CodeStagingMismatch, apiv1.CodeTooManyMissing, apiv1.CodeIdempotencyMismatch}, p.code)
 	}
 	if keep {
 		s.dropLists(c, serial, respelledAs(sent))

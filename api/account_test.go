@@ -223,7 +223,6 @@ func TestAccountRules(t *testing.T) {
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("nothing", 1)).want(404).refused(apiv1.CodeStagingNotFound)
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("area", 2, area)).want(409).refused(apiv1.CodeStagingIncomplete)
 		f.send("POST", "/v1/instances/2/"+use+"/staged", stagedAs("area", 1)).want(409).refused(apiv1.CodeStagingMismatch)
-		stage("area", `{"name":"a","area":"support"}`)
 	}
 	for n := range fsm.MaxStagings - 2 {
 		stage(fmt.Sprint("s", n), `{"name":"a","area":"primary"}`)

@@ -80,14 +80,6 @@ func TestSearchGoesOnByItself(t *testing.T) {
 	}
 }
 
-func TestMismatchedListsLeaveNothingStaged(t *testing.T) {
-	f, _ := newAccountFixture(t)
-	for i := range fsm.MaxStagings + 1 {
-		f.do(request{method: "PUT", path: fmt.Sprintf("/v1/instances/2/stagings/list%d/1", i), body: `{"accounts":[{"name":"zoe","area":"primary"}]}`}).want(200)
-		f.do(request{method: "POST", path: "/v1/instances/2/imports/staged", body: fmt.Sprintf(`{"staging":"list%d","parts":1,"sha256":"%064d"}`, i, 0)}).refused(apiv1.CodeStagingMismatch)
-	}
-}
-
 func TestUsageOutlastsAChangeOfProducts(t *testing.T) {
 	f := newFixture(t)
 	f.putContract("acme", 1, map[string]uint64{"primary": 1}, func(c *signed.Contract) {

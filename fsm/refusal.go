@@ -241,7 +241,7 @@ var meanings = map[Code]meaning{
 	ImportRefused:         {409, "{rejected} of {rows} rows can't be imported into instance {serial}; nothing was changed.", "Correct or leave out the rows that are named, and send all of them again."},
 	StagingNotFound:       {404, "Nothing is staged as {staging} for this instance.", "Stage the parts again: they are kept for an hour, and until they are used."},
 	StagingIncomplete:     {409, "Part {part} of {parts} of staging {staging} is missing.", "Send that part, then try again."},
-	StagingMismatch:       {409, "The list that is staged as {staging}, {accounts} accounts in {parts} parts, is not the one that you mean.", "Stage the list again under another name."},
+	StagingMismatch:       {409, "The list that is staged as {staging}, {accounts} accounts in {parts} parts, is not the one that you mean.", "Stage its parts again, or drop it: it stays for an hour, and few lists can be staged at once."},
 	StagingLimitReached:   {409, "{asked} staged {what} would be more than {max}.", "Split a list that is too long. If other lists are in the way, try again when they are used, or dropped after an hour."},
 
 	RequestNotFound:     {404, "There is no license request {request}.", "`licet request list` shows the requests."},
