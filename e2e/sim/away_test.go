@@ -79,7 +79,7 @@ func TestWritesGoOnWhenNodesAreRestarted(t *testing.T) {
 				}
 				w.wait(2 * snapshotEvery)
 				rest := others[1 : 1+w.nodes-(w.nodes/2+1)]
-				for _, away := range []time.Duration{7 * time.Second, 38 * time.Second} {
+				for _, away := range []time.Duration{7 * time.Second, 32 * time.Second} { // after 32 s, Raft alone would wait for 9 s more
 					way.gone(w, others[0])
 					w.wait(away)
 					if err := propose(t, leader.node(), time.Second, poolBody("p1", 1, false)); err != nil {
