@@ -109,9 +109,10 @@ lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.y
 fmt: $(BIN)/lint.stamp ## format the code as lint wants it
 	$(BIN)/golangci-lint fmt ./...
 
-generate: $(BIN)/tools.stamp ## write generated code anew: protobuf, gRPC, API types
+generate: $(BIN)/tools.stamp ## write generated code anew: protobuf, gRPC, api/openapi.yaml, API types
 	PATH="$(BIN):$$PATH" $(BIN)/buf generate
 	PATH="$(BIN):$$PATH" $(BIN)/buf generate --template fsm/fsmpb/buf.gen.yaml --path fsm
+	go run ./api/spec
 	$(BIN)/oapi-codegen -config api/apiv1/oapi-codegen.yaml api/openapi.yaml
 
 fuzz: ## run every fuzz target for FUZZTIME (5s)

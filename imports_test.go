@@ -110,6 +110,10 @@ var rules = map[string]rule{
 		others: []string{"github.com/oapi-codegen/runtime/...", "github.com/oapi-codegen/nullable"},
 		why:    "the client, and so every third party, takes in what the API's types take in",
 	},
+	"api/spec": {
+		ours: []string{"fsm/..."}, others: []string{"github.com/goccy/go-yaml"},
+		why: "the document is written before the types that follow from it, and so before the API compiles",
+	},
 	"config": {
 		ours: []string{"text"}, others: []string{"github.com/goccy/go-yaml/..."},
 		why: "configuration is a value that packages are given; it knows none of them",

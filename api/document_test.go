@@ -2,14 +2,12 @@ package api_test
 
 import (
 	"maps"
-	"net/http"
-	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
@@ -44,15 +42,22 @@ func TestDocumentIsValid(t *testing.T) {
 
 // Route by route: what the document has is served, and nothing else.
 func TestDocumentAndRoutesAgree(t *testing.T) {
-	var described []string
+	described := make(map[string]api.Takes)
 	for _, op := range operations() {
-		described = append(described, op.method+" "+op.path)
+		takes := api.Takes{
+			Open: op.open(), Body: op.RequestBody != nil, OptionalBody: op.RequestBody != nil && !op.RequestBody.Value.Required,
+			IfMatch: op.Parameters.GetByInAndName("header", "If-Match") != nil, Proof: op.Parameters.GetByInAndName("header", "Licet-Prove") != nil,
+		}
+		for _, p := range op.Parameters {
+			if p.Value.In == "query" {
+				takes.Query = append(takes.Query, p.Value.Name)
+			}
+		}
+		slices.Sort(takes.Query)
+		described[op.method+" "+op.path] = takes
 	}
-	slices.Sort(described)
-	served := api.Routes()
-	slices.Sort(served)
-	if !slices.Equal(described, served) {
-		t.Errorf("document:\n%s\nserved:\n%s", strings.Join(described, "\n"), strings.Join(served, "\n"))
+	if diff := cmp.Diff(described, api.Routes()); diff != "" {
+		t.Errorf("api/spec (-) and route.go (+) differ:\n%s", diff)
 	}
 }
 
@@ -69,23 +74,14 @@ func TestDocumentSchemasAreClosed(t *testing.T) {
 	}
 }
 
-// The operations' x-problems, their responses and the codes say the same.
+// Each code is documented with the status that it is served with.
 func TestDocumentProblems(t *testing.T) {
 	for _, op := range operations() {
-		problems := problemsOf(op.Operation)
-		for status, codes := range problems {
-			if op.Responses.Value(status) == nil {
-				t.Errorf("%s: no response %s, which x-problems has", op.OperationID, status)
-			}
+		for status, codes := range problemsOf(op.Operation) {
 			for _, code := range codes {
-				if got := api.StatusOf(apiv1.Code(code)); http.StatusText(got) == "" || !strings.HasPrefix(status, strconv.Itoa(got)) {
+				if got := api.StatusOf(apiv1.Code(code)); status != strconv.Itoa(got) {
 					t.Errorf("%s: code %s is documented as %s, served as %d", op.OperationID, code, status, got)
 				}
-			}
-		}
-		for status := range op.Responses.Map() {
-			if status >= "4" && problems[status] == nil {
-				t.Errorf("%s: x-problems has no %s, which is a response", op.OperationID, status)
 			}
 		}
 	}
@@ -93,25 +89,11 @@ func TestDocumentProblems(t *testing.T) {
 
 // The document lists all codes that have a status: this package's own and those of the rules.
 func TestCodesDocument(t *testing.T) {
-	const file = "openapi.yaml"
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
+	var described []string
+	for _, code := range spec.Components.Schemas["Code"].Value.Enum {
+		described = append(described, code.(string))
 	}
-	before, rest, ok := strings.Cut(string(text), "\n    Code:\n")
-	about, rest, ok2 := strings.Cut(rest, "      enum:\n")
-	_, after, ok3 := strings.Cut(rest, "\n    Problem:\n")
-	if !ok || !ok2 || !ok3 {
-		t.Fatal("openapi.yaml has no enum of codes before the schema Problem")
-	}
-	want := before + "\n    Code:\n" + about + "      enum:\n        - " + strings.Join(api.KnownCodes(), "\n        - ") + "\n    Problem:\n" + after
-	if *updateDocs {
-		if err := os.WriteFile(file, []byte(want), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if want != string(text) {
-		t.Error("openapi.yaml has other codes: go test ./api -run CodesDocument -update, then make generate")
+	if diff := cmp.Diff(described, api.KnownCodes()); diff != "" {
+		t.Errorf("openapi.yaml (-) has other codes than are served (+). Put those of problem.go into spec/problems.yaml, and run make generate:\n%s", diff)
 	}
 }

@@ -31,13 +31,23 @@ func FillWaiters(h http.Handler, n int, who func(i int) (actor, remote string)) 
 	}
 }
 
-// Routes are all served operations as "METHOD path".
-func Routes() []string {
-	var list []string
+// Takes is what both the table of routes and the document say about a request.
+type Takes struct {
+	// Query has the parameters of the route's kind too. It is sorted.
+	Query                                    []string
+	Open, Body, OptionalBody, IfMatch, Proof bool
+}
+
+// Routes are all served operations, by "METHOD path".
+func Routes() map[string]Takes {
+	all := make(map[string]Takes)
 	for _, rt := range routes {
-		list = append(list, rt.method+" "+rt.path)
+		all[rt.method+" "+rt.path] = Takes{
+			Query: slices.Sorted(slices.Values(slices.Concat(rt.params, kindParams[rt.kind]))),
+			Open:  rt.open, Body: rt.body != noBody, OptionalBody: rt.body == optionalBody, IfMatch: rt.matches, Proof: rt.proves,
+		}
 	}
-	return list
+	return all
 }
 
 // KnownCodes are all codes that have a status, in order.

@@ -18,7 +18,7 @@ import (
 )
 
 // updateDocs has TestRolesDocument and TestCodesDocument write what they compare.
-var updateDocs = flag.Bool("update", false, "write the table of docs/roles.md and the codes of openapi.yaml")
+var updateDocs = flag.Bool("update", false, "write the table of docs/roles.md")
 
 // letters stand for roles in the table below, and for the scopes that change what a role may do.
 var letters = []holder{

@@ -74,7 +74,7 @@ type route struct {
 // metricsPath is what a token for metrics opens.
 const metricsPath = "/metrics"
 
-// routes are all operations, in the order of the document.
+// routes are all operations. The files in spec describe them.
 var routes = []route{
 	{method: "GET", path: "/healthz", open: true, stays: true, handle: (*service).getHealth},
 	{method: "GET", path: "/readyz", open: true, handle: (*service).getReadiness},

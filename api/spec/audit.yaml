@@ -1,0 +1,311 @@
+routes:
+  - route: GET /v1/audit
+    operationId: listAudit
+    kinds: [read]
+    summary: Lists rows of the audit trail, one for each decided write.
+    description: >-
+      Without `after`, you get the newest rows that match, or the newest ones before `before`. With `after`, you get the rows that follow it. Rows
+      are always in the order of their decision. Those that the replicated state no longer has come from the answering node's files, if they are
+      there; `source` tells them apart. One request searches at most 20,000 rows, so a short page is not always the last one. With `pool`, `user`,
+      `lease` or `renewals=false`, rows have `event` and `result`, as in the event stream.
+    parameters:
+      - AfterRow
+      - BeforeRow
+      - Limit
+      - ActorFilter
+      - KindFilter
+      - OutcomeFilter
+      - RequestFilter
+      - RowPool
+      - RowUser
+      - RowLease
+      - Renewals
+      - WholeRow
+      - {name: from, in: query, description: "Begin with the first row from this time on, as with `after`.", schema: Time}
+    responses:
+      200: {description: A page of rows., schema: AuditList}
+
+  - route: GET /v1/audit/{seq}
+    operationId: getAuditRow
+    kinds: [read]
+    summary: Returns a row of the audit trail, with the reason if the write was refused.
+    parameters: [Row]
+    responses:
+      200: {description: The row., schema: AuditRow}
+    problems: [audit_row_not_found]
+
+  - route: GET /v1/events
+    operationId: followEvents
+    kinds: [cluster]
+    summary: Sends each write as a server-sent event as soon as it is decided.
+    description: >-
+      Each event is a row of the audit trail. Every node sends the same events with the same ids, in the same order. The stream goes on until the
+      client hangs up, for an hour at most. To continue it, send the last id to any node. Without an id, the stream begins now. Ids also come
+      without an event, at the beginning and about every 15 s. `data` is one line of JSON, an AuditRow with `event` and `result`.
+
+
+      A stream ends if you don't take an event within 10 s, when the node stops or has lost the cluster, and when the token ends. Streams count as
+      waiting requests (`limits.waits`, `limits.waits_each`). The node never skips rows that it lacks, but answers 404 `audit_row_not_found`.
+    parameters: [LastEventID, AfterEvent, EventPool, EventUser, EventTicket, ActorFilter, KindFilter, OutcomeFilter]
+    responses:
+      200: {description: The events., mediaType: text/event-stream, schema: {type: string}, headers: [Licet-Index, Licet-Term]}
+    problems: [audit_row_not_found, not_initialised]
+
+  - route: POST /v1/people/search
+    operationId: showPerson
+    kinds: [read]
+    summary: Returns all that is stored about a person (rule R4).
+    description: >-
+      The node searches its whole audit trail, and sends the answer as it goes. Other people's names are left out. The name is in the body, so that proxies don't log it.
+    body: {schema: PersonName}
+    responses:
+      200: {description: What is stored., schema: PersonFile}
+
+  - route: POST /v1/people/forget
+    operationId: forgetPerson
+    kinds: [write]
+    summary: Erases a person's name everywhere (rule R4).
+    description: The state forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
+    body: {schema: PersonName}
+    responses:
+      200: {description: What was erased., schema: PersonForgotten}
+    problems: [person_has_seats]
+
+  - route: GET /v1/reports/{report}
+    operationId: getReport
+    kinds: [read]
+    summary: Makes a report from this node's audit trail.
+    description: >-
+      The answer is lines of JSON, each with `percent`. Some have parts of `points` or `holders`. The last one has `answer`, or `fault` with `code` and `detail`. docs/reports.md explains the figures.
+    parameters:
+      - {name: report, in: path, required: true, description: "The report.", schema: {type: string, enum: [usage, denials, holders, forecast, what-if]}}
+      - {name: pool, in: query, description: "Only this pool; required for what-if.", schema: Name}
+      - {name: product, in: query, description: "Only this product.", schema: Name}
+      - {name: from, in: query, description: "The first moment.", schema: Time}
+      - {name: to, in: query, description: "The first moment that is too late.", schema: Time}
+      - {name: by, in: query, description: "For usage: day, hour or all. For denials: any but all.", schema: {type: string, enum: [day, hour, all, reason, user, pool, product, site]}}
+      - {name: per, in: query, description: "For usage, and without site for forecast.", schema: {type: string, enum: [pool, product, site]}}
+      - {name: within, in: query, description: "Seconds within which asking again is the same need; default 600.", schema: {type: integer, minimum: 1, maximum: 31622400}}
+      - {name: idle, in: query, description: "Seconds after which a seat seems idle; default 43200.", schema: {type: integer, minimum: 1, maximum: 31622400}}
+      - {name: seats, in: query, description: "For what-if: up to nine numbers of further seats, with commas.", schema: {type: string, minLength: 1, maxLength: 120, pattern: "^[0-9,-]+$"}}
+      - {name: names, in: query, description: "Show names in place of pseudonyms (rule R5).", schema: {type: boolean, default: false}}
+    responses:
+      200: {description: The report., mediaType: application/x-ndjson, schema: {type: string, format: binary}, example: "{\"percent\":40}"}
+
+parameters:
+  AfterRow:
+    name: after
+    in: query
+    description: Lists the rows after this one; use `next` of the previous page. Not together with `before`.
+    schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
+  LastEventID:
+    name: Last-Event-ID
+    in: header
+    description: The id of the last event that you got; the stream continues after it. It overrides `after`, so that a browser can repeat the URL.
+    schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
+  AfterEvent:
+    name: after
+    in: query
+    description: The same as `Last-Event-ID`, for clients that can't set headers. 0 begins with the first event ever.
+    schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991}
+  EventPool:
+    name: pool
+    in: query
+    description: >-
+      Sends only events of this pool, its leases and its tickets. The trail names a lease that ends by its number alone, so after a break you may
+      also get ends of other pools' leases.
+    schema: Name
+  EventUser:
+    name: user
+    in: query
+    description: Sends only events about this user's seats, with the same exception.
+    schema: Line
+  EventTicket:
+    name: ticket
+    in: query
+    description: Sends only events about this ticket.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+  BeforeRow:
+    name: before
+    in: query
+    description: Lists the rows before this one; use `previous` of the page that you have. Not together with `after`.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+  ActorFilter:
+    name: actor
+    in: query
+    description: Lists the writes of this actor only.
+    schema: Name
+  KindFilter:
+    name: kind
+    in: query
+    description: Lists the writes of this kind only.
+    schema: {type: string, pattern: "^[a-z][a-z_]*$", maxLength: 64}
+    example: create_instance
+  OutcomeFilter:
+    name: outcome
+    in: query
+    description: Lists the writes with this outcome only, `ok`, `refused` for any refusal, or the code of one.
+    schema: {type: string, pattern: "^[a-z][a-z_]*$", maxLength: 64}
+    example: contract_exhausted
+  WholeRow:
+    name: row
+    in: query
+    description: Also returns `row`. A page then ends after 4 MiB of rows.
+    schema: {type: string, enum: ["false", "true"], default: "false"}
+  RequestFilter:
+    name: request_id
+    in: query
+    description: Lists the write with this request id only.
+    schema: RequestID
+  Row:
+    name: seq
+    in: path
+    required: true
+    description: The row's number.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    example: 42
+  RowPool:
+    name: pool
+    in: query
+    description: Lists only rows that name this pool. The row of a lease's end names the lease alone.
+    schema: Name
+  RowUser:
+    name: user
+    in: query
+    description: Lists only rows that name this user or account.
+    schema: Line
+  RowLease:
+    name: lease
+    in: query
+    description: Lists only rows that name this lease.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+  Renewals:
+    name: renewals
+    in: query
+    description: With false, leaves out the rows that only keep a lease or a ticket alive.
+    schema: {type: boolean, default: true}
+
+schemas:
+  PersonName:
+    required: [name]
+    properties:
+      name: {type: string, minLength: 1, maxLength: 254, description: A login or an e-mail address.}
+    example: {name: ann@acme.example}
+
+  PersonRecord:
+    required: [kind]
+    properties:
+      kind: {type: string}
+      row: {type: integer, format: uint64, minimum: 0}
+      time: {type: string, format: date-time}
+      outcome: {type: string}
+      data: {description: What is stored or was asked., x-go-type: json.RawMessage}
+      result: {description: What came of it., x-go-type: json.RawMessage}
+    example: {kind: account, data: {name: ann@acme.example}}
+
+  PersonFile:
+    required: [name, node, made, stored, history, missing]
+    properties:
+      name: {type: string}
+      node: {type: string}
+      made: {type: string, format: date-time}
+      stored: {type: array, items: PersonRecord}
+      history: {type: array, items: PersonRecord}
+      missing: {type: array, items: AuditRange, description: Rows that this node does not have.}
+    example: {name: ann@acme.example, node: lyon, made: "2026-09-01T08:00:00Z", stored: [], history: [], missing: []}
+
+  TakenBackup:
+    required: [time, actor, node]
+    properties:
+      time: {type: string, format: date-time}
+      actor: {type: string}
+      node: {type: string}
+    example: {time: "2026-09-01T08:00:00Z", actor: token-3, node: lyon}
+
+  PersonForgotten:
+    required: [records, backups]
+    properties:
+      records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
+      backups: {type: array, items: TakenBackup, description: "Those that were taken before, and may hold the name."}
+      other_names: {type: array, items: {type: string}, description: "Further logins and addresses in the person's accounts. They are not forgotten."}
+    example: {records: 2, backups: []}
+
+  AuditRow:
+    description: A decided write. Each row has the hash of all rows up to it, so nobody can change or leave out a row unnoticed.
+    required: [seq, index, time, kind, outcome, chain, source]
+    properties:
+      seq: {type: integer, format: uint64, minimum: 1, description: Counts the writes from 1 without a gap.}
+      index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the entry that decided.}
+      time: {type: string, format: date-time}
+      actor: {type: string, description: Who asked; absent if the leader did so itself.}
+      request_id: {type: string, description: The Idempotency-Key.}
+      kind: {type: string, description: "The kind of write, such as create_instance; `kind N` if a newer version added it."}
+      subject:
+        description: The fields of the request, without secrets. Absent if they were long or had a document.
+        type: object
+        additionalProperties: true
+        x-go-type: json.RawMessage
+      outcome: {type: string, pattern: "^[a-z][a-z_]*$", description: "`ok`, or the code of the refusal."}
+      detail: {type: string, description: "Why it was refused, with the numbers behind it."}
+      next: {type: string, description: What to do about the refusal.}
+      facts:
+        description: The numbers and names behind the detail.
+        type: object
+        additionalProperties:
+          oneOf:
+            - {type: integer, format: int64}
+            - {type: string}
+        x-go-type: map[string]Fact
+      chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 over all rows up to this one.}
+      event: {type: string, description: The event's name; only in events.}
+      result:
+        description: The result, such as the lease, without secrets; only in events.
+        type: object
+        additionalProperties: true
+        x-go-type: json.RawMessage
+      row: {type: string, format: byte, description: "The whole row as nodes store it in files, to compute the chain from; only if you ask for it."}
+      source: AuditSource
+      actor_name: {type: string, description: "The name of the API token that the actor stands for."}
+      erased: {type: boolean, description: Names were taken out of the row.}
+    example:
+      seq: 42
+      index: 1742
+      time: "2026-06-01T12:00:00Z"
+      actor: operator
+      request_id: 01J9ZQ4T3M8Y6V0R5W2K7C1XBN
+      kind: create_instance
+      subject: {contract: acme-2026, name: lyon, allocation: [{name: primary, n: "5"}]}
+      outcome: contract_exhausted
+      detail: "Contract acme-2026, area primary: 5 asked, 0 free (30 of 30 allocated)."
+      next: Ask for no more than is free, reduce what has been given out, or ask the vendor for more.
+      facts: {contract: acme-2026, area: primary, asked: 5, free: 0, allocated: 30, max: 30}
+      chain: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      source: state
+
+  AuditSource:
+    description: "Where a row is: in the replicated state, or only in the files of the node that answered."
+    type: string
+    enum: [state, file]
+
+  AuditRange:
+    required: [from, to]
+    properties:
+      from: {type: integer, format: uint64, minimum: 1}
+      to: {type: integer, format: uint64, minimum: 1}
+
+  AuditList:
+    required: [rows, last, chain, oldest]
+    properties:
+      rows: {type: array, items: AuditRow}
+      last: {type: integer, format: uint64, minimum: 0, description: The number of the newest row of all.}
+      chain: {type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 over all rows up to the newest one.}
+      oldest: {type: integer, format: uint64, minimum: 1, description: The oldest row that the replicated state still has.}
+      missing: {type: array, items: AuditRange, description: Rows that are neither in the state nor in this node's files; other nodes may have them.}
+      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent if there is none.}
+      previous: {type: integer, format: uint64, minimum: 1, description: The `before` of the previous page; absent if there is none.}
+      searched: {type: integer, format: uint64, minimum: 0, description: "How many rows the node read for this page."}
+    example:
+      rows: []
+      last: 42
+      chain: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+      oldest: 1

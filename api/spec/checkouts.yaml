@@ -1,0 +1,161 @@
+routes:
+  - route: POST /v1/checkouts
+    operationId: checkout
+    kinds: [write]
+    summary: Takes seats, or queues for them (rules K1 to K6, Q1).
+    description: >-
+      The answer has a secret `handle`. You need it to renew or return the lease, and to keep or claim the ticket. A repeat with the same
+      `Idempotency-Key` gets the same handle. A borrow also has a signed `token`. With `queue`, a user who already waits gets the same ticket, with
+      a `handle` only on the client that queued.
+    parameters: [DryRun, IdempotencyKey, Prove, Seen]
+    body: {schema: Checkout}
+    responses:
+      200: {description: "What a dry run would grant or queue, without `handle` and `token`.", schema: CheckoutDone}
+      201: {description: The lease., schema: CheckoutDone, headers: [Licet-Proof, Location]}
+      202: {description: "A ticket, because no seats are free and you set `queue`.", schema: CheckoutDone, headers: [Location]}
+    problems: [user_barred, pool_not_found, product_not_in_pool, borrow_low_water, borrow_not_allowed, borrow_too_long, cap_reached,
+      client_limit_reached, contract_ended, contract_not_started, count_above_limit, pool_ended, pool_full, pool_inactive, product_not_granted,
+      project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full,
+      release_not_covered, seats_reserved, token_is_one, ttl_out_of_bounds, user_queue_full]
+
+  - route: POST /v1/checkouts/explain
+    operationId: explainCheckout
+    kinds: [read]
+    summary: Checks all conditions of a checkout and shows the result of each (rule K7).
+    description: It changes nothing. A checkout would be denied for the first condition that fails.
+    body: {schema: Checkout}
+    responses:
+      200: {description: "The conditions, in the order in which they are checked.", schema: Explanation}
+
+  - route: POST /v1/bulk
+    operationId: bulk
+    kinds: [write]
+    summary: Handles up to 1,000 checkouts, renewals and check-ins, one after the other and independently.
+    description: They are one write, so a repeat returns the same results. If an item is refused, its result says why.
+    body: {schema: Bulk}
+    responses:
+      200: {description: "A result for each item, in the same order.", schema: BulkDone}
+
+parameters:
+  Prove:
+    name: Licet-Prove
+    in: header
+    description: "`true` asks for `Licet-Proof`."
+    schema: {type: boolean, default: false}
+  Seen:
+    name: Licet-Seen
+    in: header
+    description: >-
+      The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and
+      writes that down.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    example: 1742
+
+headers:
+  Licet-Proof:
+    description: >-
+      Signed documents that lead from the vendor to this answer (rule C6). Present if you set `Licet-Prove`, the answer has a lease, and the vendor signed the
+      contract for this cluster.
+    schema: {type: string, minLength: 1}
+
+schemas:
+  Checkout:
+    description: A request for seats (rule K1).
+    required: [pool, product, user, client]
+    properties:
+      pool: Name
+      product: Name
+      user: User
+      client: ClientName
+      count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats, all or none (rule K5); default 1."}
+      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "In seconds; the pool's default if it is absent."}
+      project: {type: string, minLength: 1, maxLength: 254, description: "The project, for products with mono or team tokens (rule T1)."}
+      groups: {type: array, maxItems: 64, description: "The groups that the user is in, for reservations (rule P7).", items: Name, x-go-type: "[]string"}
+      borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for this many days (rule K4).}
+      queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1).}
+      released: {type: string, format: date-time, description: "When the program that asks was released, for contracts that cover releases up to a day (rule C7).", minLength: 20, maxLength: 35}
+    example: {pool: design, product: cad, user: ann@acme.example, client: ws-17}
+
+  User:
+    description: The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.
+    type: string
+    minLength: 1
+    maxLength: 254
+    x-go-type: string
+
+  ClientName:
+    description: The host or device on which the seats are used.
+    type: string
+    minLength: 1
+    maxLength: 254
+    x-go-type: string
+
+  Handle:
+    description: The secret that came with a lease or ticket (rule K6).
+    type: string
+    minLength: 1
+    maxLength: 128
+    x-go-type: string
+
+  CheckoutDone:
+    description: Either a lease or a ticket.
+    properties:
+      lease: Lease
+      ticket: Ticket
+    example: {lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}
+
+  Explanation:
+    required: [granted, conditions]
+    properties:
+      granted: {type: boolean, description: The checkout would be granted now.}
+      conditions: {type: array, items: Condition}
+    example:
+      granted: false
+      conditions: [{name: pool, outcome: holds}, {name: active, outcome: fails, code: pool_inactive, detail: "Pool design is not active.", facts: {pool: design}}, {name: seats, outcome: not_checked}]
+
+  ConditionOutcome:
+    description: "`not_checked`: the condition has no meaning because an earlier one failed."
+    type: string
+    enum: [holds, fails, not_checked]
+
+  Condition:
+    required: [name, outcome]
+    properties:
+      name: {type: string}
+      outcome: ConditionOutcome
+      code: {type: string, description: The code of the denial., pattern: "^[a-z][a-z_]*$", x-go-type: Code}
+      detail: {type: string}
+      next: {type: string}
+      facts: {type: object, additionalProperties: {oneOf: [{type: integer, format: int64}, {type: string}]}, x-go-type: "map[string]Fact"}
+
+  BulkItem:
+    description: Exactly one of the three.
+    minProperties: 1
+    maxProperties: 1
+    properties:
+      checkout: Checkout
+      renew: LeaseRenewal
+      check_in: LeaseReturn
+
+  Bulk:
+    required: [items]
+    properties:
+      items: {type: array, minItems: 1, maxItems: 1000, items: BulkItem}
+    example: {items: [{check_in: {lease: 41, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}, {checkout: {pool: design, product: cad, user: ann@acme.example, client: ws-17}}]}
+
+  BulkResult:
+    description: The result of an item; exactly one of these.
+    minProperties: 1
+    maxProperties: 1
+    properties:
+      lease: Lease
+      ticket: Ticket
+      renewed: Renewed
+      returned: LeaseEnded
+      problem: Problem
+
+  BulkDone:
+    required: [results]
+    properties:
+      results: {type: array, items: BulkResult}
+    example: {results: [{returned: {lease: 41, already: false}}, {lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}]}

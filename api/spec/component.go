@@ -1,0 +1,117 @@
+package main
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+)
+
+// refusal is the response to all problems of one status. One without a status is for kinds that name it.
+type refusal struct {
+	Name   string `yaml:"name"`
+	Status int    `yaml:"status"`
+	// Codes are those of this status that no rule has.
+	Codes    []string `yaml:"codes"`
+	Response response `yaml:",inline"`
+}
+
+// statuses returns the status of every code.
+func (s *source) statuses() map[string]int {
+	all := make(map[string]int)
+	for code := range fsm.Codes() {
+		all[string(code)] = fsm.Status(code)
+	}
+	for _, r := range s.Refusals {
+		for _, code := range r.Codes {
+			all[code] = r.Status
+		}
+	}
+	return all
+}
+
+func (s *source) components() object {
+	var responses object
+	for _, r := range s.Refusals {
+		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
+		responses = append(responses, entry(r.Name, s.response(r.Response, s.Kinds["any"].Headers, "application/problem+json")))
+	}
+	return object{
+		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return parameter(p) })),
+		entry("headers", mapValues(s.Headers, func(_ string, h any) any {
+			header := withSchema(as[object](h))
+			take(&header, "name")
+			return header
+		})),
+		entry("responses", responses),
+		entry("schemas", mapValues(s.Schemas, func(name string, x any) any {
+			if name == "Code" {
+				return append(as[object](x), entry("enum", slices.Sorted(maps.Keys(s.statuses()))))
+			}
+			return schema(x)
+		})),
+	}
+}
+
+func reference(section, name string) object {
+	return object{entry("$ref", "#/components/"+section+"/"+name)}
+}
+
+func parameter(short any) any {
+	if name, ok := short.(string); ok {
+		return reference("parameters", name)
+	}
+	return withSchema(as[object](short))
+}
+
+// withSchema expands the schema of a parameter or header.
+func withSchema(o object) object {
+	return mapValues(o, func(key string, value any) any {
+		if key == "schema" {
+			return schema(value)
+		}
+		return value
+	})
+}
+
+// schema expands a schema and those inside it.
+func schema(short any) any {
+	if name, ok := short.(string); ok {
+		return reference("schemas", name)
+	}
+	o, ok := short.(object)
+	if !ok {
+		return short
+	}
+	var full object
+	if get(o, "properties") != nil && get(o, "type") == nil {
+		full = object{entry("type", "object"), entry("additionalProperties", false)}
+	}
+	return append(full, mapValues(o, func(key string, value any) any {
+		switch key {
+		case "items", "additionalProperties":
+			return schema(value)
+		case "allOf":
+			var parts []any
+			for _, part := range as[[]any](value) {
+				parts = append(parts, schema(part))
+			}
+			return parts
+		case "properties":
+			return mapValues(as[object](value), func(name string, p any) any {
+				return property(p, slices.Contains(as[[]any](get(o, "required")), any(name)))
+			})
+		}
+		return value
+	})...)
+}
+
+func property(short any, required bool) object {
+	p := as[object](schema(short))
+	pointer := as[bool](take(&p, "pointer"))
+	if required || pointer || get(p, "$ref") != nil || get(p, "format") == "date-time" {
+		return p
+	}
+	return append(p, entry("x-go-type-skip-optional-pointer", true))
+}

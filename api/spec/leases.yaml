@@ -1,0 +1,227 @@
+routes:
+  - route: GET /v1/me/seats
+    operationId: getMySeats
+    kinds: [read]
+    summary: Lists your own leases and tickets.
+    description: >-
+      The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools.
+    responses:
+      200: {description: Your seats., schema: MySeats}
+
+  - route: GET /v1/me/pools
+    operationId: listMyPools
+    kinds: [read]
+    summary: Lists the pools that you may use, and whether a seat is free for you.
+    parameters: [AfterPool, Limit]
+    responses:
+      200: {description: A page of pools., schema: MyPoolList}
+
+  - route: DELETE /v1/me/leases/{lease}
+    operationId: returnMyLease
+    kinds: [write]
+    summary: Returns a lease of your own without its handle. A borrow needs its token.
+    parameters: [LeaseID]
+    responses:
+      200: {description: It has ended., schema: LeaseEnded}
+    problems: [lease_not_found, borrow_token_needed]
+
+  - route: GET /v1/leases
+    operationId: listLeases
+    kinds: [read]
+    summary: Lists the leases, by id.
+    parameters: [PoolFilter, UserFilter, ProjectFilter, Search, AfterLease, Limit]
+    responses:
+      200: {description: A page of leases., schema: LeaseList}
+
+  - route: GET /v1/leases/{lease}
+    operationId: getLease
+    kinds: [read]
+    summary: Returns a lease.
+    parameters:
+      - LeaseID
+      - {name: Licet-Handle, in: header, description: "The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.", schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}}
+    responses:
+      200: {description: "The lease, without its handle.", schema: Lease}
+    problems: [lease_not_found, lease_ended]
+
+  - route: DELETE /v1/leases/{lease}
+    operationId: revokeLease
+    kinds: [write]
+    summary: Lets an operator end a lease without its handle (rule K6).
+    parameters: [LeaseID, Reason]
+    responses:
+      200: {description: It has ended., schema: LeaseEnded}
+    problems: [lease_not_found, lease_ended]
+
+  - route: POST /v1/leases/{lease}/renew
+    operationId: renewLease
+    kinds: [write]
+    summary: Renews a lease (rule K2).
+    description: You can't renew a lease that has ended. A shorter TTL never makes a lease end earlier than before.
+    parameters: [LeaseID, DryRun, IdempotencyKey, Prove, Seen]
+    body: {schema: Renewal}
+    responses:
+      200: {description: Its new end., schema: Renewed, headers: [Licet-Proof]}
+    problems: [not_holder, lease_not_found, borrow_not_renewable, ttl_out_of_bounds, lease_ended]
+
+  - route: POST /v1/leases/{lease}/return
+    operationId: returnLease
+    kinds: [write]
+    summary: Returns a lease (rule K3).
+    description: If the lease has already ended, that is no error; the answer says so.
+    parameters: [LeaseID]
+    body: {schema: Held}
+    responses:
+      200: {description: It has ended., schema: LeaseEnded}
+    problems: [not_holder, lease_not_found, borrow_token_needed]
+
+  - route: POST /v1/borrows/return
+    operationId: returnBorrow
+    kinds: [write]
+    summary: Returns a borrow early, with its token (rule K4).
+    body: {schema: BorrowReturn}
+    responses:
+      200: {description: It has ended., schema: LeaseEnded}
+    problems: [lease_not_found, borrow_token_invalid]
+
+parameters:
+  LeaseID:
+    name: lease
+    in: path
+    required: true
+    description: The lease's id, which is also its fence.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    example: 42
+  PoolFilter:
+    name: pool
+    in: query
+    description: Lists the leases of this pool only.
+    schema: Name
+  UserFilter:
+    name: user
+    in: query
+    description: Lists the leases of this user only.
+    schema: Line
+  ProjectFilter:
+    name: project
+    in: query
+    description: Lists the connections to this project only.
+    schema: Line
+  AfterLease:
+    name: after
+    in: query
+    description: Lists the leases after this id; use `next` of the previous page.
+    schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
+  Reason:
+    name: reason
+    in: query
+    description: The reason, for the audit trail.
+    schema: Line
+
+schemas:
+  Lease:
+    required: [id, pool, product, user, client, count, since, ends, borrow, lingering, renewals]
+    properties:
+      id: {type: integer, format: uint64, minimum: 1, description: "It is also the fence, a number that only grows (rule K6)."}
+      pool: Name
+      product: Name
+      user: {type: string}
+      client: {type: string}
+      count: {type: integer, format: uint64, minimum: 0, description: "Seats that the lease itself holds. 0 for a connection to a project, whose token holds the seat."}
+      project: {type: string, description: The project of the connection.}
+      reservation: {type: string, description: The reservation that seats came from.}
+      reserved: {type: integer, format: uint64, minimum: 1, description: How many seats came from it.}
+      ttl: {type: integer, format: uint32, minimum: 1, description: "In seconds; absent for a borrow."}
+      since: {type: string, format: date-time}
+      ends: {type: string, format: date-time, description: "When the lease ends unless it is renewed. An outage makes this later. Only a return, a revocation or the end of the pool or contract makes it earlier."}
+      borrow: {type: boolean, description: "A borrow, bound to its user until it ends (rule K4)."}
+      lingering: {type: boolean, description: It was checked in and stays with its user for the pool's linger.}
+      renewals: {type: integer, format: uint64, minimum: 0}
+      handle: {type: string, description: The secret to renew and return it; only in the answer to the checkout.}
+      token: {type: string, description: The signed token of a borrow; only in the answer to the checkout.}
+      proof: {type: string, description: "What leads from the vendor to the token; absent if the contract is for any cluster."}
+    example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
+
+  LeaseList:
+    required: [leases]
+    properties:
+      leases: {type: array, items: Lease}
+      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+
+  Held:
+    required: [handle]
+    properties:
+      handle: Handle
+    example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
+
+  Renewal:
+    required: [handle]
+    properties:
+      handle: Handle
+      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "In seconds; as before if it is absent."}
+    example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4, ttl: 600}
+
+  Renewed:
+    required: [lease, ttl, renewals, ends]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1}
+      ttl: {type: integer, format: uint32, minimum: 1}
+      renewals: {type: integer, format: uint64, minimum: 1}
+      ends: {type: string, format: date-time}
+    example: {lease: 42, ttl: 600, renewals: 3, ends: "2026-09-01T08:10:00Z"}
+
+  LeaseEnded:
+    required: [lease, already]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1}
+      already: {type: boolean, description: It had ended before.}
+    example: {lease: 42, already: false}
+
+  BorrowReturn:
+    required: [token]
+    properties:
+      token: {type: string, minLength: 1, maxLength: 262144, description: The borrow's token.}
+    example: {token: "licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
+
+  LeaseRenewal:
+    required: [lease, handle]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+      handle: Handle
+      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000}
+
+  LeaseReturn:
+    required: [lease, handle]
+    properties:
+      lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+      handle: Handle
+
+  MySeats:
+    required: [user, leases, tickets, more]
+    properties:
+      user: {type: string, description: The name under which you have seats.}
+      leases: {type: array, items: Lease}
+      tickets: {type: array, items: Ticket}
+      more: {type: boolean, description: "You have more than the 1,000 leases or tickets that are listed."}
+    example: {user: ann@acme.example, leases: [], tickets: [], more: false}
+
+  MyPoolList:
+    required: [pools]
+    properties:
+      pools: {type: array, items: MyPool}
+      next: {type: string, description: "The `after` of the next page; absent on the last one."}
+    example: {pools: [{name: design, products: [{name: cad, free: true, used: 2, waiting: 0}]}]}
+
+  MyPool:
+    required: [name, products]
+    properties:
+      name: Name
+      products: {type: array, items: MyProduct}
+
+  MyProduct:
+    required: [name, free, used, waiting]
+    properties:
+      name: Name
+      free: {type: boolean, description: You would get a seat at once. Seats that are reserved for groups do not count.}
+      used: {type: integer, format: uint64, minimum: 0}
+      waiting: {type: integer, format: uint64, minimum: 0}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func TestDocumentIsUpToDate(t *testing.T) {
+	want, err := generate(os.DirFS("."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := os.ReadFile("../openapi.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(got, want) {
+		t.Error("api/openapi.yaml is not what api/spec describes: change only api/spec, and run make generate")
+	}
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	for text, want := range map[string]string{
+		"routes: [{route: GET /x, kinds: [reed]}]":              "pools.yaml: GET /x: there is no kind reed",
+		"routes: [{route: GET /x, problems: [pool_lost]}]":      "pools.yaml: GET /x: neither fsm/refusal.go nor problems.yaml has the code pool_lost",
+		"routes: [{route: GET /x, problems: [pool_not_found]}]": "problems.yaml has no refusal with the status 404",
+		"routes: [{route: GET /x, sumary: X.}]":                 `unknown field "sumary"`,
+		"schemas: {Name: {type: string}}":                       "pools.yaml: Name is already defined",
+		"kinds: {read: {open: true}}":                           "pools.yaml: read is already defined",
+	} {
+		_, err := generate(fstest.MapFS{
+			"document.yaml": {Data: []byte("openapi: 3.0.3")},
+			"kinds.yaml":    {Data: []byte("kinds: {read: {}}\nschemas: {Name: {type: string}}")},
+			"pools.yaml":    {Data: []byte(text)},
+		})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+}

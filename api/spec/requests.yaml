@@ -1,0 +1,94 @@
+routes:
+  - route: GET /v1/requests
+    operationId: listRequests
+    kinds: [read]
+    summary: Lists license requests, the oldest first (rule A7).
+    parameters: [LicenseRequestFilter, AfterNumber, Limit]
+    responses:
+      200: {description: A page of requests., schema: LicenseRequestList}
+
+  - route: POST /v1/requests
+    operationId: openRequest
+    kinds: [write]
+    summary: Asks the vendor for more seats, or to move seats between areas (rule A7).
+    description: The request stays open until a contract revision names it in its `answers`, or until it is rejected or withdrawn.
+    body: {schema: LicenseRequestOpening}
+    responses:
+      200: {description: What a dry run would create., schema: LicenseRequest}
+      201: {description: The request., schema: LicenseRequest, headers: [Location]}
+    problems: [contract_not_found, request_limit_reached, request_too_large, request_too_small]
+
+  - route: GET /v1/requests/{request}
+    operationId: getRequest
+    kinds: [read]
+    summary: Returns a license request.
+    parameters: [LicenseRequestID]
+    responses:
+      200: {description: The request., schema: LicenseRequest}
+    problems: [request_not_found]
+
+  - route: POST /v1/requests/{request}/close
+    operationId: closeRequest
+    kinds: [write]
+    summary: Rejects or withdraws an open license request (rule A7).
+    parameters: [LicenseRequestID]
+    body: {schema: LicenseRequestClosing}
+    responses:
+      200: {description: The request., schema: LicenseRequest}
+    problems: [request_not_found, request_closed]
+
+parameters:
+  LicenseRequestFilter:
+    name: contract
+    in: query
+    description: Lists the requests of this contract only.
+    schema: Name
+  LicenseRequestID:
+    name: request
+    in: path
+    required: true
+    description: The request's number.
+    schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    example: 3
+
+schemas:
+  LicenseRequestOpening:
+    required: [contract, seats]
+    properties:
+      contract: Name
+      area: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The area that needs the seats. Name an area or a product.", x-go-type: string}
+      product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The product of which you need more seats., x-go-type: string}
+      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "At least 5 in an area, unless you move them."}
+      from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The area to move them from., x-go-type: string}
+      note: {type: string, minLength: 1, maxLength: 500, description: One line.}
+    example: {contract: acme-2026, area: primary, seats: 5}
+
+  LicenseRequestClosing:
+    required: [as]
+    properties:
+      as: {type: string, enum: [rejected, withdrawn], x-go-type: string}
+      note: {type: string, minLength: 1, maxLength: 500, description: One line.}
+    example: {as: withdrawn}
+
+  LicenseRequest:
+    required: [id, contract, area, seats, state, opened]
+    properties:
+      id: {type: integer, format: uint64, minimum: 1}
+      contract: Name
+      area: Name
+      product: {type: string, description: "The product of which seats are asked for; `area` has its name, too."}
+      seats: Count
+      from: {type: string, description: The area to move them from.}
+      note: {type: string}
+      state: {type: string, enum: [open, answered, rejected, withdrawn], x-go-type: string}
+      opened: {type: string, format: date-time}
+      closed: {type: string, format: date-time}
+      revision: {type: integer, format: uint64, minimum: 1, description: The contract revision that answered it.}
+      answer: {type: string, description: The note with which it was closed.}
+    example: {id: 3, contract: acme-2026, area: primary, seats: 5, state: open, opened: "2026-09-01T08:01:00Z"}
+
+  LicenseRequestList:
+    required: [requests]
+    properties:
+      requests: {type: array, items: LicenseRequest}
+      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}

@@ -1,0 +1,179 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// kind is what a route says about itself, or shares with others.
+type kind struct {
+	// Kinds are those that this one includes.
+	Kinds []string `yaml:"kinds"`
+	// Parameters come before those of the included kinds. Naming one of theirs gives it another place.
+	Parameters []any `yaml:"parameters"`
+	// Headers are those of every success.
+	Headers []string `yaml:"headers"`
+	// Problems are codes. Their statuses and responses follow from them.
+	Problems []string `yaml:"problems"`
+	// Open routes need no token.
+	Open bool `yaml:"open"`
+	// MediaType is that of bodies which name none.
+	MediaType string `yaml:"mediaType"`
+	// Refusal is the response to all problems, in place of the one of each status.
+	Refusal string `yaml:"refusal"`
+}
+
+// route is an operation.
+type route struct {
+	// Route is the method and the path.
+	Route       string `yaml:"route"`
+	OperationID string `yaml:"operationId"`
+	Summary     string `yaml:"summary"`
+	Description string `yaml:"description"`
+	Own         kind   `yaml:",inline"`
+	Body        *body  `yaml:"body"`
+	// Responses are the successes, by status.
+	Responses map[int]response `yaml:"responses"`
+	tag       string
+}
+
+type content struct {
+	MediaType string `yaml:"mediaType"`
+	Schema    any    `yaml:"schema"`
+	Example   any    `yaml:"example"`
+}
+
+type body struct {
+	Content  content `yaml:",inline"`
+	Optional bool    `yaml:"optional"`
+}
+
+type response struct {
+	Description string   `yaml:"description"`
+	Headers     []string `yaml:"headers"`
+	Content     content  `yaml:",inline"`
+}
+
+func (s *source) paths() (object, error) {
+	var paths object
+	for _, r := range s.Routes {
+		operation, err := s.operation(r)
+		if err != nil {
+			return nil, fmt.Errorf("%s.yaml: %s: %w", r.tag, r.Route, err)
+		}
+		method, path, _ := strings.Cut(r.Route, " ")
+		methods := append(as[object](take(&paths, path)), entry(strings.ToLower(method), operation))
+		paths = append(paths, entry(path, methods))
+	}
+	return paths, nil
+}
+
+// resolve adds to a kind what it includes. Of two media types or refusals, the later one wins.
+func (s *source) resolve(k kind) (kind, error) {
+	for _, name := range slices.Backward(k.Kinds) {
+		included, ok := s.Kinds[name]
+		if !ok {
+			return k, fmt.Errorf("there is no kind %s", name)
+		}
+		included, err := s.resolve(included)
+		if err != nil {
+			return k, err
+		}
+		for _, p := range included.Parameters {
+			if name, named := p.(string); !named || !slices.Contains(k.Parameters, any(name)) {
+				k.Parameters = append(slices.Clip(k.Parameters), p)
+			}
+		}
+		k.Headers = slices.Concat(included.Headers, k.Headers)
+		k.Problems = slices.Concat(included.Problems, k.Problems)
+		k.Open = k.Open || included.Open
+		k.MediaType = cmp.Or(k.MediaType, included.MediaType)
+		k.Refusal = cmp.Or(k.Refusal, included.Refusal)
+	}
+	return k, nil
+}
+
+func (s *source) operation(r route) (object, error) {
+	if r.Body != nil {
+		r.Own.Kinds = append([]string{"body"}, r.Own.Kinds...)
+	}
+	k, err := s.resolve(r.Own)
+	if err != nil {
+		return nil, err
+	}
+	problems, refusals, err := s.problems(k)
+	if err != nil {
+		return nil, err
+	}
+	o := object{entry("operationId", r.OperationID), entry("tags", []any{r.tag}), entry("summary", r.Summary)}
+	if r.Description != "" {
+		o = append(o, entry("description", r.Description))
+	}
+	if k.Open {
+		o = append(o, entry("security", []any{}))
+	}
+	o = append(o, entry("x-problems", problems))
+	var parameters []any
+	for _, p := range k.Parameters {
+		parameters = append(parameters, parameter(p))
+	}
+	if parameters != nil {
+		o = append(o, entry("parameters", parameters))
+	}
+	if r.Body != nil {
+		o = append(o, entry("requestBody", object{entry("required", !r.Body.Optional), entry("content", r.Body.Content.expand(k.MediaType))}))
+	}
+	var responses object
+	for _, status := range slices.Sorted(maps.Keys(r.Responses)) {
+		responses = append(responses, entry(strconv.Itoa(status), s.response(r.Responses[status], k.Headers, k.MediaType)))
+	}
+	return append(o, entry("responses", append(responses, refusals...))), nil
+}
+
+// problems returns the codes and the responses of a route's problems, both by status.
+func (s *source) problems(k kind) (codes, responses object, err error) {
+	statuses, byStatus := s.statuses(), make(map[int][]any)
+	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.Problems))) {
+		status, ok := statuses[code]
+		if !ok {
+			return nil, nil, fmt.Errorf("neither fsm/refusal.go nor problems.yaml has the code %s", code)
+		}
+		byStatus[status] = append(byStatus[status], code)
+	}
+	for _, status := range slices.Sorted(maps.Keys(byStatus)) {
+		i := slices.IndexFunc(s.Refusals, func(r refusal) bool { return r.Status == status })
+		if i < 0 {
+			return nil, nil, fmt.Errorf("problems.yaml has no refusal with the status %d", status)
+		}
+		codes = append(codes, entry(strconv.Itoa(status), byStatus[status]))
+		responses = append(responses, entry(strconv.Itoa(status), reference("responses", cmp.Or(k.Refusal, s.Refusals[i].Name))))
+	}
+	return codes, responses, nil
+}
+
+// response expands a response, which also gets the common headers, unless it has its own of the same name.
+func (s *source) response(r response, common []string, mediaType string) object {
+	var headers object
+	for _, component := range slices.Concat(common, r.Headers) {
+		name := cmp.Or(as[string](get(as[object](get(s.Headers, component)), "name")), component)
+		take(&headers, name)
+		headers = append(headers, entry(name, reference("headers", component)))
+	}
+	o := object{entry("description", r.Description), entry("headers", headers)}
+	if r.Content.Schema != nil {
+		o = append(o, entry("content", r.Content.expand(mediaType)))
+	}
+	return o
+}
+
+func (c content) expand(mediaType string) object {
+	o := object{entry("schema", schema(c.Schema))}
+	if c.Example != nil {
+		o = append(o, entry("example", c.Example))
+	}
+	return object{entry(cmp.Or(c.MediaType, mediaType), o)}
+}
