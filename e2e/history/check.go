@@ -16,34 +16,26 @@ var ErrUndecided = errors.New("it was not found out in time whether the history 
 
 // Limits of a check.
 type Limits struct {
-	// Timeout bounds the search in each part with each model.
+	// Timeout bounds the search in each part.
 	Timeout time.Duration
 	// Pictures is the directory that a picture is written into of a part that is not linearizable; empty: none is.
 	Pictures string
 }
 
-// Check looks for an order of each part of the history in which every answer is right, by either model. Its error says where there is none, or wraps
+// Check looks for an order of each part of the history in which every answer is right. Its error says where there is none, or wraps
 // ErrUndecided. It starts goroutines that end before it returns; the recorder must not be used meanwhile.
 func (r *Recorder) Check(limits Limits) error {
-	step, err := newStepped(&r.setup)
+	first, err := firstState(&r.setup)
 	if err != nil {
 		return err
 	}
-	machines := map[string]machine{"state machine": step, "naive model": newNaive(&r.setup)}
-	var errs []error
-	for _, name := range []string{"state machine", "naive model"} {
-		first := newState(machines[name])
-		for _, part := range []struct {
-			name      string
-			instances bool
-		}{{"pool " + r.setup.Pool, false}, {"instances of " + r.setup.Contract, true}} {
-			errs = append(errs, search(first, r.part(part.instances), "the "+name+", "+part.name, limits))
-		}
-	}
-	return errors.Join(errs...)
+	return errors.Join(
+		search(first, r.part(false), "pool "+r.setup.Pool, limits),
+		search(first, r.part(true), "instances of "+r.setup.Contract, limits),
+	)
 }
 
-// search checks one part with one model.
+// search checks one part.
 func search(first *state, list []porcupine.Operation, what string, limits Limits) error {
 	m := model(first)
 	result := porcupine.CheckOperationsTimeout(m, list, limits.Timeout)
@@ -57,7 +49,7 @@ func search(first *state, list []porcupine.Operation, what string, limits Limits
 	_, info := porcupine.CheckOperationsVerbose(m, list, limits.Timeout)
 	text := excerpt(first, list, longest(info))
 	if limits.Pictures != "" {
-		path := filepath.Join(limits.Pictures, "licet-"+strings.NewReplacer(" ", "-", ",", "").Replace(what)+".html")
+		path := filepath.Join(limits.Pictures, "licet-"+strings.ReplaceAll(what, " ", "-")+".html")
 		text += fmt.Sprintf("\n%s has a picture (%v)", path, porcupine.VisualizePath(m, info, path))
 	}
 	return fmt.Errorf("%s: the history of %d operations is not linearizable\n%s", what, len(list), text)

@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,14 +14,22 @@ import (
 
 var limits = Limits{Timeout: 10 * time.Second}
 
-// machines are both models of a setup.
-func machines(t testing.TB, s *Setup) map[string]*state {
+// start is the first state of the default setup.
+func start(t testing.TB) *state {
 	t.Helper()
-	step, err := newStepped(s)
+	setup := Default()
+	first, err := firstState(&setup)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return map[string]*state{"state machine": newState(step), "naive model": newState(newNaive(s))}
+	return first
+}
+
+// refuse takes the name of each fact before its number.
+func refuse(code string, facts ...any) Output {
+	return Refusal(code, func(name string) uint64 {
+		return facts[slices.Index(facts, any(name))+1].(uint64)
+	})
 }
 
 // event is a line of a history that is written by hand: an operation that takes from its place to that of its end. The end is the next line's,
@@ -223,40 +232,34 @@ var histories = []struct {
 	}},
 }
 
-// TestHistories: both models take right histories and refuse wrong ones.
+// TestHistories: right histories are taken, and wrong ones refused.
 func TestHistories(t *testing.T) {
-	setup := Default()
-	for name, first := range machines(t, &setup) {
-		for _, tt := range histories {
-			t.Run(name+"/"+tt.name, func(t *testing.T) {
-				err := search(first, written(tt.events), name, limits)
-				if (err == nil) != tt.right || errors.Is(err, ErrUndecided) {
-					t.Errorf("right: %v; %v", tt.right, err)
-				}
-			})
-		}
+	first := start(t)
+	for _, tt := range histories {
+		t.Run(tt.name, func(t *testing.T) {
+			err := search(first, written(tt.events), "the history", limits)
+			if (err == nil) != tt.right || errors.Is(err, ErrUndecided) {
+				t.Errorf("right: %v; %v", tt.right, err)
+			}
+		})
 	}
 }
 
 // TestSecretsAreOfTheState: what comes of a ticket depends on who holds it, so that the search must not take two states for one.
 func TestSecretsAreOfTheState(t *testing.T) {
-	setup := Default()
-	for name, s := range machines(t, &setup) {
-		s, _ = s.step(take("a", 4), Output{Lease: 100})
-		other := queue("b", 1)
-		other.Holder = "b2"
-		one, fits := s.step(queue("b", 1), Output{Ticket: 100})
-		two, too := s.step(other, Output{Ticket: 100})
-		if !fits || !too || one.key == two.key || one.hash == two.hash {
-			t.Errorf("%s: %q is %q", name, one.key, two.key)
-		}
+	s, _ := start(t).step(take("a", 4), Output{Lease: 100})
+	other := queue("b", 1)
+	other.Holder = "b2"
+	one, fits := s.step(queue("b", 1), Output{Ticket: 100})
+	two, too := s.step(other, Output{Ticket: 100})
+	if !fits || !too || one.key == two.key || one.hash == two.hash {
+		t.Errorf("%q is %q", one.key, two.key)
 	}
 }
 
 // TestExcerpt: whoever reads of a wrong history is shown where it goes wrong.
 func TestExcerpt(t *testing.T) {
-	setup := Default()
-	err := search(machines(t, &setup)["naive model"], written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}}), "the pool", limits)
+	err := search(start(t), written([]event{{take("a", 1), Output{Lease: 100}, 0}, {readPool, pool(4, 0, 0, 0, 0), 0}}), "the pool", limits)
 	for _, want := range []string{
 		"the pool: the history of 2 operations is not linearizable", "checkout 1 of cad for a by a: lease 100",
 		"read-pool: (size 4, 0 offered, 0 waiting, used [0 0]), where the model says, by ids of its own: (size 4, 0 offered, 0 waiting, used [1 0])",
@@ -283,7 +286,7 @@ func TestRecorder(t *testing.T) {
 		t.Error(err)
 	}
 	r.Begin(2, readPool).End(pool(4, 0, 0, 4, 0))
-	if err := r.Check(limits); err == nil || strings.Count(err.Error(), "not linearizable") != 2 {
+	if err := r.Check(limits); err == nil || strings.Count(err.Error(), "not linearizable") != 1 {
 		t.Errorf("what was dropped was taken: %v", err)
 	}
 	for range MostOpen - 1 {
@@ -375,12 +378,11 @@ func altered(t *rapid.T, out Output) Output {
 	return out
 }
 
-// TestModelsAgree: what the state machine answers to any operations, one after the other, the naive model takes; with one answer altered, neither does.
-func TestModelsAgree(t *testing.T) {
-	setup := Default()
-	both := machines(t, &setup)
+// TestAlteredAnswerIsFound: any operations, one after the other, are taken with the state machine's answers, and refused if one answer is altered.
+func TestAlteredAnswerIsFound(t *testing.T) {
+	first := start(t)
 	rapid.Check(t, func(t *rapid.T) {
-		s := both["state machine"]
+		s := first
 		var list []porcupine.Operation
 		// Ids that clients know are ten times the machine's.
 		real := func(out Output) Output {
@@ -406,44 +408,34 @@ func TestModelsAgree(t *testing.T) {
 			s = next
 			list = append(list, porcupine.Operation{Input: in, Output: out, Call: int64(10 * i), Return: int64(10*i + 5), Metadata: span{}})
 		}
-		if err := search(both["naive model"], list, "naive model", limits); err != nil {
-			t.Fatal(err)
-		}
 		if len(list) == 0 {
 			return
 		}
 		at := rapid.IntRange(0, len(list)-1).Draw(t, "altered")
 		list[at].Output = altered(t, list[at].Output.(Output))
-		for name, first := range both {
-			if search(first, list, name, limits) == nil {
-				t.Fatalf("the %s takes %s: %s", name, list[at].Input, list[at].Output)
-			}
+		if search(first, list, "the history", limits) == nil {
+			t.Fatalf("it is taken that %s: %s", list[at].Input, list[at].Output)
 		}
 	})
 }
 
-// BenchmarkCheck is a history of 1,000 operations of three clients, by either model.
+// BenchmarkCheck is a history of 1,000 operations of three clients.
 func BenchmarkCheck(b *testing.B) {
-	setup := Default()
-	for name, first := range machines(b, &setup) {
-		var list []porcupine.Operation
-		s := first
-		for i := range 1000 {
-			in := take(fmt.Sprint(i%3), 1)
-			if leases, _, _ := s.live(); len(leases) > 2 {
-				in = onLease(CheckIn, "", leases[0])
-				in.Kind = Revoke
-			}
-			_, out := s.machine.step(in)
-			s, _ = s.step(in, out)
-			list = append(list, porcupine.Operation{Input: in, Output: out, Call: int64(10 * i), Return: int64(10*i + 25), Metadata: span{}})
+	first := start(b)
+	var list []porcupine.Operation
+	s := first
+	for i := range 1000 {
+		in := take(fmt.Sprint(i%3), 1)
+		if leases, _, _ := s.live(); len(leases) > 2 {
+			in = onLease(Revoke, "", leases[0])
 		}
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if err := search(first, list, name, limits); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
+		_, out := s.machine.step(in)
+		s, _ = s.step(in, out)
+		list = append(list, porcupine.Operation{Input: in, Output: out, Call: int64(10 * i), Return: int64(10*i + 25), Metadata: span{}})
+	}
+	for b.Loop() {
+		if err := search(first, list, "the history", limits); err != nil {
+			b.Fatal(err)
+		}
 	}
 }

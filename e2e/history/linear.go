@@ -9,25 +9,22 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// machine is a model of pool and instances, immutable. Its ids are its own, in the order in which they were given out.
-type machine interface {
-	// step returns what follows an operation, and its answer.
-	step(in Input) (machine, Output)
-	// live are the ids in force, in order.
-	live() (leases, tickets, serials []uint64)
-	// describe has all that later answers depend on but ids and secrets, leases, tickets and instances in the order of their ids.
-	describe() string
-}
-
 // state is a machine with the ids that its clients know. It is immutable.
 type state struct {
-	machine
+	*machine
 	leases, tickets, serials ids
 	key                      string
 	hash                     uint64
 }
 
-func newState(m machine) *state { return (&state{machine: m}).keyed() }
+// firstState is that of a setup of which nothing has been asked.
+func firstState(setup *Setup) (*state, error) {
+	m, err := newMachine(setup)
+	if err != nil {
+		return nil, err
+	}
+	return (&state{machine: m}).keyed(), nil
+}
 
 // keyed fills in what states are compared by.
 func (s *state) keyed() *state {

@@ -1,8 +1,8 @@
 // Package history takes down what clients asked and what they were told, and looks for an order of all of it in which every answer is right
 // and which keeps to what came after what: whether the history is linearizable, as porcupine decides it.
 //
-// What is right, two models say, and a history has to fit both: the step of package fsm, and one of plain slices that was written from the rules and
-// shares no line with it. Nothing expires in either, so that a history is of a pool whose times are far longer than itself, and of whose contract
+// What is right, the state machine of package fsm says; whether that keeps the rules is for its own tests to show. Nothing expires in it,
+// so that a history is of a pool whose times are far longer than itself, and of whose contract
 // nobody else uses anything. Ids are shared with whatever else the cluster does; they need only grow in the order that is found (rule K6).
 package history
 

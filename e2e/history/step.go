@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// stepped is the state machine itself, as a machine.
-type stepped struct {
+// machine is the state machine with a setup's pool and instances, immutable. Its ids are its own, in the order in which they were given out.
+type machine struct {
 	setup *Setup
 	view  *fsm.View
 }
@@ -24,16 +24,16 @@ var (
 	signing = ed25519.NewKeyFromSeed([]byte("the key that signs borrow tokens"))
 )
 
-// now is when everything happens in the models: no time passes there.
+// now is when everything happens in the model: no time passes there.
 var now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// newStepped has the setup's contract and pool made.
-func newStepped(setup *Setup) (*stepped, error) {
+// newMachine has the setup's contract and pool made.
+func newMachine(setup *Setup) (*machine, error) {
 	document, err := setup.Document().Sign(vendor)
 	if err != nil {
 		return nil, err
 	}
-	m := &stepped{setup: setup, view: fsm.New().View()}
+	m := &machine{setup: setup, view: fsm.New().View()}
 	for _, body := range []*fsmpb.Body{
 		{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{
 			ClusterId: "model", VendorKeys: [][]byte{vendor.Public().(ed25519.PublicKey)}, SigningKey: signing.Public().(ed25519.PublicKey), Rules: fsm.Rules,
@@ -54,7 +54,7 @@ func newStepped(setup *Setup) (*stepped, error) {
 }
 
 // apply has a fork of the state go through one more entry.
-func (m *stepped) apply(body *fsmpb.Body) (*stepped, *fsmpb.Outcome, error) {
+func (m *machine) apply(body *fsmpb.Body) (*machine, *fsmpb.Outcome, error) {
 	index := m.view.Index() + 1
 	command, err := fsm.NewCommand("history", fmt.Sprint(index), body)
 	if err != nil {
@@ -69,10 +69,11 @@ func (m *stepped) apply(body *fsmpb.Body) (*stepped, *fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return &stepped{setup: m.setup, view: s.View()}, outcomes[0], nil
+	return &machine{setup: m.setup, view: s.View()}, outcomes[0], nil
 }
 
-func (m *stepped) step(in Input) (machine, Output) {
+// step returns what follows an operation, and its answer.
+func (m *machine) step(in Input) (*machine, Output) {
 	if in.Kind.Reads() {
 		return m, Look(m.setup, in, m.view)
 	}
@@ -84,7 +85,7 @@ func (m *stepped) step(in Input) (machine, Output) {
 }
 
 // token is that of a borrow, or of one that was.
-func (m *stepped) token(in Input) string {
+func (m *machine) token(in Input) string {
 	if in.Kind != ReturnBorrow {
 		return ""
 	}
@@ -102,7 +103,8 @@ func (m *stepped) token(in Input) string {
 	return token
 }
 
-func (m *stepped) live() (leases, tickets, serials []uint64) {
+// live are the ids in force, in order.
+func (m *machine) live() (leases, tickets, serials []uint64) {
 	for _, x := range m.view.Leases(fsm.LeaseFilter{Limit: mostListed}) {
 		leases = append(leases, x.Lease.Id)
 	}
@@ -115,7 +117,8 @@ func (m *stepped) live() (leases, tickets, serials []uint64) {
 	return leases, tickets, serials
 }
 
-func (m *stepped) describe() string {
+// describe has all that later answers depend on but ids and secrets: leases, tickets and instances in the order of their ids.
+func (m *machine) describe() string {
 	var text strings.Builder
 	for _, kind := range []Kind{ReadPool, ReadLeases, ReadTickets, ReadInstances} {
 		out := Look(m.setup, Input{Kind: kind}, m.view)

@@ -40,7 +40,7 @@ func (h *chronicle) bodies() ([]*fsmpb.Body, error) {
 	}, err
 }
 
-// mostChecking bounds the search for an order, for each half of a history and each model; mostly it takes milliseconds.
+// mostChecking bounds the search for an order, for each half of a history; mostly it takes milliseconds.
 const mostChecking = 20 * time.Second
 
 // mostMemory is in bytes.
