@@ -73,23 +73,14 @@ $(BIN)/faults.test:
 	go mod download # the tests build the program where there is no network
 	go test -c -tags '$(TAGS) faults' -o $@ ./e2e
 
-sim: $(BIN)/sim.test ## simulate clusters under faults for two minutes, with fresh seeds and all that ever failed; SEED=n replays one
-	cd e2e/sim && ../../.bin/sim.test -test.run '^TestSim$$' -test.v -test.timeout 1h $(if $(SEED),-replay $(SEED),-for 2m) $(SIMFLAGS)
+sim: ## simulate clusters under faults for two minutes, with fresh seeds and all that ever failed; SEED=n runs one until it fails, 20 times at most
+	go test -run '^TestSim$$' -count=1 -v -timeout 1h ./e2e/sim $(if $(SEED),-retry $(SEED),-for 2m) $(SIMFLAGS)
 
-sim-soak: $(BIN)/sim.test ## simulate with fresh seeds for HOURS, or SEEDS of them, on all processors
-	cd e2e/sim && ../../.bin/sim.test -test.run '^TestSim$$' -test.v -test.timeout 0 -soak $(if $(SEEDS),-seeds $(SEEDS),-for $(HOURS)h) $(SIMFLAGS)
+sim-soak: ## simulate with fresh seeds for HOURS, or SEEDS of them, on all processors
+	go test -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak $(if $(SEEDS),-seeds $(SEEDS),-for $(HOURS)h) $(SIMFLAGS)
 
-sim-mutations: $(BIN)/sim.test ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
-	cd e2e/sim && ../../.bin/sim.test -test.run '^TestMutations$$' -test.v -test.timeout 0 -mutations 40 $(SIMFLAGS)
-
-# Seeds repeat because a few files of the runtime are changed for this build. With a toolchain that overlay does not know, simulations run but don't repeat.
-.PHONY: $(BIN)/sim.test
-$(BIN)/sim.test:
-	if go run ./e2e/sim/overlay $(BIN)/sim; then \
-		CGO_ENABLED=0 go test -c -trimpath -tags '$(TAGS) repeat' -overlay $(BIN)/sim/overlay.json -o $@ ./e2e/sim; \
-	else \
-		go test -c -o $@ ./e2e/sim; \
-	fi
+sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
+	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 40 $(SIMFLAGS)
 
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching

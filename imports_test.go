@@ -186,7 +186,7 @@ var rules = map[string]rule{
 	},
 	"e2e/sim/overlay": {
 		ours: nothing, others: nothing,
-		why: "the overlay is made before anything of ours is built with it",
+		why: "it changes our sources as text, before they are built",
 	},
 }
 

@@ -52,7 +52,7 @@ func (h *chronicle) check() {
 	if w.violation != "" || len(w.witness.restorations) > 0 {
 		return
 	}
-	// Runs collect no garbage; a history that is wrong may leave much.
+	// Runs seldom collect garbage; a history that is wrong may leave much.
 	debug.SetMemoryLimit(mostMemory)
 	begun := time.Now()
 	err := h.recorder.Check(history.Limits{Timeout: mostChecking})

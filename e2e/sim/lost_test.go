@@ -64,6 +64,7 @@ func (w *world) removeLost(s *site) {
 
 // turnBack puts an older copy of a disk in its place. That is noticed, unless nobody could be asked who knew of what came after it.
 func (w *world) turnBack(s *site, age time.Duration) {
+	quiesce()
 	files, err := readFiles(s.dir)
 	older := s.disk.copy()
 	w.wait(age)

@@ -18,7 +18,7 @@ var (
 	mutationsFor  = flag.String("mutation", "", "have only the variants whose names this regular expression matches")
 )
 
-// mutantPatience is for how long a broken node may keep a processor busy; most end within seconds.
+// mutantPatience is how long a seed of a broken variant may take; most end within seconds.
 const mutantPatience = 3 * time.Minute
 
 var (
@@ -41,7 +41,6 @@ func TestMutations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// One directory for all: what is compiled depends on where the overlay is, and the standard library is compiled once.
 	dir := t.TempDir()
 	tried := 0
 	fmt.Println("| what was broken | found by | virtual time | real time | what it said |\n| --- | --- | --- | --- | --- |")
@@ -66,7 +65,7 @@ func seekMutation(t *testing.T, dir, name, test string) string {
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", name, err, output)
 	}
-	flags := []string{"-tags", "hashicorpmetrics repeat", "-overlay", filepath.Join(dir, "overlay.json")}
+	flags := []string{"-tags", "hashicorpmetrics", "-overlay", filepath.Join(dir, "overlay.json")}
 	if module := filepath.Join(dir, "go.mod"); exists(module) {
 		flags = append(flags, "-modfile", module)
 	}
@@ -114,9 +113,7 @@ func testMutation(t *testing.T, name, test string, flags []string) string {
 
 func command(t *testing.T, name string, args ...string) (string, error) {
 	t.Helper()
-	c := exec.CommandContext(t.Context(), name, args...)
-	c.Env = append(os.Environ(), "CGO_ENABLED=0")
-	output, err := c.CombinedOutput()
+	output, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 	return string(output), err
 }
 
@@ -127,8 +124,6 @@ func complaint(r result) string {
 		return strings.ReplaceAll(violationOf.FindStringSubmatch(r.output)[1], "|", "\\|")
 	case panicOf.MatchString(r.output):
 		return "panic: " + strings.ReplaceAll(panicOf.FindStringSubmatch(r.output)[1], "|", "\\|")
-	case strings.HasPrefix(r.output, "signal: killed"):
-		return fmt.Sprintf("it went on for ever, or for more than %s of a processor", mutantPatience)
 	}
 	return "it failed"
 }

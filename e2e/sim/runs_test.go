@@ -2,46 +2,38 @@ package sim
 
 import (
 	"bytes"
-	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"flag"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
 
 var (
-	forFlag    = flag.Duration("for", 0, "for how long to run fresh seeds; 0: two short ones")
-	seedsFlag  = flag.Uint64("seeds", 0, "how many fresh seeds to run, however long that takes; 0: as many as there is time for")
-	fromFlag   = flag.Uint64("from", 0, "the first fresh seed; 0: any")
-	replayFlag = flag.Uint64("replay", 0, "run this seed alone, as it was run before")
-	soakFlag   = flag.Bool("soak", false, "have loads of all kinds, on all processors, and run few seeds twice")
+	forFlag   = flag.Duration("for", 0, "for how long to run fresh seeds; 0: two short ones")
+	seedsFlag = flag.Uint64("seeds", 0, "how many fresh seeds to run, however long that takes; 0: as many as there is time for")
+	fromFlag  = flag.Uint64("from", 0, "the first fresh seed; 0: any")
+	retryFlag = flag.Uint64("retry", 0, "run this seed alone, again and again until it fails")
+	timesFlag = flag.Int("times", 20, "how often -retry runs its seed at most")
+	soakFlag  = flag.Bool("soak", false, "have loads of all kinds, on all processors")
 )
 
 // shortSpan is the span of seeds that run with all other tests.
 const shortSpan = 10 * time.Second
 
-// twice is of how many seeds one is run a second time, to see that it repeats; in a soak it is soakTwice.
-const (
-	twice     = 10
-	soakTwice = 50
-)
-
 // failedSeeds has the seeds that ever failed, one a line, before what it was that they found.
 const failedSeeds = "testdata/failed.txt"
 
-// run is all that what happens follows from, in one build.
+// run decides the plan of a simulation: its nodes, its faults and its clients' random numbers. It does not decide the order of
+// goroutines, so the same run takes a different course each time.
 type run struct {
 	seed uint64
 	load load
@@ -49,7 +41,7 @@ type run struct {
 	keep string
 }
 
-// String is how to have it again.
+// String is the command that tries the run again.
 func (r run) String() string {
 	flags := ""
 	if r.load.name != "busy" {
@@ -92,113 +84,61 @@ type result struct {
 	run
 	failed bool
 	output string
-	trace  string
-	faults int
-	lasted time.Duration
-	took   time.Duration
+	// journal has all events and the nodes' logs.
+	journal string
+	faults  int
+	lasted  time.Duration
 }
 
-var (
-	traceOf  = regexp.MustCompile(`(?m)^seed \d+: .* trace ([0-9a-f]{16})`)
-	faultsOf = regexp.MustCompile(`(?m)^seed \d+: .* of (\d+) faults`)
-	lastedOf = regexp.MustCompile(`(?m)^seed \d+: \d nodes, (\S+) of virtual time`)
-)
+// summaryOf matches the line with which a run ends, unless it panics or hangs.
+var summaryOf = regexp.MustCompile(`(?m)^seed \d+: \d nodes, (\S+) of virtual time .* (\d+) faults: `)
 
-// runSeed runs a seed in a process of its own: repeating takes one processor, and neither garbage collection nor preemption.
+// mostTime is how long a seed may take; most take seconds. A run that hangs ends then, with the stacks of its goroutines.
+const mostTime = 10 * time.Minute
+
+// runSeed runs a seed with this program.
 func runSeed(t *testing.T, r run) result {
 	t.Helper()
-	return runSeedOf(t, simulator, mostTime, r)
-}
-
-// simulator is the program that runs seeds: this one, or its copy.
-var simulator = os.Args[0]
-
-// nearby copies the simulator to where runs have their directories, which then link to it: written anew for each, it would take time, too.
-func nearby(t *testing.T) {
-	t.Helper()
-	dir, own := workDir(t), simulator
-	t.Cleanup(func() {
-		simulator = own
-		_ = os.RemoveAll(dir)
-	})
-	path := filepath.Join(dir, "program")
-	copyProgram(t, own, path)
-	simulator = path
-}
-
-func copyProgram(t *testing.T, from, to string) {
-	t.Helper()
-	whole, err := os.ReadFile(from)
+	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A process that another worker starts meanwhile would hold the file open for writing, and it could not be run (golang/go#22315).
-	syscall.ForkLock.RLock()
-	err = os.WriteFile(to, whole, 0o700)
-	syscall.ForkLock.RUnlock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	return runSeedOf(t, program, mostTime, r)
 }
 
-// mostSaid is how many bytes are kept of what a run says that did not come to its end: it tells of each goroutine.
-const mostSaid = 64 << 10
-
-// runSeedOf has a program run a seed, with so much time of a processor at most. Whoever starts it wherever, arguments, environment and all names of files are the
-// same: with others, what follows would be elsewhere in memory, and maps whose keys are pointers or names of files in another order.
+// runSeedOf runs a seed in a process of its own, so that a panic or a hang ends that seed alone.
 func runSeedOf(t *testing.T, program string, most time.Duration, of run) result {
 	t.Helper()
-	// One that hangs takes no processor at all.
-	ctx, cancel := context.WithTimeout(t.Context(), 10*most)
-	defer cancel()
-	dir := workDir(t)
-	defer os.RemoveAll(dir)
-	// Package os looks its program's name up when it is initialised.
-	named := filepath.Join(dir, "sim.test")
-	if os.Link(program, named) != nil {
-		copyProgram(t, program, named)
-	}
-	begun := time.Now()
-	c := exec.CommandContext(ctx, named)
-	c.Args = []string{
-		"sim.test", "-test.run=^TestSeed$", "-test.timeout=0", "-most=" + most.String(),
-		"-seed=" + strconv.FormatUint(of.seed, 10), "-load=" + of.load.name, "-span=" + of.span.String(), "-keep=" + of.keep,
-		"-events=" + strconv.FormatBool(*verbose),
-	}
-	c.Dir = dir
-	c.Env = []string{"GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1"}
+	c := exec.CommandContext(t.Context(), program, "-test.run=^TestSeed$", "-test.timeout="+most.String(),
+		"-seed="+strconv.FormatUint(of.seed, 10), "-load="+of.load.name, "-span="+of.span.String(), "-keep="+of.keep)
+	c.Dir = workDir(t)
+	defer os.RemoveAll(c.Dir)
+	// With one processor, and a fixed seed for Raft's timeouts, two runs of a seed begin alike. Collecting garbage seldom saves time.
+	c.Env = []string{"GOMAXPROCS=1", "GODEBUG=randautoseed=0", "GOGC=400"}
 	output, err := c.CombinedOutput()
-	r := result{run: of, failed: err != nil, output: string(bytes.TrimSpace(output)), took: time.Since(begun)}
-	if r.failed && r.output == "" {
-		r.output = fmt.Sprintf("%v after %s", err, r.took.Round(time.Second))
-	}
-	if m := traceOf.FindStringSubmatch(r.output); m != nil {
-		r.trace = m[1]
-	}
-	if r.trace == "" {
-		r.output = r.output[:min(len(r.output), mostSaid)]
-	}
-	if m := faultsOf.FindStringSubmatch(r.output); m != nil {
-		r.faults, _ = strconv.Atoi(m[1])
-	}
-	if m := lastedOf.FindStringSubmatch(r.output); m != nil {
+	journal, _ := os.ReadFile(filepath.Join(c.Dir, journalFile)) // a process that did not start has none
+	r := result{run: of, failed: err != nil, output: string(bytes.TrimSpace(output)), journal: string(journal)}
+	switch m := summaryOf.FindStringSubmatch(r.output); {
+	case m != nil:
 		r.lasted, _ = time.ParseDuration(m[1])
-	}
-	if !r.failed && r.trace == "" {
+		r.faults, _ = strconv.Atoi(m[2])
+	case r.failed:
+		r.output += "\n" + err.Error()
+	default:
 		t.Fatalf("seed %d ran, and said nothing:\n%s", of.seed, r.output)
 	}
 	return r
 }
 
-// workDir is where a process works, in memory where that can be. Its name is always as long.
+// workDir makes a directory for a process, in memory if possible.
 func workDir(t *testing.T) string {
 	t.Helper()
 	base := os.TempDir()
 	if info, err := os.Stat("/dev/shm"); err == nil && info.IsDir() {
 		base = "/dev/shm"
 	}
-	dir := filepath.Join(base, fmt.Sprintf("licet-sim-%08x", anySeed()&math.MaxUint32))
-	if err := os.Mkdir(dir, 0o700); err != nil {
+	dir, err := os.MkdirTemp(base, "licet-sim-") //nolint:usetesting // t.TempDir is on disk, and lasts for all seeds
+	if err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -206,16 +146,11 @@ func workDir(t *testing.T) string {
 
 // TestSim runs the seeds that ever failed, and fresh ones.
 func TestSim(t *testing.T) {
-	nearby(t)
-	if *replayFlag != 0 {
-		if r := runSeed(t, chosen(t, *replayFlag)); r.failed {
-			t.Error(r.output)
-		} else {
-			t.Log(r.output)
-		}
+	if *retryFlag != 0 {
+		retry(t, chosen(t, *retryFlag))
 		return
 	}
-	s := &series{end: time.Now().Add(*forFlag), most: math.MaxUint64, twice: twice, sums: map[string]int{}}
+	s := &series{from: *fromFlag, end: time.Now().Add(*forFlag), most: math.MaxUint64, sums: map[string]int{}}
 	switch {
 	case *seedsFlag != 0:
 		s.most = *seedsFlag
@@ -229,14 +164,12 @@ func TestSim(t *testing.T) {
 			judge(t, runSeed(t, chosen(t, seed)))
 		}
 	}
-	from := *fromFlag
-	if from == 0 {
-		from = anySeed()
+	if s.from == 0 {
+		s.from = 1 + rand.Uint64N(math.MaxUint32)
 	}
-	s.from = from
 	workers := 1
 	if *soakFlag {
-		s.twice, workers = soakTwice, runtime.NumCPU()
+		workers = runtime.NumCPU()
 	}
 	t.Run("seeds", func(t *testing.T) {
 		for range workers {
@@ -247,14 +180,18 @@ func TestSim(t *testing.T) {
 		}
 	})
 	t.Log(s)
-	s.mustRepeat(t)
 }
 
-// anySeed is a seed of which nobody knows anything. The overlay gives math/rand the same numbers in each run.
-func anySeed() uint64 {
-	var b [4]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	return uint64(binary.BigEndian.Uint32(b[:])) + 1
+// retry runs one seed until it fails, or has passed -times times.
+func retry(t *testing.T, r run) {
+	t.Helper()
+	for i := range *timesFlag {
+		if judge(t, runSeed(t, r)); t.Failed() {
+			t.Logf("seed %d failed in run %d of at most %d", r.seed, i+1, *timesFlag)
+			return
+		}
+	}
+	t.Logf("seed %d passed %d times; each run takes another course, so a rare failure may need more: -times", r.seed, *timesFlag)
 }
 
 // failedBefore are the seeds that ever failed.
@@ -278,88 +215,25 @@ func failedBefore(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
-// judge fails the test for a seed that failed, and says with how little it still does.
+// judge fails the test if a seed failed. That course may never come again, so all that the run said is kept in a file.
 func judge(t *testing.T, r result) {
 	t.Helper()
+	if *verbose {
+		fmt.Print(r.journal)
+	}
 	if !r.failed {
 		if !*soakFlag {
 			t.Log(r.output)
 		}
 		return
 	}
-	t.Errorf("%s\nseed %d failed. To see it again: %s", r.output, r.seed, r.run)
-	if !repeats {
-		return
+	t.Errorf("%s\n%s\nseed %d failed. To try it again: %s", excerpt(r.journal), r.output[:min(len(r.output), mostSaid)], r.seed, r.run)
+	path := filepath.Join(os.TempDir(), fmt.Sprintf("licet-sim-%d-%d.log", r.seed, os.Getpid()))
+	if err := os.WriteFile(path, []byte(r.journal+r.output+"\n"), 0o600); err != nil {
+		t.Fatal(err)
 	}
-	if fewer := shrink(t, r); fewer.keep != r.keep {
-		t.Errorf("seed %d fails with fewer faults, too: %s", r.seed, fewer)
-	}
+	t.Logf("all events and the nodes' logs are in %s", path)
 }
 
-// mostShrinking bounds the runs that shrinking takes.
-const mostShrinking = 30
-
-// shrink finds fewer faults with which a seed still fails.
-func shrink(t *testing.T, r result) run {
-	t.Helper()
-	var all []string
-	for i := range r.faults {
-		all = append(all, strconv.Itoa(i))
-	}
-	shrunk := r.run
-	if kept := fewest(all, func(some []string) bool {
-		less := r.run
-		less.keep = keepOf(some)
-		return runSeed(t, less).failed
-	}); len(kept) < len(all) {
-		shrunk.keep = keepOf(kept)
-	}
-	return shrunk
-}
-
-// fewest leaves parts of a list out, by halves, quarters and so on, for as long as it fails without them.
-func fewest(list []string, fails func([]string) bool) []string {
-	runs := 0
-	for part := (len(list) + 1) / 2; part > 0 && len(list) > 0; part /= 2 {
-		for at := 0; at < len(list) && runs < mostShrinking; {
-			fewer := append(append([]string{}, list[:at]...), list[min(at+part, len(list)):]...)
-			runs++
-			if fails(fewer) {
-				list = fewer
-			} else {
-				at += part
-			}
-		}
-	}
-	return list
-}
-
-// TestFewest: what a failure takes is kept, and the rest is left out as far as the bound on runs allows.
-func TestFewest(t *testing.T) {
-	list := strings.Split("0,1,2,3,4,5,6,7,8,9", ",")
-	for _, needed := range []string{"", "3", "0,9", "2,3,7"} {
-		var runs int
-		got := fewest(list, func(some []string) bool {
-			runs++
-			for one := range strings.SplitSeq(needed, ",") {
-				if one != "" && !slices.Contains(some, one) {
-					return false
-				}
-			}
-			return true
-		})
-		if strings.Join(got, ",") != needed || runs > mostShrinking {
-			t.Errorf("of what fails with %q, %v was kept after %d runs", needed, got, runs)
-		}
-	}
-	if got := fewest(list, func([]string) bool { return false }); len(got) != len(list) {
-		t.Errorf("of what fails with all alone, %v was kept", got)
-	}
-}
-
-func keepOf(list []string) string {
-	if len(list) == 0 {
-		return "none"
-	}
-	return fmt.Sprint(strings.Join(list, ","))
-}
+// mostSaid is how many bytes of a failed run's output are printed: after a panic it has the stack of each goroutine.
+const mostSaid = 64 << 10

@@ -20,16 +20,12 @@ type series struct {
 	next atomic.Uint64
 	most uint64
 	end  time.Time
-	// twice is of how many seeds one is run again.
-	twice uint64
 
 	mu   sync.Mutex
 	sums map[string]int
 	// lasted is virtual time.
 	lasted                time.Duration
 	seeds, faults, failed int
-	// equal is how many seeds ran twice alike, differ how many did not.
-	equal, differ int
 }
 
 // work runs seeds until it is time to end, or one fails.
@@ -41,29 +37,7 @@ func (s *series) work(t *testing.T) {
 		}
 		r := runSeed(t, chosen(t, s.from+n))
 		judge(t, r)
-		if repeats && !r.failed && n/10%s.twice == n%10 {
-			s.compare(t, r, runSeed(t, r.run))
-		}
 		s.add(t, r)
-	}
-}
-
-func (s *series) compare(t *testing.T, r, again result) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if again.trace == r.trace {
-		s.equal++
-		return
-	}
-	s.differ++
-	t.Logf("%s: it does not repeat, its traces are %s and %s", r.run, r.trace, again.trace)
-}
-
-// mustRepeat fails if more seeds differ than do so by the speed of the machine: of a hundred, one takes either of two courses.
-func (s *series) mustRepeat(t *testing.T) {
-	t.Helper()
-	if s.differ > 1+s.equal/20 {
-		t.Errorf("%d seeds did not repeat, and %d did", s.differ, s.equal)
 	}
 }
 
@@ -82,7 +56,7 @@ func (s *series) add(t *testing.T, r result) {
 	if r.failed || t.Failed() {
 		s.failed++
 	}
-	if _, counts, found := strings.Cut(r.output, " draws: "); found {
+	if _, counts, found := strings.Cut(r.output, " faults: "); found {
 		counts, _, _ = strings.Cut(counts, "\n")
 		for pair := range strings.SplitSeq(counts, ", ") {
 			if at := strings.LastIndexByte(pair, ' '); at > 0 {
@@ -106,6 +80,6 @@ func (s *series) String() string {
 	for _, what := range slices.Sorted(maps.Keys(s.sums)) {
 		counts = append(counts, fmt.Sprintf("%s %d", what, s.sums[what]))
 	}
-	return fmt.Sprintf("SUM: %d seeds, %d of them twice with equal traces, %d failed, %.2f hours of virtual time, %d faults: %s",
-		s.seeds, s.equal, s.failed, s.lasted.Hours(), s.faults, strings.Join(counts, ", "))
+	return fmt.Sprintf("SUM: %d seeds, %d failed, %.2f hours of virtual time, %d faults: %s",
+		s.seeds, s.failed, s.lasted.Hours(), s.faults, strings.Join(counts, ", "))
 }

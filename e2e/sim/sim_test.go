@@ -3,9 +3,9 @@ package sim
 import (
 	"context"
 	"crypto/ed25519"
-	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"runtime"
@@ -29,34 +29,26 @@ var (
 	spanFlag = flag.Duration("span", 0, "for how long, in virtual time, things go wrong in a run; as a rule by the load")
 	keepFlag = flag.String("keep", "all", "have only these faults happen, by their numbers: 1,3,8")
 	verbose  = flag.Bool("events", false, "print all events and the nodes' logs")
-	mostFlag = flag.Duration("most", mostTime, "how much time of a processor a seed may take")
 )
 
-// mostTime is how much time of a processor a run may take, and mostSpace how many bytes: most take seconds, and half a gigabyte.
-const (
-	mostTime  = 10 * time.Minute
-	mostSpace = 8 << 30
-)
+// mostSpace is how many bytes a run may take. A run that needs more ends with the stacks of its goroutines.
+const mostSpace = 8 << 30
 
-// bound has the system end this process if it goes on for ever, whatever else the machine does. Who is out of memory says in its last words what it did.
-func bound() error {
-	seconds := uint64(mostFlag.Seconds())
-	return errors.Join(
-		syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: seconds, Max: seconds}),
-		syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: mostSpace, Max: mostSpace}),
-	)
-}
-
-// TestSeed runs one seed in this process, in the directory that it is in.
+// TestSeed runs one seed in this process. It writes the nodes' data and the journal into the working directory.
 func TestSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("it takes -seed")
 	}
-	if err := bound(); err != nil {
+	if err := syscall.Setrlimit(syscall.RLIMIT_AS, &syscall.Rlimit{Cur: mostSpace, Max: mostSpace}); err != nil {
 		t.Fatal(err)
 	}
+	journal, err := os.Create(journalFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer journal.Close()
 	begun := time.Now()
-	w := simulate(t, run{seed: *seedFlag, load: loads[*loadFlag], span: *spanFlag, keep: *keepFlag})
+	w := simulate(t, run{seed: *seedFlag, load: loads[*loadFlag], span: *spanFlag, keep: *keepFlag}, journal)
 	w.chronicle.check()
 	w.report(time.Since(begun))
 	if w.violation != "" {
@@ -65,7 +57,7 @@ func TestSeed(t *testing.T) {
 }
 
 // simulate runs a seed.
-func simulate(t *testing.T, r run) (w *world) {
+func simulate(t *testing.T, r run, journal io.Writer) (w *world) {
 	cryptotest.SetGlobalRandom(t, r.seed)
 	defer func() {
 		// Raft answers nobody who asked it for another leader just before it was shut down: that goroutine stays.
@@ -78,10 +70,8 @@ func simulate(t *testing.T, r run) (w *world) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		seedRuntime(r.seed, true)
-		defer seedRuntime(0, false)
 		var err error
-		if w, err = newWorld(r.seed, r.load, dir); err != nil {
+		if w, err = newWorld(r.seed, r.load, dir, journal); err != nil {
 			t.Fatal(err)
 		}
 		w.run(r)
@@ -92,9 +82,12 @@ func simulate(t *testing.T, r run) (w *world) {
 // inWorld plays a story in a cluster of which all is well, on sites that were made ready for it.
 func inWorld(t *testing.T, ready func(s *site, i int), story func(*testing.T, *world, *client)) {
 	t.Helper()
-	dir := t.TempDir()
+	dir, journal := t.TempDir(), io.Discard
+	if *verbose {
+		journal = os.Stdout
+	}
 	synctest.Test(t, func(t *testing.T) {
-		w, err := newWorld(1, loads["busy"], dir)
+		w, err := newWorld(1, loads["busy"], dir, journal)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -338,7 +331,6 @@ func (w *world) end() {
 	}
 	pause(time.Minute)
 	synctest.Wait()
-	w.draw = runtimeDraws()
 }
 
 // report prints what a run came to.
@@ -349,13 +341,9 @@ func (w *world) report(took time.Duration) {
 	for _, what := range slices.Sorted(maps.Keys(w.counts)) {
 		counts = append(counts, fmt.Sprintf("%s %d", what, w.counts[what]))
 	}
-	fmt.Printf("seed %d: %d nodes, %s of virtual time in %s, %d MB, of %d faults, trace %016x, %d draws: %s\n",
-		w.seed, w.nodes, w.lasted.Round(time.Millisecond), took.Round(time.Millisecond), m.TotalAlloc>>20, w.faults, w.hash, w.draw, strings.Join(counts, ", "))
-	if w.violation == "" {
-		return
-	}
-	fmt.Fprintf(os.Stdout, "seed %d: VIOLATION: %s\n", w.seed, w.violation)
-	for _, e := range w.events {
-		fmt.Println(" ", e)
+	fmt.Printf("seed %d: %d nodes, %s of virtual time in %s, %d MB, %d faults: %s\n",
+		w.seed, w.nodes, w.lasted.Round(time.Millisecond), took.Round(time.Millisecond), m.TotalAlloc>>20, w.faults, strings.Join(counts, ", "))
+	if w.violation != "" {
+		fmt.Printf("seed %d: VIOLATION: %s\n", w.seed, w.violation)
 	}
 }

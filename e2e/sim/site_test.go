@@ -92,7 +92,10 @@ func (s *site) options(store *store) cluster.Options {
 		TrailFileBytes: 64 << 10, TrailTotalBytes: 64 << 20,
 		Queue: 256, BatchCommands: 64, BatchBytes: 1 << 20, RequestTimeout: 3 * time.Second, MaxClockSkew: maxSkew,
 		Policy: cluster.Policy{Stabilisation: time.Second, PreferredAfter: 2 * time.Second, MinVoters: 3},
-		Log:    hclog.New(&hclog.LoggerOptions{Name: s.id, Level: w.level, Output: os.Stderr, IndependentLevels: true, TimeFn: time.Now}),
+		Log: hclog.New(&hclog.LoggerOptions{
+			Name: s.id, Level: hclog.Info, Output: w.journal, IndependentLevels: true,
+			TimeFormat: journalTime, TimeFn: func() time.Time { return time.Now().UTC() },
+		}),
 	}
 }
 
@@ -213,13 +216,15 @@ func (s *site) stop() {
 func (s *site) crash(power bool) {
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
+	quiesce()
 	p := s.take()
 	if p == nil {
 		return
 	}
+	// First the files: losing its network and its disk wakes the node.
+	kept, err := readFiles(s.dir)
 	s.world.network.lose(s.id, !power)
 	s.disk.crash(p.store)
-	kept, err := readFiles(s.dir)
 	if err == nil && power {
 		s.loseUnsynced(kept)
 	}
@@ -241,6 +246,10 @@ func (s *site) loseUnsynced(files map[string][]byte) {
 		delete(files, "contact")
 	}
 }
+
+// quiesce returns when all other goroutines are blocked, so that no node changes its files while they are read: virtual time
+// passes only then. Unlike synctest.Wait, several goroutines may call it at once.
+func quiesce() { pause(time.Nanosecond) }
 
 // readFiles are the files of a directory, by their path in it.
 func readFiles(dir string) (map[string][]byte, error) {

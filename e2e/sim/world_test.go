@@ -5,15 +5,13 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"hash/fnv"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/fsm/signed"
@@ -26,8 +24,6 @@ const (
 	maxDrift = 0.002
 	// recovery is how soon a cluster has to serve again once nothing is wrong any more.
 	recovery = 10 * time.Second
-	// lastEvents is how many events before a violation are shown.
-	lastEvents = 60
 )
 
 // vendor signs the contracts.
@@ -38,8 +34,9 @@ type world struct {
 	seed  uint64
 	load  load
 	nodes int
-	level hclog.Level
 	dir   string
+	// journal takes all events and the nodes' logs.
+	journal io.Writer
 	// founders are the addresses of the first nodes, by which all find the cluster.
 	founders  []string
 	authority *transport.Authority
@@ -56,9 +53,6 @@ type world struct {
 
 	mu    sync.Mutex
 	sites []*site
-	// events are the last ones, hash is of all.
-	events []string
-	hash   uint64
 	// violation is the first thing that was wrong, empty if nothing was.
 	violation string
 	// broken are the kinds of disk faults that there were.
@@ -66,23 +60,19 @@ type world struct {
 	counts map[string]int
 	// finished: clients ask for nothing new.
 	finished bool
-	// lasted and draw are how long the run took in virtual time, and how many draws of the runtime.
+	// lasted is how long the run took in virtual time.
 	lasted time.Duration
 	// faults is how many were drawn.
 	faults int
-	draw   uint64
 }
 
 // newWorld founds nothing yet.
-func newWorld(seed uint64, l load, dir string) (*world, error) {
-	w := &world{seed: seed, load: l, dir: dir, level: hclog.Off, began: time.Now(), counts: map[string]int{}, repairs: make(chan struct{}, 1)}
+func newWorld(seed uint64, l load, dir string, journal io.Writer) (*world, error) {
+	w := &world{seed: seed, load: l, dir: dir, journal: journal, began: time.Now(), counts: map[string]int{}, repairs: make(chan struct{}, 1)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
 	w.network = newNetwork(w.draws("network"))
 	w.witness = newWitness(w)
 	w.chronicle = newChronicle(w)
-	if *verbose {
-		w.level = hclog.Info
-	}
 	w.nodes = 3
 	if w.draws("nodes").IntN(l.three+1) == 0 {
 		w.nodes = 5
@@ -141,20 +131,9 @@ func (w *world) leader() *site {
 // over reports whether the run has ended.
 func (w *world) over() bool { return w.ctx.Err() != nil }
 
-// note takes an event down.
+// note writes an event into the journal.
 func (w *world) note(format string, args ...any) {
-	text := fmt.Sprintf("%12s  %s", time.Since(w.began).Round(time.Microsecond), strings.ReplaceAll(fmt.Sprintf(format, args...), w.dir, ""))
-	sum := fnv.New64a()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	fmt.Fprintf(sum, "%d %s", w.hash, text)
-	w.hash = sum.Sum64()
-	if *verbose {
-		fmt.Println(text)
-	}
-	if w.events = append(w.events, text); len(w.events) > 2*lastEvents {
-		w.events = append(w.events[:0], w.events[lastEvents:]...)
-	}
+	fmt.Fprintln(w.journal, time.Now().UTC().Format(journalTime), strings.ReplaceAll(fmt.Sprintf(format, args...), w.dir, ""))
 }
 
 // count counts what a run has seen.
