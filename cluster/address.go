@@ -160,7 +160,7 @@ func (n *Node) checkAddress(request *clusterpb.JoinRequest) *Error {
 	return nil
 }
 
-// readdress changes a member's address in Raft's configuration. The caller has the turn to change members.
+// readdress changes a member's address in Raft's configuration. The caller holds n.changing.
 func (n *Node) readdress(m raft.Server, address string) *Error {
 	change := n.raft.AddVoter
 	if m.Suffrage != raft.Voter {
@@ -174,7 +174,7 @@ func (n *Node) readdress(m raft.Server, address string) *Error {
 }
 
 // vacate takes an address from the member that had it, if the node that asks for it answers there: containers swap addresses, and Raft
-// allows none twice. That member has one that leads nowhere until it tells its own. The caller has the turn to change members.
+// allows none twice. That member has one that leads nowhere until it tells its own. The caller holds n.changing.
 func (n *Node) vacate(request *clusterpb.JoinRequest) *Error {
 	former := n.locate(request.Address)
 	m, taken := n.server(former.id)

@@ -164,7 +164,7 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.identity.signingKeys().derives[:], Admission: number}, nil
 }
 
-// takeIn returns the number of the admission, and with numberOffered the one to ask again with. The caller has the turn to change members, so
+// takeIn returns the number of the admission, and with numberOffered the one to ask again with. The caller holds n.changing, so
 // that all that this leader changed is applied; what was changed before is, once its term is open.
 func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *Error) {
 	term := n.leadsTerm.Load()

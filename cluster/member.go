@@ -182,7 +182,7 @@ func (n *Node) removeHere(id, by string) *Error {
 	return n.removeMember(servers[i], by)
 }
 
-// removeMember removes a member as Raft has it. The caller has the turn to change members.
+// removeMember removes a member as Raft has it. The caller holds n.changing.
 func (n *Node) removeMember(m raft.Server, by string) *Error {
 	if m.Suffrage == raft.Voter {
 		if err := n.checkQuorumWithout(string(m.ID)); err != nil {

@@ -66,7 +66,6 @@ type Node struct {
 	clock    *clock
 	// vocabulary is what the members can read.
 	vocabulary *vocabulary
-	stamping   turn
 	store      store
 	replica    *replica
 	keeper     *keeper
@@ -103,10 +102,12 @@ type Node struct {
 	broken atomic.Bool
 	// seen are the other members at the last probe of a leader; nil if this node does not lead.
 	seen atomic.Pointer[[]Peer]
+	// stamping is held while the leader stamps an entry and hands it to Raft.
+	stamping chanMutex
 	// forming is held while the node promises itself or founds.
-	forming turn
+	forming chanMutex
 	// changing is held while the leader removes or promotes a member.
-	changing turn
+	changing chanMutex
 	// replacing are the nodes that operators want back.
 	replacing replacements
 	// electorate are the members of the last configuration that is known to be on a majority, as Raft has them; nil if none is.

@@ -155,9 +155,9 @@ func (s *site) wipe() {
 
 // starts reports whether the node takes what its disk has. It ends at once if it does.
 func (s *site) starts() bool {
-	s.turn <- struct{}{}
+	s.mutex <- struct{}{}
 	_, err := s.launch()
-	<-s.turn
+	<-s.mutex
 	if err == nil {
 		s.crash(true)
 		return true

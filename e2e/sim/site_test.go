@@ -29,8 +29,8 @@ type site struct {
 	disk         *disk
 	clock        *clock
 	certificates *transport.Certificates
-	// turn is held by whoever starts or ends the process: a channel, as it is held while virtual time passes.
-	turn chan struct{}
+	// mutex is held while the process starts or ends. It is a channel, as virtual time passes meanwhile.
+	mutex chan struct{}
 	// process is what runs, nil if nothing does. The world's lock guards it.
 	process *process
 	// retired sites are no members any more, and stay down.
@@ -51,7 +51,7 @@ type process struct {
 
 func (w *world) newSite(id string) (*site, error) {
 	s := &site{
-		world: w, id: id, dir: filepath.Join(w.dir, id), turn: make(chan struct{}, 1),
+		world: w, id: id, dir: filepath.Join(w.dir, id), mutex: make(chan struct{}, 1),
 		disk:  newDisk(w.draws("disk " + id)),
 		clock: newClock(1, 0),
 	}
@@ -123,8 +123,8 @@ func (s *site) take() *process {
 
 // start starts the node if it is down, and starts it again whenever it ends by itself, as systemd does.
 func (s *site) start() {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.mutex <- struct{}{}
+	defer func() { <-s.mutex }()
 	if s.node() != nil || s.retired || s.world.over() {
 		return
 	}
@@ -145,7 +145,7 @@ func (s *site) start() {
 	go s.watch(p)
 }
 
-// launch begins a process, which nobody watches yet. The caller has the turn.
+// launch begins a process, which nobody watches yet. The caller holds s.mutex.
 func (s *site) launch() (*process, error) {
 	p := &process{store: s.disk.open(s.world.witness.look), ended: make(chan struct{})}
 	var err error
@@ -199,8 +199,8 @@ func (s *site) watch(p *process) {
 
 // stop ends the process in order.
 func (s *site) stop() {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.mutex <- struct{}{}
+	defer func() { <-s.mutex }()
 	p := s.take()
 	if p == nil {
 		return
@@ -214,8 +214,8 @@ func (s *site) stop() {
 // crash ends the process in the midst of whatever it does: by kill -9, or, if it is the machine that lost power, without a word
 // to others and with what was not forced to disk lost. It returns once the node can be started again.
 func (s *site) crash(power bool) {
-	s.turn <- struct{}{}
-	defer func() { <-s.turn }()
+	s.mutex <- struct{}{}
+	defer func() { <-s.mutex }()
 	quiesce()
 	p := s.take()
 	if p == nil {

@@ -1,0 +1,20 @@
+package cluster
+
+import "sync"
+
+// chanMutex is a mutex for code that waits for Raft, the disk or other nodes while it holds the lock. It exists for the
+// simulation: testing/synctest advances virtual time while a goroutine waits for a channel, but not while it waits for a
+// sync.Mutex, so the holder's wait would never end. Use sync.Mutex for all other locks. The zero value is unlocked.
+type chanMutex struct {
+	made sync.Once
+	held chan struct{}
+}
+
+// Lock implements sync.Locker.
+func (m *chanMutex) Lock() {
+	m.made.Do(func() { m.held = make(chan struct{}, 1) })
+	m.held <- struct{}{}
+}
+
+// Unlock implements sync.Locker.
+func (m *chanMutex) Unlock() { <-m.held }
