@@ -42,9 +42,9 @@ func loneRaft(t *testing.T) (*raft.Raft, raft.ServerAddress) {
 	c.LocalID = loneID
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
 	c.Logger = hclog.NewNullLogger()
-	address, carrier := raft.NewInmemTransport("")
+	address, trans := raft.NewInmemTransport("")
 	store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-	r, err := raft.NewRaft(c, newReplica(time.Now, func(error) {}), store, store, snapshots, carrier)
+	r, err := raft.NewRaft(c, newReplica(time.Now, func(error) {}), store, store, snapshots, trans)
 	if err != nil {
 		t.Fatal(err)
 	}

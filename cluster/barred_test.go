@@ -33,7 +33,7 @@ func impersonate(t *testing.T, s, to *site) impostor {
 	if err != nil {
 		t.Fatal(err)
 	}
-	carrier := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	trans := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: transport.NewRaftLayer[raft.ServerAddress](port, transport.RaftOptions{}), MaxPool: 1, Timeout: 10 * time.Second,
 		Logger: testLog("impostor"), MsgpackUseNewTimeFormat: true,
 	})
@@ -42,11 +42,11 @@ func impersonate(t *testing.T, s, to *site) impostor {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := errors.Join(conn.Close(), carrier.Close(), port.Close()); err != nil {
+		if err := errors.Join(conn.Close(), trans.Close(), port.Close()); err != nil {
 			t.Error(err)
 		}
 	})
-	return impostor{carrier, clusterpb.NewNodeClient(conn)}
+	return impostor{trans, clusterpb.NewNodeClient(conn)}
 }
 
 // append sends what a leader of a term would.

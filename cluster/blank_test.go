@@ -20,7 +20,7 @@ func debugLog(to io.Writer) hclog.Logger {
 }
 
 // A voter whose disk was lost does not vote under its name, whatever its configuration says: with its vote a node that was off meanwhile
-// would lead without what a majority had acknowledged (E3). Nor does it vouch for a leader.
+// would lead without what a majority had acknowledged (E3). Nor does it confirm a leader.
 func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 	t.Parallel()
 	for name, configure := range map[string]func(*site){
@@ -58,7 +58,7 @@ func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
 				eventually(t, "it says what is wrong", loses.saysLost)
 			}
 			if _, err := impersonate(t, behind, loses).rpc.Vouch(t.Context(), &clusterpb.VouchRequest{}); err == nil {
-				t.Error("it vouches for a term")
+				t.Error("it confirms a term")
 			}
 			keeps.start()
 			keeps.ready()

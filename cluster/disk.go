@@ -53,8 +53,8 @@ func removeLeftovers(dir string) error {
 type snapshotStore struct {
 	*raft.FileSnapshotStore
 	fail func(error)
-	// settle is told of each snapshot once it is on disk.
-	settle func(index, term uint64) error
+	// persisted is called for each snapshot once it is on disk.
+	persisted func(index, term uint64) error
 }
 
 func (s snapshotStore) watch(what string, err error) error {
@@ -98,7 +98,7 @@ func (s watchedSink) Close() error {
 		return err
 	}
 	// gofail: var afterSnapshotDurable struct{}
-	return s.store.settle(s.index, s.term)
+	return s.store.persisted(s.index, s.term)
 }
 
 // watchSpace gives leadership away while little space is left, before the disk is full and the node ends: once, so that nodes which

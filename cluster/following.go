@@ -37,7 +37,7 @@ func (n *Node) catchUp(reign context.Context) bool {
 			}
 			continue
 		}
-		if t := n.carrier.told.Load(); t != nil && n.isUpToDate(t) {
+		if t := n.transport.told.Load(); t != nil && n.isUpToDate(t) {
 			return n.applies(reign, t.committed)
 		}
 	}
@@ -72,7 +72,7 @@ func (n *Node) behind() error {
 		return errorf(NotReady, "Node %s was elected, and does not serve as the leader yet.", n.options.ID)
 	}
 	has, last := n.replica.view.Load().Index(), uint64(0)
-	if t := n.carrier.told.Load(); t != nil {
+	if t := n.transport.told.Load(); t != nil {
 		last = t.committed
 	}
 	if last <= has {

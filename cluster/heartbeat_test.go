@@ -45,18 +45,18 @@ func (s stalling) SetUint64(key []byte, value uint64) error {
 	return s.InmemStore.SetUint64(key, value)
 }
 
-// loneVoter starts Raft on a carrier, through which the test speaks for the other member. It never stands for election.
+// loneVoter starts Raft on a raftTransport, through which the test speaks for the other member. It never stands for election.
 func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
 	t.Helper()
 	var node Node
 	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
-	carrier := newCarrier(wire, carrierOptions{candidate: node.candidate, term: node.currentTerm, applied: node.appliedByRaft, logs: disk, to: plainAddress})
+	trans := newRaftTransport(wire, raftTransportOptions{candidate: node.candidate, term: node.currentTerm, applied: node.appliedByRaft, logs: disk, to: plainAddress})
 	snapshots := raft.NewInmemSnapshotStore()
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour
 	servers := []raft.Server{{ID: "voter", Address: "voter"}, other}
-	founded := raft.BootstrapCluster(c, disk, disk, snapshots, carrier, raft.Configuration{Servers: servers})
-	r, err := raft.NewRaft(c, nowhere{}, disk, disk, snapshots, carrier)
+	founded := raft.BootstrapCluster(c, disk, disk, snapshots, trans, raft.Configuration{Servers: servers})
+	r, err := raft.NewRaft(c, nowhere{}, disk, disk, snapshots, trans)
 	if err := errors.Join(founded, err); err != nil {
 		t.Fatal(err)
 	}

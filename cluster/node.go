@@ -74,7 +74,7 @@ type Node struct {
 	logs       raft.LogStore
 	snapshots  snapshotStore
 	stream     *transport.RaftLayer[raft.ServerAddress]
-	carrier    carrier
+	transport  raftTransport
 	rpc        *grpc.Server
 	peers      *peers
 	refusals   *Refusals
@@ -261,7 +261,7 @@ func (n *Node) openRaft() error {
 	logs, err := raft.NewLogCache(logCache, disk)
 	if err == nil {
 		n.logs = logs
-		err = n.settleLog(logs)
+		err = n.truncateAtSnapshots(logs)
 	}
 	if err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
@@ -270,11 +270,11 @@ func (n *Node) openRaft() error {
 		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.unlike, Dial: o.Dial,
 		Detour: func(address string) string { return n.locate(address).address },
 	})
-	n.carrier = newCarrier(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	n.transport = newRaftTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:  wary{n.stream, n.hears},
 		MaxPool: 3, Timeout: raftTimeout, Logger: log, MsgpackUseNewTimeFormat: true,
 		MaxRPCsInFlight: appendsUnderway,
-	}), carrierOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm, n.appliedByRaft, logs, transport.NodeAddress[raft.ServerID, raft.ServerAddress]})
+	}), raftTransportOptions{o.HeartbeatTimeout / 10, n.replicates, n.candidate, n.stopped, n.currentTerm, n.appliedByRaft, logs, transport.NodeAddress[raft.ServerID, raft.ServerAddress]})
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
 	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout
@@ -283,7 +283,7 @@ func (n *Node) openRaft() error {
 	c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = o.SnapshotThreshold, o.SnapshotInterval, o.TrailingLogs
 	c.Logger = log
 	c.NoLegacyTelemetry = true
-	if n.raft, err = newRaft(c, n.replica, logs, disk, n.snapshots, n.carrier); err != nil {
+	if n.raft, err = newRaft(c, n.replica, logs, disk, n.snapshots, n.transport); err != nil {
 		select {
 		case reason := <-n.failed:
 			// Raft panics where the disk can't be written, too, and nothing is damaged then.
@@ -298,13 +298,13 @@ func (n *Node) openRaft() error {
 }
 
 // newRaft is raft.NewRaft, which panics on a log with a gap: one whose newest snapshot was damaged, so that an older one was taken.
-func newRaft(c *raft.Config, machine raft.FSM, logs raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, carrier raft.Transport) (r *raft.Raft, err error) {
+func newRaft(c *raft.Config, machine raft.FSM, logs raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, trans raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r, err = nil, fmt.Errorf("%w: %v", errDamaged, p)
 		}
 	}()
-	return raft.NewRaft(c, machine, logs, stable, snapshots, carrier)
+	return raft.NewRaft(c, machine, logs, stable, snapshots, trans)
 }
 
 // nodeAt returns the id of the member at an address, so that nobody else is
@@ -536,8 +536,8 @@ func (n *Node) close() error {
 		// Raft has ended: no more rows come.
 		errs = append(errs, n.keeper.close())
 	}
-	if n.carrier.NetworkTransport != nil {
-		errs = append(errs, n.carrier.Close())
+	if n.transport.NetworkTransport != nil {
+		errs = append(errs, n.transport.Close())
 	}
 	errs = append(errs, n.options.Port.Close())
 	n.running.Wait()

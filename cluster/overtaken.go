@@ -14,9 +14,9 @@ import (
 
 // skipApplied takes out of an append what this node has applied, if the log lacks the entry before it. Raft would
 // refuse that append, get a snapshot, and refuse it again, for ever.
-func (c carrier) skipApplied(args *raft.AppendEntriesRequest) {
-	applied := c.applied()
-	if args.PrevLogEntry == 0 || args.PrevLogEntry > applied || !errors.Is(c.logs.GetLog(args.PrevLogEntry, new(raft.Log)), raft.ErrLogNotFound) {
+func (t raftTransport) skipApplied(args *raft.AppendEntriesRequest) {
+	applied := t.applied()
+	if args.PrevLogEntry == 0 || args.PrevLogEntry > applied || !errors.Is(t.logs.GetLog(args.PrevLogEntry, new(raft.Log)), raft.ErrLogNotFound) {
 		return
 	}
 	// Nothing beyond the message is known to be the leader's.
@@ -27,8 +27,8 @@ func (c carrier) skipApplied(args *raft.AppendEntriesRequest) {
 
 // answerApplied confirms a snapshot that has nothing new, and reports whether it was one. Raft would go back to it,
 // and panic if the entries after it are erased.
-func (c carrier) answerApplied(message raft.RPC, args *raft.InstallSnapshotRequest) bool {
-	if args.Term != c.term() || args.LastLogIndex > c.applied() {
+func (t raftTransport) answerApplied(message raft.RPC, args *raft.InstallSnapshotRequest) bool {
+	if args.Term != t.term() || args.LastLogIndex > t.applied() {
 		return false
 	}
 	_, err := io.Copy(io.Discard, message.Reader)

@@ -149,7 +149,7 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 	term := n.leadsTerm.Load()
 	index := n.committed()
 	// gofail: var beforeProof struct{}
-	if err := n.confirm(ctx, term, asking, at); err != nil {
+	if err := n.confirmLeadership(ctx, term, asking, at); err != nil {
 		return 0, err
 	}
 	// gofail: var afterProof struct{}

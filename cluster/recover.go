@@ -78,9 +78,9 @@ func recoverAlone(o Options, admission uint64, fail func(error)) (err error) {
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(o.ID), log
 	id, address := raftServer(o.ID, o.Advertise, admission)
-	_, carrier := raft.NewInmemTransport(address)
-	defer func() { err = errors.Join(err, carrier.Close()) }()
-	return raft.RecoverCluster(c, recovering{r, clock}, s, s, snapshots, carrier, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
+	_, trans := raft.NewInmemTransport(address)
+	defer func() { err = errors.Join(err, trans.Close()) }()
+	return raft.RecoverCluster(c, recovering{r, clock}, s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }
 
 // recovering is a replica whose snapshot passes over the numbers that other nodes may have given out.

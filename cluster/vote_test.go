@@ -22,11 +22,11 @@ func TestOneVoteATerm(t *testing.T) {
 		{"the first start", []string{"first", "second", "first"}, []bool{true, false, true}},
 		{"the second start", []string{"second", "first"}, []bool{false, true}},
 	} {
-		_, carrier := raft.NewInmemTransport(address)
-		stop := startVoter(t, dir, carrier, servers)
+		_, trans := raft.NewInmemTransport(address)
+		stop := startVoter(t, dir, trans, servers)
 		for i, candidate := range of.asks {
 			_, from := raft.NewInmemTransportWithTimeout(raft.ServerAddress(candidate), time.Minute)
-			from.Connect(address, carrier)
+			from.Connect(address, trans)
 			request := &raft.RequestVoteRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(candidate), Addr: []byte(candidate)},
 				Term:      5, LastLogIndex: 1, LastLogTerm: 1,
@@ -60,7 +60,7 @@ func TestVotesForMembersThatItMissed(t *testing.T) {
 }
 
 // startVoter starts Raft on the store of a data directory. It is patient enough never to stand for election itself.
-func startVoter(t *testing.T, dir string, carrier raft.Transport, servers []raft.Server) (stop func()) {
+func startVoter(t *testing.T, dir string, trans raft.Transport, servers []raft.Server) (stop func()) {
 	t.Helper()
 	s, err := openStore(dir, func(err error) { t.Error(err) })
 	if err != nil {
@@ -73,11 +73,11 @@ func startVoter(t *testing.T, dir string, carrier raft.Transport, servers []raft
 	if last, err := s.LastIndex(); err != nil {
 		t.Fatal(err)
 	} else if last == 0 {
-		if err := raft.BootstrapCluster(c, s, s, snapshots, carrier, raft.Configuration{Servers: servers}); err != nil {
+		if err := raft.BootstrapCluster(c, s, s, snapshots, trans, raft.Configuration{Servers: servers}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r, err := raft.NewRaft(c, newReplica(time.Now, func(error) {}), s, s, snapshots, carrier)
+	r, err := raft.NewRaft(c, newReplica(time.Now, func(error) {}), s, s, snapshots, trans)
 	if err != nil {
 		t.Fatal(err)
 	}

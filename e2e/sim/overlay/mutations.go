@@ -14,7 +14,7 @@ const inRaft = "github.com/hashicorp/raft "
 var mutations = []mutation{
 	// Reads.
 	{name: "a leader that is cut off answers reads", edits: []edit{
-		{"cluster/vouch.go", "if missing <= 0 {\n\t\treturn nil", "if missing <= 0 || ctx != nil {\n\t\treturn nil"},
+		{"cluster/confirm_leadership.go", "if missing <= 0 {\n\t\treturn nil", "if missing <= 0 || ctx != nil {\n\t\treturn nil"},
 	}},
 	{name: "a read waits for no index", edits: []edit{
 		{"cluster/read.go", "index := n.committed()", "index := uint64(0)"},
@@ -134,23 +134,23 @@ var mutations = []mutation{
 		{"cluster/node.go", "\tc.NoLegacyTelemetry = true\n", "\tc.NoLegacyTelemetry, c.PreVoteDisabled = true, true\n"},
 	}, test: "./e2e/sim TestComebackUnseatsNobody"},
 	{name: "a message has as many entries as raft likes", edits: []edit{
-		{"cluster/carrier.go", "\tfit(args)\n\treturn c.replicate(", "\treturn c.replicate("},
+		{"cluster/raft_transport.go", "\tfit(args)\n\treturn t.replicate(", "\treturn t.replicate("},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	{name: "messages do not wait for a follower that is away", edits: []edit{
-		{"cluster/carrier.go", "; back != nil {", "; false {"},
+		{"cluster/raft_transport.go", "; back != nil {", "; false {"},
 	}, test: "./e2e/sim TestWritesGoOnWhenNodesAreRestarted"},
 	{name: "a node is ready as soon as it knows a leader", edits: []edit{
 		{"cluster/node.go", "\treturn n.behind()\n", "\treturn nil\n"},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
-		{"cluster/heartbeat.go", "(func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(c.heartbeat)", "(own func(raft.RPC)) {\n\tc.NetworkTransport.SetHeartbeatHandler(own)"},
+		{"cluster/heartbeat.go", "(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.heartbeat)", "(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)"},
 	}, test: "./cluster TestHeartbeatsOvertakeNoVote"},
 	{name: "a follower refuses what it has applied and not in its log", edits: []edit{
-		{"cluster/carrier.go", "\t\t\t\tc.skipApplied(args)\n", ""},
+		{"cluster/raft_transport.go", "\t\t\t\tt.skipApplied(args)\n", ""},
 	}, test: "./cluster TestAppendAfterASnapshotCanBeRepeated"},
 	{name: "a follower goes back to a late snapshot", edits: []edit{
-		{"cluster/carrier.go", "if c.answerApplied(message, args) {", "if args.Term == 0 {"},
+		{"cluster/raft_transport.go", "if t.answerApplied(message, args) {", "if args.Term == 0 {"},
 	}, test: "./cluster TestLateSnapshotTakesNobodyBack"},
 	{name: "votes are not written to disk", edits: []edit{
 		{"cluster/store.go", "err := s.do(\"write a vote\", func() error { return s.bolt.Set(key, value) })", "var err error"},

@@ -10,15 +10,15 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 )
 
-// confirm returns once it is sure that nobody leads in a later term than this leader's: when a majority of the voters,
-// itself included, is in no later one, each after confirm was called. Who is in no later term has voted in none, and
-// without them nobody can have been elected. The node that asks the leader has said in which term it is, so that where
-// it makes a majority with the leader nobody else has to be asked.
+// confirmLeadership is the leader's check before it gives out a read index (Raft dissertation, section 6.4). It returns nil
+// once a majority of the voters, the leader included, has reported a term no later than the leader's, each after the call began.
+// Those voters have not voted in a later term, so no other leader can have been elected. The node that asks for the read has
+// sent its own term, at; if the two make a majority, nobody else is asked.
 //
-// Raft's VerifyLeader is not enough: it takes answers to messages that were sent before it was called, and a voter that
-// has given such an answer may have elected another leader since, at the wish of this one.
-func (n *Node) confirm(ctx context.Context, term uint64, asking string, at uint64) *Error {
-	missing, places := n.witnesses(asking, at == term)
+// Raft's VerifyLeader is not enough. It accepts answers to messages that were sent before the call, and a voter may have
+// elected another leader since it answered, for example in a transfer of leadership.
+func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *Error {
+	missing, places := n.votersToAsk(asking, at == term)
 	if missing <= 0 {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (n *Node) confirm(ctx context.Context, term uint64, asking string, at uint6
 	defer cancel()
 	stop := context.AfterFunc(n.leader.reign(), cancel)
 	defer stop()
-	answers := make(chan vouched, len(places))
+	answers := make(chan termReply, len(places))
 	for _, place := range places {
 		go func() { answers <- n.askTerm(ctx, place) }()
 	}
@@ -35,7 +35,7 @@ func (n *Node) confirm(ctx context.Context, term uint64, asking string, at uint6
 		a := <-answers
 		switch {
 		case status.Code(a.err) == codes.Unimplemented:
-			// A node of an earlier version; so old nodes prove it to each other.
+			// The voter runs an earlier version, which has only Raft's check.
 			if err := n.raft.VerifyLeader().Error(); err != nil {
 				return errorf(notLeader, "This node does not lead any more: %v.", err)
 			}
@@ -54,9 +54,9 @@ func (n *Node) confirm(ctx context.Context, term uint64, asking string, at uint6
 	return fault
 }
 
-// witnesses are the places of the other voters, and how many of them have to speak for this leader. The one that asks counts as
-// having done so if it is in the leader's term.
-func (n *Node) witnesses(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
+// votersToAsk returns how many confirmations the leader still needs, and the addresses of the voters that can give them.
+// The asking node counts as one confirmation if it is in the leader's term.
+func (n *Node) votersToAsk(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
 	voters, sure := 0, 0
 	for _, m := range n.latest() {
 		switch id := string(m.ID); {
@@ -72,24 +72,24 @@ func (n *Node) witnesses(asking string, agrees bool) (missing int, places []raft
 	return voters/2 + 1 - sure, places
 }
 
-// vouched is a voter's term, or why it is not known.
-type vouched struct {
+// termReply is a voter's term, or the error that kept it from answering.
+type termReply struct {
 	term uint64
 	err  error
 }
 
-func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) vouched {
+func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
 	address, admission := placeOf(place)
 	client, err := n.peers.at(address)
 	if err != nil {
-		return vouched{err: err}
+		return termReply{err: err}
 	}
 	reply, err := client.Vouch(ctx, &clusterpb.VouchRequest{Admission: admission})
-	return vouched{term: reply.GetTerm(), err: err}
+	return termReply{term: reply.GetTerm(), err: err}
 }
 
-// Vouch implements clusterpb.NodeServer. A node without its data has forgotten in which terms it voted, and one whose name was taken in again
-// does not know.
+// Vouch implements clusterpb.NodeServer: it tells the leader this node's term. A node that lost its data refuses, because it has
+// forgotten in which terms it voted. So does a node that is asked under another admission of its name.
 func (s *server) Vouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	if s.node.blank() || request.Admission != s.node.identity.admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", s.node.options.ID)

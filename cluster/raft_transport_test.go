@@ -26,7 +26,7 @@ func (r *refusing) StoreLogs(logs []*raft.Log) error {
 	return r.InmemStore.StoreLogs(logs)
 }
 
-// plainRaft is a node of bare Raft on a carrier whose pipelines have room for two messages, which park at once.
+// plainRaft is a node of bare Raft on a raftTransport whose pipelines have room for two messages, which park at once.
 func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	t.Helper()
 	config := &raft.NetworkTransportConfig{MaxPool: 3, MaxRPCsInFlight: 2, Timeout: raftTimeout, Logger: hclog.NewNullLogger()}
@@ -38,8 +38,8 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	var node Node
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
-	carrier := newCarrier(tcp, carrierOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm, node.appliedByRaft, logs, plainAddress})
-	r, err := raft.NewRaft(c, nowhere{}, logs, logs, raft.NewInmemSnapshotStore(), carrier)
+	trans := newRaftTransport(tcp, raftTransportOptions{c.HeartbeatTimeout / 10, func(raft.ServerID, raft.ServerAddress, uint64) bool { return true }, func(id []byte) []byte { return id }, t.Context().Done(), node.currentTerm, node.appliedByRaft, logs, plainAddress})
+	r, err := raft.NewRaft(c, nowhere{}, logs, logs, raft.NewInmemSnapshotStore(), trans)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 			r.Shutdown()
 			return
 		}
-		if err := errors.Join(r.Shutdown().Error(), carrier.Close()); err != nil {
+		if err := errors.Join(r.Shutdown().Error(), trans.Close()); err != nil {
 			t.Error(err)
 		}
 	})

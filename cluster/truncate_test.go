@@ -8,7 +8,7 @@ import (
 )
 
 // What stays of a log once there is a snapshot that ends at entry 20 of term 3.
-func TestLogSettlesWithASnapshot(t *testing.T) {
+func TestLogIsTruncatedAtASnapshot(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		// Entries go from first to last, without those of the gap.
@@ -34,7 +34,7 @@ func TestLogSettlesWithASnapshot(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		cut, err := settle(logs, 20, 3)
+		cut, err := truncateConflicts(logs, 20, 3)
 		first, err1 := logs.FirstIndex()
 		last, err2 := logs.LastIndex()
 		if err := errors.Join(err, err1, err2); err != nil || cut != c.cut || last != c.wantLast || last > 0 && first != c.wantFirst {
