@@ -112,7 +112,7 @@ func (n *Node) checkAdmissions(id string) *Error {
 // beforeAdmissions are the voters, but for one, of a build that knows no admissions.
 func (n *Node) beforeAdmissions(but string) (behind []string) {
 	for _, m := range n.members() {
-		if a := n.vocabulary.of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
+		if a := n.features.of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
 			behind = append(behind, string(m.ID)+" (version "+a.Version+")")
 		}
 	}

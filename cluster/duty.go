@@ -204,7 +204,7 @@ func (n *Node) adoptRules(term uint64, alike time.Time) time.Time {
 	for _, m := range n.members() {
 		members = append(members, string(m.ID))
 	}
-	if n.vocabulary.gate(members) != nil {
+	if n.features.gate(members) != nil {
 		return now
 	}
 	if now.Sub(alike) < adoptAfter {

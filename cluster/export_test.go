@@ -85,19 +85,19 @@ func (n *Node) RemoveSilent(id string) {
 func (n *Node) Handed(change raft.Future) error { return n.handed(change) }
 
 // Announce has the node say, until it is started again, that it knows neither these kinds of
-// commands nor these words, and reads snapshots up to a version.
-func (n *Node) Announce(without []int32, words []string, snapshot uint32) {
+// commands nor these features, and reads snapshots up to a version.
+func (n *Node) Announce(without []int32, features []string, snapshot uint32) {
 	own := announcement{Version: "0.0.1-old", Snapshot: snapshot}
-	for _, w := range ownWords {
-		if w.kind != 0 && !slices.Contains(without, w.kind) {
-			own.Kinds = append(own.Kinds, w.kind)
+	for _, f := range ownFeatures {
+		if f.kind != 0 && !slices.Contains(without, f.kind) {
+			own.Kinds = append(own.Kinds, f.kind)
 		}
-		if !slices.Contains(words, w.name) {
-			own.Words = append(own.Words, w.hash)
+		if !slices.Contains(features, f.name) {
+			own.Features = append(own.Features, f.hash)
 		}
 	}
 	own = own.compared()
-	n.vocabulary.own.Store(&own)
+	n.features.own.Store(&own)
 }
 
 // AdoptRules has the leader adopt the newest rules if all members have known them for so long.
@@ -108,12 +108,12 @@ func (n *Node) AdoptRules(known time.Duration) {
 // Hear has the node believe that a member knows all but these kinds.
 func (n *Node) Hear(id string, without []int32) {
 	a := announcement{Version: "0.0.1-old", Snapshot: foundingSnapshot}
-	for _, w := range ownWords {
-		if w.kind != 0 && !slices.Contains(without, w.kind) {
-			a.Kinds = append(a.Kinds, w.kind)
+	for _, f := range ownFeatures {
+		if f.kind != 0 && !slices.Contains(without, f.kind) {
+			a.Kinds = append(a.Kinds, f.kind)
 		}
 	}
-	if err := n.vocabulary.hear(id, a, func(string) bool { return true }); err != nil {
+	if err := n.features.hear(id, a, func(string) bool { return true }); err != nil {
 		panic(err)
 	}
 }

@@ -64,23 +64,23 @@ type Node struct {
 	identity *identity
 	contact  *contact
 	clock    *clock
-	// vocabulary is what the members can read.
-	vocabulary *vocabulary
-	store      store
-	replica    *replica
-	keeper     *keeper
-	history    history
-	raft       *raft.Raft
-	logs       raft.LogStore
-	snapshots  snapshotStore
-	stream     *transport.RaftLayer[raft.ServerAddress]
-	transport  raftTransport
-	rpc        *grpc.Server
-	peers      *peers
-	refusals   *Refusals
-	progress   progress
-	detours    detours
-	gossip     *gossip
+	// features says what the members can read.
+	features  *memberFeatures
+	store     store
+	replica   *replica
+	keeper    *keeper
+	history   history
+	raft      *raft.Raft
+	logs      raft.LogStore
+	snapshots snapshotStore
+	stream    *transport.RaftLayer[raft.ServerAddress]
+	transport raftTransport
+	rpc       *grpc.Server
+	peers     *peers
+	refusals  *Refusals
+	progress  progress
+	detours   detours
+	gossip    *gossip
 	// keyring is nil if gossip is not encrypted.
 	keyring *keyring
 	leader  *leaderWatch
@@ -182,7 +182,7 @@ func (n *Node) open() error {
 		return err
 	}
 	n.contact = openContact(o.DataDir)
-	if n.vocabulary, err = openVocabulary(o.DataDir, o.ID, o.Version); err != nil {
+	if n.features, err = openMemberFeatures(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
 	if err := n.openStore(); err != nil {

@@ -11,26 +11,26 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// TestOwnWords: a build knows all that it can say, no two words share a hash, and a build
-// that does not say more than its kinds is judged by them.
-func TestOwnWords(t *testing.T) {
-	v, err := openVocabulary(t.TempDir(), "lyon", "1.0.0")
+// TestOwnFeatures: a build lacks none of its own features, no two features share a hash, and a build
+// that announces only its kinds is judged by them.
+func TestOwnFeatures(t *testing.T) {
+	v, err := openMemberFeatures(t.TempDir(), "lyon", "1.0.0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if own := v.of("lyon"); len(own.lacks) != 0 || own.Snapshot != fsm.SnapshotVersion {
-		t.Errorf("this build lacks %v of its own words and reads snapshots up to %d", own.lacks, own.Snapshot)
+		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d", own.lacks, own.Snapshot)
 	}
 	hashes := map[uint32]string{}
-	for _, w := range ownWords {
-		if other, twice := hashes[w.hash]; twice {
-			t.Errorf("%s and %s have the same hash", w.name, other)
+	for _, f := range ownFeatures {
+		if other, twice := hashes[f.hash]; twice {
+			t.Errorf("%s and %s have the same hash", f.name, other)
 		}
-		hashes[w.hash] = w.name
+		hashes[f.hash] = f.name
 	}
 	for _, name := range []string{"licet.fsm.v1.Body.checkout", "licet.fsm.v1.Settings.usage_limit", "licet.fsm.v1.Pool.name", "licet.fsm.v1.ListedAccount.name"} {
 		if !slices.Contains(slices.Collect(maps.Values(hashes)), name) {
-			t.Errorf("%s is no word of commands", name)
+			t.Errorf("%s is no feature of commands", name)
 		}
 	}
 	mute := announcement{Kinds: []int32{2, 3, 4}}.compared()
@@ -48,8 +48,8 @@ func TestFoundingKinds(t *testing.T) {
 	}
 }
 
-// TestWordsAreFields: values of enumerations and maps would have to be announced, too.
-func TestWordsAreFields(t *testing.T) {
+// TestFeaturesAreFields: values of enumerations and maps would have to be announced, too.
+func TestFeaturesAreFields(t *testing.T) {
 	seen := map[protoreflect.FullName]bool{}
 	var visit func(protoreflect.MessageDescriptor)
 	visit = func(m protoreflect.MessageDescriptor) {
@@ -60,7 +60,7 @@ func TestWordsAreFields(t *testing.T) {
 		for i := range m.Fields().Len() {
 			f := m.Fields().Get(i)
 			if f.Enum() != nil || f.IsMap() {
-				t.Errorf("%s is an enumeration or a map: have foreign and wordsBelow look into it", f.FullName())
+				t.Errorf("%s is an enumeration or a map: have unknownField and fieldFeatures look into it", f.FullName())
 			}
 			if f.Message() != nil {
 				visit(f.Message())

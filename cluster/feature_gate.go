@@ -23,7 +23,8 @@ import (
 
 const announcedFile = "announced.json"
 
-// foundingKinds are known to every build whose formats this one reads. A voter that was never heard of may be as old.
+// foundingKinds are the command kinds that every compatible build knows. A voter that has never announced anything may know
+// no others.
 var foundingKinds = []int32{
 	1, 2, 3, 4, 5, 6, 7, 8,
 	20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30,
@@ -38,68 +39,67 @@ type announcement struct {
 	Version string `json:"version"`
 	// Kinds are the numbers of command kinds.
 	Kinds []int32 `json:"kinds"`
-	// Words are hashes of the names of all fields within commands; none from builds that did not say.
-	Words []uint32 `json:"words"`
+	// Features are the hashes of the node's features; empty for builds that announce none.
+	Features []uint32 `json:"words"`
 	// Snapshot is the newest version of snapshots that it reads.
 	Snapshot uint32 `json:"snapshot_version"`
-	// Admissions: it tells who was taken in under a name from who had it before.
+	// Admissions reports that the node can tell a member from an earlier one of the same name.
 	Admissions bool `json:"admissions,omitempty"`
-	// lacks are the words of this build that the node does not know.
+	// lacks are the features of this build that the node does not know.
 	lacks map[string]bool
 }
 
 func announcementOf(r *clusterpb.ProbeReply) announcement {
-	return announcement{Version: r.Version, Kinds: r.Kinds, Words: r.Words, Snapshot: r.SnapshotVersion, Admissions: r.Admissions}
+	return announcement{Version: r.Version, Kinds: r.Kinds, Features: r.Words, Snapshot: r.SnapshotVersion, Admissions: r.Admissions}
 }
 
 func (a announcement) equal(b announcement) bool {
-	return a.Version == b.Version && a.Snapshot == b.Snapshot && a.Admissions == b.Admissions && slices.Equal(a.Kinds, b.Kinds) && slices.Equal(a.Words, b.Words)
+	return a.Version == b.Version && a.Snapshot == b.Snapshot && a.Admissions == b.Admissions && slices.Equal(a.Kinds, b.Kinds) && slices.Equal(a.Features, b.Features)
 }
 
-// unheard is what a member surely reads that never told.
+// unheard is what is assumed of a member that has never announced anything.
 var unheard = announcement{Version: "unknown", Kinds: foundingKinds, Snapshot: foundingSnapshot}.compared()
 
-// compared is the announcement with what this build has ahead of it.
+// compared returns the announcement with lacks filled in.
 func (a announcement) compared() announcement {
 	a.lacks = map[string]bool{}
-	for _, w := range ownWords {
-		known := len(a.Words) == 0 || slices.Contains(a.Words, w.hash)
-		if w.kind != 0 {
-			known = slices.Contains(a.Kinds, w.kind)
+	for _, f := range ownFeatures {
+		known := len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
+		if f.kind != 0 {
+			known = slices.Contains(a.Kinds, f.kind)
 		}
 		if !known {
-			a.lacks[w.name] = true
+			a.lacks[f.name] = true
 		}
 	}
 	return a
 }
 
-// vocabulary remembers what the other members announced, also while they or this node
-// are down: during an upgrade nobody may write what another member could not read.
-// Safe for concurrent use.
-type vocabulary struct {
+// memberFeatures remembers what the other members announced, even while they or this node are down: during an upgrade, no
+// node may write what another member can't read. Safe for concurrent use.
+type memberFeatures struct {
 	node, path string
 	own        atomic.Pointer[announcement]
 
-	// members are replaced, never changed in place; changing is held while they and the file are.
+	// members is replaced, never changed in place. changing is held while it is replaced and the file is written.
 	members  atomic.Pointer[map[string]announcement]
 	changing sync.Mutex
 }
 
-// openVocabulary reads what an earlier process learnt. A damaged file counts as none.
-func openVocabulary(dir, node, version string) (*vocabulary, error) {
-	v := &vocabulary{node: node, path: filepath.Join(dir, announcedFile)}
+// openMemberFeatures reads the announcements that an earlier process saved. A damaged file counts as empty.
+func openMemberFeatures(dir, node, version string) (*memberFeatures, error) {
+	m := &memberFeatures{node: node, path: filepath.Join(dir, announcedFile)}
 	own := announcement{Version: version, Kinds: fsm.Known(), Snapshot: fsm.SnapshotVersion, Admissions: true}
-	for _, w := range ownWords {
-		own.Words = append(own.Words, w.hash)
+	for _, f := range ownFeatures {
+		own.Features = append(own.Features, f.hash)
 	}
-	v.own.Store(&own)
+	m.own.Store(&own)
 	members := map[string]announcement{}
-	v.members.Store(&members)
-	text, err := os.ReadFile(v.path)
+	m.members.Store(&members)
+	text, err := os.ReadFile(m.path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return v, nil
+		return m, nil
 	case err != nil:
 		return nil, err
 	case json.Unmarshal(text, &members) != nil:
@@ -108,49 +108,49 @@ func openVocabulary(dir, node, version string) (*vocabulary, error) {
 	for id, a := range members {
 		members[id] = a.compared()
 	}
-	return v, nil
+	return m, nil
 }
 
-// of is what a member announced last.
-func (v *vocabulary) of(id string) announcement {
-	if id == v.node {
-		return *v.own.Load()
+// of returns a member's last announcement.
+func (m *memberFeatures) of(id string) announcement {
+	if id == m.node {
+		return *m.own.Load()
 	}
-	if a, ok := (*v.members.Load())[id]; ok {
+	if a, ok := (*m.members.Load())[id]; ok {
 		return a
 	}
 	return unheard
 }
 
-// hear takes a member's announcement. What is news is on disk before it returns; whoever is no member is forgotten then.
-func (v *vocabulary) hear(id string, a announcement, isMember func(string) bool) error {
-	if before, ok := (*v.members.Load())[id]; ok && before.equal(a) {
+// hear records a member's announcement. If it has changed, hear forgets former members and saves the file before it returns.
+func (m *memberFeatures) hear(id string, a announcement, isMember func(string) bool) error {
+	if before, ok := (*m.members.Load())[id]; ok && before.equal(a) {
 		return nil
 	}
-	v.changing.Lock()
-	defer v.changing.Unlock()
-	members := maps.Clone(*v.members.Load())
+	m.changing.Lock()
+	defer m.changing.Unlock()
+	members := maps.Clone(*m.members.Load())
 	maps.DeleteFunc(members, func(id string, _ announcement) bool { return !isMember(id) })
 	members[id] = a.compared()
-	v.members.Store(&members)
+	m.members.Store(&members)
 	text, err := json.Marshal(members)
 	if err != nil {
 		return err
 	}
-	err = renameio.WriteFile(v.path, append(text, '\n'), 0o600)
+	err = renameio.WriteFile(m.path, append(text, '\n'), 0o600)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // The directory is being removed.
 	}
 	return err
 }
 
-// gate holds back what some voters don't know; it is nil, and nothing needs a look, if all know all.
+// gate holds back the commands that some voter can't read. It lists the voters that lack features, and is nil if none does.
 type gate map[string]announcement
 
-func (v *vocabulary) gate(voters []string) gate {
+func (m *memberFeatures) gate(voters []string) gate {
 	var g gate
 	for _, id := range voters {
-		if a := v.of(id); len(a.lacks) > 0 {
+		if a := m.of(id); len(a.lacks) > 0 {
 			if g == nil {
 				g = gate{}
 			}
@@ -165,7 +165,7 @@ func (g gate) refuse(body *fsmpb.Body) *Error {
 	var behind []string
 	missing := ""
 	for _, id := range slices.Sorted(maps.Keys(g)) {
-		if name := foreign(body.ProtoReflect(), g[id].lacks); name != "" {
+		if name := unknownField(body.ProtoReflect(), g[id].lacks); name != "" {
 			missing = strings.TrimPrefix(name, "licet.fsm.v1.")
 			behind = append(behind, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 		}
@@ -176,9 +176,9 @@ func (g gate) refuse(body *fsmpb.Body) *Error {
 	return errorf(Unsupported, "The command needs %s, which not every voter knows yet; to be upgraded: %s. Nothing was done.", missing, strings.Join(behind, ", "))
 }
 
-// spare leaves out what a command can do without while some voter does not know it: contracts are loaded during upgrades, too. It
-// reports whether there was anything.
-func spare(body *fsmpb.Body) bool {
+// dropOptionalFields clears the fields that a command can do without, so that contracts can be loaded during an upgrade, too.
+// It reports whether any was set.
+func dropOptionalFields(body *fsmpb.Body) bool {
 	put := body.GetPutContract()
 	if !put.GetWaits() && !put.GetReplacesRevoked() {
 		return false
@@ -187,7 +187,8 @@ func spare(body *fsmpb.Body) bool {
 	return true
 }
 
-// refuseEncoded is refuse for a command whose body was checked before. It changes a command that can do without what is not known.
+// refuseEncoded is refuse for a command whose body was checked before. If the voters lack only optional fields, it removes
+// those from the command instead.
 func (g gate) refuseEncoded(c *fsmpb.Command) *Error {
 	if g == nil {
 		return nil
@@ -197,18 +198,18 @@ func (g gate) refuseEncoded(c *fsmpb.Command) *Error {
 		return errorf(Unsupported, "The command can't be read: %v.", err)
 	}
 	fault := g.refuse(body)
-	if fault == nil || !spare(body) || g.refuse(body) != nil {
+	if fault == nil || !dropOptionalFields(body) || g.refuse(body) != nil {
 		return fault
 	}
-	spared, err := fsm.NewCommand(c.Actor, c.RequestId, body)
+	reduced, err := fsm.NewCommand(c.Actor, c.RequestId, body)
 	if err != nil {
 		return errorf(Unsupported, "%v", err)
 	}
-	c.Body = spared.Body
+	c.Body = reduced.Body
 	return nil
 }
 
-// refuseAll says which voters must be upgraded before all know what this node knows, nil if they do.
+// refuseAll says which voters lack any feature of this build, nil if none does.
 func (g gate) refuseAll() *Error {
 	if g == nil {
 		return nil
@@ -220,7 +221,7 @@ func (g gate) refuseAll() *Error {
 	return errorf(Unsupported, "Not every voter can read all that this node writes; to be upgraded: %s. Nothing was done.", strings.Join(behind, ", "))
 }
 
-// gate holds back what some voter does not know now.
+// gate returns the gate for the current voters.
 func (n *Node) gate() gate {
 	var voters []string
 	for _, m := range n.members() {
@@ -228,10 +229,10 @@ func (n *Node) gate() gate {
 			voters = append(voters, string(m.ID))
 		}
 	}
-	return n.vocabulary.gate(voters)
+	return n.features.gate(voters)
 }
 
-// dropUnreadable answers those whose commands some voter could not read, before anything was done for them.
+// dropUnreadable refuses the proposals that some voter can't read, and returns the others.
 func (n *Node) dropUnreadable(batch []*proposal) []*proposal {
 	g := n.gate()
 	if g == nil {
@@ -248,7 +249,7 @@ func (n *Node) dropUnreadable(batch []*proposal) []*proposal {
 	return kept
 }
 
-// hear takes note of what a member can read.
+// hear records what a member reports in its answer to a probe.
 func (n *Node) hear(r *clusterpb.ProbeReply) {
 	list, members := n.members(), map[string]bool{}
 	for _, m := range list {
@@ -259,7 +260,7 @@ func (n *Node) hear(r *clusterpb.ProbeReply) {
 	}
 	n.hearOfMembers(r)
 	n.progress.note(r.Node, reached{r.Admission, r.LastTerm, r.AppliedIndex}, list)
-	if err := n.vocabulary.hear(r.Node, announcementOf(r), func(id string) bool { return members[id] }); err != nil {
+	if err := n.features.hear(r.Node, announcementOf(r), func(id string) bool { return members[id] }); err != nil {
 		n.fail(fmt.Errorf("the data directory can't be written: %w; %s", err, remedy(err)))
 	}
 }
@@ -270,14 +271,14 @@ func (n *Node) snapshotReadable() error {
 	for _, m := range n.members() {
 		members = append(members, string(m.ID))
 	}
-	return n.vocabulary.readableByAll(members)
+	return n.features.readableByAll(members)
 }
 
 // readableByAll returns an error that names the members which could not read a snapshot of this build.
-func (v *vocabulary) readableByAll(members []string) error {
+func (m *memberFeatures) readableByAll(members []string) error {
 	var behind []string
 	for _, id := range members {
-		if a := v.of(id); a.Snapshot < fsm.SnapshotVersion {
+		if a := m.of(id); a.Snapshot < fsm.SnapshotVersion {
 			behind = append(behind, fmt.Sprintf("%s (version %s) up to %d", id, a.Version, a.Snapshot))
 		}
 	}
