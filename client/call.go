@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// call has a request carried out and decodes the answer.
+// call sends a request and decodes the answer.
 func call[T any](ctx context.Context, c *Client, r *request, err error) (*Answer[T], error) {
 	if err != nil {
 		return nil, err
@@ -34,8 +34,8 @@ func call[T any](ctx context.Context, c *Client, r *request, err error) (*Answer
 	return a, nil
 }
 
-// undecodable is a success that the client can't read: of a write it is not to
-// be taken for a failure.
+// undecodable is the error for a successful answer that the client can't read. For a write the outcome is unknown, not a
+// failure.
 func undecodable(r *request, meta Meta, err error) *Error {
 	e := &Error{
 		Code: CodeBadAnswer, Detail: fmt.Sprintf("%s: the answer is not what was expected: %v.", meta.Endpoint, err),
@@ -47,18 +47,18 @@ func undecodable(r *request, meta Meta, err error) *Error {
 	return e
 }
 
-// history is what a call's attempts came to.
+// history records the results of a call's attempts.
 type history struct {
 	attempts, internal int
 	// doubt is the last attempt that may have been carried out.
 	doubt *fault
-	// last is the last fault, told the last that came with an answer.
+	// last is the last fault, and told the last one that a node answered with.
 	last, told *fault
 	// silent are the endpoints that did not answer, and why.
 	silent map[string]string
-	// why is how an endpoint was silent last; that the time was up says less than anything else.
+	// why is the last reason for which an endpoint did not answer. A timeout does not replace another reason.
 	why error
-	// said: who waits knows that it takes longer.
+	// said reports that the caller has been told of the delay.
 	said bool
 }
 
@@ -81,14 +81,13 @@ func (h *history) add(endpoint string, f *fault) {
 		h.silent = make(map[string]string)
 	}
 	if _, known := h.silent[endpoint]; known && errors.Is(f.cause, context.DeadlineExceeded) {
-		// That the time was up in the middle of an attempt says less than how the one before it failed.
+		// A timeout in the middle of an attempt says less than the failure of the attempt before it.
 		return
 	}
 	h.silent[endpoint] = f.Detail
 }
 
-// do asks one endpoint after the other until the request is answered for good
-// or its time is up.
+// do asks one endpoint after the other until the request has a final answer or its time is up.
 func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 	ctx, cancel := context.WithTimeout(parent, c.timeout+r.wait)
 	defer cancel()
@@ -116,7 +115,7 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 		s.failure(time.Now(), f.after)
 		s.out = f.elsewhere
 		if !f.again {
-			return h.settle(r)
+			return h.finalAnswer(r)
 		}
 		if c.waiting != nil && !h.said && time.Since(begun) >= patience {
 			h.said = true
@@ -125,7 +124,8 @@ func (c *Client) do(parent context.Context, r *request) (*reply, *Error) {
 	}
 }
 
-// reserve is how much time another attempt must have. If the nodes said why nothing was done, an answer that came too late would make that unknown.
+// reserve is how much time must be left for another attempt. If the nodes have said that a write was not done, an attempt
+// that times out would make its outcome unknown.
 func (h *history) reserve(r *request, c *Client) time.Duration {
 	if r.changes && h.told != nil && h.doubt == nil {
 		return min(time.Second, c.timeout/4)
@@ -133,11 +133,11 @@ func (h *history) reserve(r *request, c *Client) time.Duration {
 	return 0
 }
 
-// patience is how long a call tries before whoever waits is told.
+// patience is how long a call tries before the caller is told of the delay.
 const patience = 2 * time.Second
 
-// settle ends a call with an answer that another attempt would not better.
-func (h *history) settle(r *request) (*reply, *Error) {
+// finalAnswer ends a call whose last answer would not change with another attempt.
+func (h *history) finalAnswer(r *request) (*reply, *Error) {
 	f := h.last
 	f.Meta.Attempts = h.attempts
 	switch {
@@ -150,7 +150,7 @@ func (h *history) settle(r *request) (*reply, *Error) {
 	}
 }
 
-// gone tells whether a removal that broke is now known to be done.
+// gone reports whether an interrupted removal is now known to have been done.
 func (r *request) gone(f *fault) bool {
 	return r.method == "DELETE" && r.key == "" && f.Code == apiv1.CodeMemberNotFound
 }
@@ -174,7 +174,7 @@ func (h *history) verdict(ctx context.Context, r *request, c *Client) *Error {
 	return e
 }
 
-// reason is why there is no success yet.
+// reason says why the call has not succeeded yet.
 func (h *history) reason(c *Client) string {
 	if h.told != nil {
 		return h.told.Detail
@@ -199,7 +199,7 @@ func (h *history) silence(c *Client) string {
 	return "No node answered (" + strings.Join(reasons, "; ") + ")."
 }
 
-// outcomeUnknown tells of the attempt that is in doubt; what came later changed nothing.
+// outcomeUnknown is the error for the attempt that is in doubt; later attempts changed nothing.
 func (h *history) outcomeUnknown(r *request) *Error {
 	why := strings.TrimSuffix(h.doubt.Detail, ".")
 	if h.doubt.Code == CodeUnreachable {

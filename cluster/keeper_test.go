@@ -125,7 +125,7 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 			defer mu.Unlock()
 			waiting[name] = err
 		}
-		go wait("settle", func() error { return k.settle(v) })
+		go wait("awaitSync", func() error { return k.awaitSync(v) })
 		go wait("await", func() error { return k.await(context.Background(), 205) })
 		late := w.entry(2*time.Hour, 1)
 		go wait("keep", func() error { return k.keep(late) })
@@ -135,7 +135,7 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 		}
 		k.write()
 		synctest.Wait()
-		for _, name := range []string{"settle", "await"} {
+		for _, name := range []string{"awaitSync", "await"} {
 			if !errors.Is(waiting[name], os.ErrNotExist) {
 				t.Errorf("%s: %v", name, waiting[name])
 			}
@@ -157,22 +157,22 @@ func TestSnapshotWaitsForTheDisk(t *testing.T) {
 		if err := k.keep(v); err != nil {
 			t.Fatal(err)
 		}
-		settled := false
+		synced := false
 		go func() {
-			if err := k.settle(v); err != nil {
+			if err := k.awaitSync(v); err != nil {
 				t.Error(err)
 			}
-			settled = true
+			synced = true
 		}()
 		synctest.Wait()
 		k.write()
 		synctest.Wait()
-		if settled || !k.behind() {
+		if synced || !k.behind() {
 			t.Error("it was taken with rows that are only written")
 		}
 		k.sync()
 		synctest.Wait()
-		if !settled || k.behind() {
+		if !synced || k.behind() {
 			t.Error("it still waits")
 		}
 		if err := k.files.Close(); err != nil {

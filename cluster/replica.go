@@ -210,7 +210,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 
 func (s snapshot) write(sink raft.SnapshotSink) error {
 	if s.trail != nil {
-		if err := s.trail.settle(s.view); err != nil {
+		if err := s.trail.awaitSync(s.view); err != nil {
 			return errors.Join(err, sink.Cancel())
 		}
 	}

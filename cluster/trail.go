@@ -15,15 +15,15 @@ import (
 	"github.com/licet/licet/trail"
 )
 
-// syncEvery is how often rows are forced to disk. They need not be there before a write is answered: until a
-// snapshot is taken, the Raft log has the commands that make them again, and the keeper syncs before each snapshot.
+// syncEvery is how often rows are synced to disk. A write can be answered before that: the Raft log has the commands that
+// recreate the rows until a snapshot is taken, and the keeper syncs before each snapshot.
 const syncEvery = 5 * time.Second
 
-// checkpointEvery is how often the rows that came since are signed. A stop signs what is left.
+// checkpointEvery is how often new rows are signed. A node that stops signs the rest.
 const checkpointEvery = time.Hour
 
-// keeper copies the audit trail out of the views into files of the node. Its own goroutine does so; the
-// one that applies entries only hands views over, and waits where rows would be lost otherwise.
+// keeper copies the audit trail from views into the node's files, in a goroutine of its own. The goroutine that applies
+// entries only hands views over, and waits only if rows would otherwise be lost.
 type keeper struct {
 	files trailFiles
 	dir   string
@@ -33,15 +33,15 @@ type keeper struct {
 	log  hclog.Logger
 
 	mu sync.Mutex
-	// moved is told of every change of what follows.
+	// moved is signalled whenever a field below changes.
 	moved *sync.Cond
 	// pending is the newest view that was handed over and not yet taken.
 	pending *fsm.View
-	// taken is the last row of the view in hand; written and synced are how far files and disk are.
+	// taken is the last row of the view being written, written the last row in the files, and synced the last one on disk.
 	taken, written, synced uint64
-	// wanted is the row up to which somebody waits for the disk.
+	// wanted is the last row that a caller of awaitSync waits for.
 	wanted uint64
-	// end says with which row the files end; signed is the last row that was signed, and when.
+	// end is the last row of the files. signed is the last row that was signed, and since is when.
 	end    trailEnd
 	signed uint64
 	since  time.Time
@@ -54,15 +54,15 @@ type keeper struct {
 	done   chan struct{}
 }
 
-// trailEnd is the last row that was written: the chain after it, and the entry up to which the state then was.
+// trailEnd describes the last row that was written: its number, the index of the state then, and the chain after it.
 type trailEnd struct {
 	row, index uint64
 	chain      trail.Hash
-	// cut: the rows up to it are deleted.
+	// cut reports that the rows up to this one are deleted.
 	cut bool
 }
 
-// trailFiles are a trail.Writer.
+// trailFiles is the part of trail.Writer that the keeper uses.
 type trailFiles interface {
 	Append(v *fsm.View) (*trail.Gap, error)
 	Rotate() error
@@ -70,7 +70,7 @@ type trailFiles interface {
 	Close() error
 }
 
-// startKeeper opens the files and begins to write what is handed over, and to sign it.
+// startKeeper opens the files, and starts to write and sign the rows that are handed over.
 func startKeeper(o trail.Options, log hclog.Logger, fail func(error), sign func(trailEnd) (string, error)) (*keeper, error) {
 	k, err := openKeeper(o, log, fail)
 	if err == nil {
@@ -101,8 +101,8 @@ func openKeeper(o trail.Options, log hclog.Logger, fail func(error)) (*keeper, e
 	return k, nil
 }
 
-// keep hands a view over. It waits while the state has forgotten rows that only the view before it
-// has: an unwritten row is never let go (no write without its row).
+// keep hands a view over. It waits if the view has forgotten rows that only the pending view still has, so that no row is
+// dropped before it is written.
 func (k *keeper) keep(v *fsm.View) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -152,7 +152,7 @@ func (k *keeper) run() {
 	}
 }
 
-// write takes the newest view and writes what it has more than the files.
+// write takes the newest view, and appends the rows that the files lack.
 func (k *keeper) write() {
 	v := k.take()
 	if v == nil {
@@ -186,7 +186,7 @@ func (k *keeper) take() *fsm.View {
 	return v
 }
 
-// behind reports whether somebody waits for the disk.
+// behind reports whether a caller waits for rows that are not synced yet.
 func (k *keeper) behind() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -206,8 +206,8 @@ func (k *keeper) sync() {
 	k.moved.Broadcast()
 }
 
-// checkpoint signs the rows that were written, if there are new ones and the last time was so long ago. It is called right after a
-// sync, so that they are on disk.
+// checkpoint signs the written rows, if there are new ones and the last checkpoint is at least as old as after. It is called right
+// after a sync, so the rows are on disk.
 func (k *keeper) checkpoint(after time.Duration) {
 	k.mu.Lock()
 	end, due := k.end, k.err == nil && k.end.row > k.signed && time.Since(k.since) >= after
@@ -239,7 +239,7 @@ func (n *Node) signTrail(end trailEnd) (string, error) {
 	return c.Sign(key)
 }
 
-// failed ends the node if there is an error: a write whose row can't be kept must not be the first of many.
+// failed ends the node if err is not nil: a node that can't keep one row must not accept more writes.
 func (k *keeper) failed(err error) bool {
 	if err == nil {
 		return false
@@ -256,8 +256,8 @@ func (k *keeper) failed(err error) bool {
 	return true
 }
 
-// settle returns once all rows of a view are on disk.
-func (k *keeper) settle(v *fsm.View) error {
+// awaitSync returns once all rows of a view are on disk.
+func (k *keeper) awaitSync(v *fsm.View) error {
 	last, _, _ := v.Chain()
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -288,7 +288,7 @@ func (k *keeper) await(ctx context.Context, row uint64) error {
 	return k.err
 }
 
-// newFile returns once the rows up to one are in files that the keeper has finished.
+// newFile waits until the files have a row, and then starts a new file.
 func (k *keeper) newFile(ctx context.Context, row uint64) error {
 	if err := k.await(ctx, row); err != nil {
 		return err
@@ -302,15 +302,15 @@ func (k *keeper) newFile(ctx context.Context, row uint64) error {
 	}
 }
 
-// close writes what is left. Nothing may be handed over any more.
+// close writes the remaining rows. No view may be handed over afterwards.
 func (k *keeper) close() error {
 	close(k.stop)
 	<-k.done
 	return k.err
 }
 
-// Trail returns up to limit rows of the audit trail that come after a number. What the view has
-// forgotten comes out of this node's files, as far as it has them; rows that it has not are left out.
+// Trail returns up to limit rows of the audit trail that come after a number. Rows that the view has forgotten are read
+// from this node's files. Rows that the files lack, too, are left out.
 func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*fsm.Write, error) {
 	oldest := v.OldestWrite()
 	if after+1 >= oldest {

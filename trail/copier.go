@@ -15,29 +15,29 @@ import (
 )
 
 const (
-	// copyRows and copyBytes bound what a copier has in memory, about.
+	// copyRows and copyBytes roughly bound what a copier holds in memory.
 	copyRows  = 256
 	copyBytes = 1 << 20
 	// copyEvery is how often a copier looks for rows.
 	copyEvery = 250 * time.Millisecond
-	// settleEvery is how often it notes how far it is.
-	settleEvery = 5 * time.Second
-	// copyPatience bounds one write to a target; stopPatience is what all may take together once the node has stopped.
+	// saveEvery is how often it saves its position.
+	saveEvery = 5 * time.Second
+	// copyPatience bounds one write to a target. stopPatience bounds all writes together once the node has stopped.
 	copyPatience = 10 * time.Second
 	stopPatience = 2 * time.Second
-	// firstWait and maxWait are between attempts.
+	// firstWait and maxWait bound the back-off between attempts.
 	firstWait, maxWait = 250 * time.Millisecond, 15 * time.Second
 )
 
-// Target is where a Copier sends rows, from one goroutine. What has failed is closed and opened again.
+// Target is where a Copier sends rows, from one goroutine. A target that has failed is closed and opened again.
 type Target interface {
-	// Open makes it ready, and returns the last row that it holds; 0 if it can't tell, or holds none.
+	// Open prepares the target, and returns the last row that it holds; 0 if it can't tell, or holds none.
 	Open(ctx context.Context) (last uint64, err error)
-	// Write takes rows, within a time.
+	// Write sends rows, and fails if that takes longer than within.
 	Write(rows []Passed, within time.Duration) error
-	// Settled is the last row that will not be lost any more.
-	Settled() (uint64, error)
-	// Close closes it; with a time it waits so long for what is under way.
+	// Durable returns the last row that can no longer be lost.
+	Durable() (uint64, error)
+	// Close closes the target, after waiting up to within for rows in flight.
 	Close(within time.Duration)
 }
 
@@ -48,14 +48,15 @@ type Passed struct {
 	Before *Hash
 }
 
-// Copier copies the rows that come to a directory to a target, each at least once and in their order. The files of the directory are its only buffer, so that a target
-// that is slow, or gone for a time, holds up nobody and loses nothing until the files give way to their bound. How far it has
-// come is kept in the directory.
+// Copier copies the rows of a directory to a target, in order and each at least once. The directory's files are its only
+// buffer. So a slow or absent target holds up nobody, and misses no row until old files are deleted for room. The copier
+// saves its position in the directory.
 type Copier struct {
-	// Dir is the directory of the rows, Name the name under which it keeps how far it is.
+	// Dir is the directory of the rows. Name names the file that holds the position.
 	Dir, Name string
 	Target    Target
-	// Failed is told of the first failure in a row, Recovered once rows that were sent since then will not be lost any more, Lost of rows that were gone before they were copied.
+	// Failed is called for the first of a series of failures, and Recovered once rows sent since then are durable. Lost is
+	// called for rows that were deleted before they were copied.
 	Failed    func(error)
 	Recovered func()
 	Lost      func(from, to uint64)
@@ -64,17 +65,17 @@ type Copier struct {
 	state Copied
 
 	opened bool
-	// sent is the last row that the target took, looked the one up to which gaps were counted.
+	// sent is the last row that the target took. Gaps have been counted up to the row looked.
 	sent, looked uint64
-	settledAt    time.Time
+	savedAt      time.Time
 	wait         time.Duration
-	// told: it has failed, and has not recovered yet.
+	// told reports that Failed was called, and Recovered not yet.
 	told bool
 }
 
-// Copied is how far a copier has come.
+// Copied is a copier's progress.
 type Copied struct {
-	// Sent is the last row that the target took, Lost how many rows were gone before, since the start.
+	// Sent is the last row that the target took. Lost counts the rows that were deleted before they were copied, since the start.
 	Sent, Lost uint64
 	Failing    bool
 }
@@ -86,14 +87,14 @@ func (c *Copier) Copied() Copied {
 	return c.state
 }
 
-// Run copies until ctx ends, and then what is left as far as that is possible within some seconds.
+// Run copies until ctx ends. It then takes a few seconds at most to copy the remaining rows.
 func (c *Copier) Run(ctx context.Context) {
 	last, err := c.load()
 	if err != nil {
-		// It begins with the first row that there is: twice is better than never.
+		// Start from the oldest row: a row copied twice is better than one never copied.
 		c.Failed(fmt.Errorf("how far the copy is can't be read, so it begins anew: %w", err))
 	}
-	c.sent, c.looked, c.settledAt = last, last, time.Now()
+	c.sent, c.looked, c.savedAt = last, last, time.Now()
 	for ctx.Err() == nil {
 		more := c.step(ctx, copyPatience)
 		wait := copyEvery
@@ -113,9 +114,9 @@ func (c *Copier) Run(ctx context.Context) {
 	for end.Err() == nil && c.step(end, stopPatience) {
 	}
 	if c.opened {
-		err := c.settle()
+		err := c.savePosition()
 		c.Target.Close(stopPatience)
-		if err = errors.Join(err, c.settle()); err != nil {
+		if err = errors.Join(err, c.savePosition()); err != nil {
 			c.Failed(err)
 		}
 	}
@@ -134,8 +135,8 @@ func (c *Copier) step(ctx context.Context, within time.Duration) (more bool) {
 			c.looked = max(c.looked, c.sent)
 		}
 	}
-	if err == nil && time.Since(c.settledAt) >= settleEvery {
-		err = c.settle()
+	if err == nil && time.Since(c.savedAt) >= saveEvery {
+		err = c.savePosition()
 	}
 	if err != nil {
 		return c.failed(err)
@@ -170,7 +171,7 @@ func (c *Copier) read() (rows []Passed, err error) {
 	return rows, err
 }
 
-// gap counts rows that are not there any more. What was before the first row that was ever copied is no loss.
+// gap counts the rows before first that were deleted uncopied. Rows from before the very first copy do not count.
 func (c *Copier) gap(first uint64) {
 	if from := max(c.sent, c.looked) + 1; c.sent != 0 && first > from {
 		c.Lost(from, first-1)
@@ -186,7 +187,7 @@ func (c *Copier) failed(err error) bool {
 		c.Target.Close(0)
 	}
 	c.opened = false
-	// What it took may not have arrived.
+	// Rows that the target took may not have arrived.
 	if last, loadErr := c.load(); loadErr == nil {
 		c.sent = last
 	}
@@ -204,7 +205,7 @@ func (c *Copier) note() {
 	c.state.Sent, c.state.Failing = c.sent, c.told
 }
 
-// position is how far a copy is, as it is kept.
+// position is the stored form of how far a copy has come.
 type position struct {
 	Row uint64 `json:"row"`
 }
@@ -227,10 +228,10 @@ func (c *Copier) load() (uint64, error) {
 	return p.Row, nil
 }
 
-// settle notes the last row that will not be lost any more.
-func (c *Copier) settle() error {
-	c.settledAt = time.Now()
-	last, err := c.Target.Settled()
+// savePosition stores the last row that is durable at the target.
+func (c *Copier) savePosition() error {
+	c.savedAt = time.Now()
+	last, err := c.Target.Durable()
 	if err != nil {
 		return err
 	}

@@ -20,8 +20,8 @@ type CopyFile struct {
 
 	file  *os.File
 	lines Copy
-	// last is the last row that was written, settled the last one that is on disk.
-	last, settled uint64
+	// last is the last row that was written, durable the last one that is on disk.
+	last, durable uint64
 }
 
 var _ Target = (*CopyFile)(nil)
@@ -145,19 +145,19 @@ func (f *CopyFile) follow() error {
 	return nil
 }
 
-// Settled implements Target.
-func (f *CopyFile) Settled() (uint64, error) {
+// Durable implements Target.
+func (f *CopyFile) Durable() (uint64, error) {
 	if f.file != nil {
 		if err := f.file.Sync(); err != nil {
 			return 0, err
 		}
-		f.settled = f.last
+		f.durable = f.last
 	}
-	return f.settled, nil
+	return f.durable, nil
 }
 
 // Close implements Target.
 func (f *CopyFile) Close(time.Duration) {
-	_ = f.file.Close() // what is not on disk is not settled, and written again
+	_ = f.file.Close() // what is not on disk is not durable, and written again
 	f.file = nil
 }

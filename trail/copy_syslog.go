@@ -40,8 +40,8 @@ type Syslog struct {
 	// gone is closed once the other side has closed the connection.
 	gone  chan struct{}
 	lines Copy
-	// settled is the last row that is no more under way; marks are the others, in their order.
-	settled uint64
+	// durable is the last row that is no more under way; marks are the others, in their order.
+	durable uint64
 	marks   []sentMark
 }
 
@@ -135,12 +135,12 @@ func (s *Syslog) message(w *fsm.Write) ([]byte, error) {
 	return append(head, text...), nil
 }
 
-// Settled implements Target.
-func (s *Syslog) Settled() (uint64, error) {
+// Durable implements Target.
+func (s *Syslog) Durable() (uint64, error) {
 	for len(s.marks) > 0 && time.Since(s.marks[0].at) >= unsure {
-		s.settled, s.marks = s.marks[0].row, s.marks[1:]
+		s.durable, s.marks = s.marks[0].row, s.marks[1:]
 	}
-	return s.settled, nil
+	return s.durable, nil
 }
 
 // Close implements Target. A receiver that ends the connection after it was told that nothing more comes has read all.
@@ -149,7 +149,7 @@ func (s *Syslog) Close(within time.Duration) {
 	if ok && within > 0 && len(s.marks) > 0 && half.CloseWrite() == nil {
 		select {
 		case <-s.gone:
-			s.settled, s.marks = s.marks[len(s.marks)-1].row, nil
+			s.durable, s.marks = s.marks[len(s.marks)-1].row, nil
 		case <-time.After(within):
 		}
 	}

@@ -20,7 +20,7 @@ func (x *taking) Write(rows []Passed, _ time.Duration) error {
 	return nil
 }
 
-func (x *taking) Settled() (uint64, error) {
+func (x *taking) Durable() (uint64, error) {
 	if len(x.rows) == 0 {
 		return 0, nil
 	}
