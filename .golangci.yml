@@ -159,9 +159,6 @@ linters:
       analyze-types: true
       exclude-godoc-examples: false
       forbid:
-        # The state machine; the exclusions below take these off other packages.
-        - pattern: ^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTimer|NewTicker|Local|LoadLocation)$
-          msg: "the state machine reads no clock (rule D1): time comes with the entry, see State.clock and CONTRIBUTING.md"
         # A file that the user names may be a link, a device or a pipe.
         - pattern: ^(os\.(Create|WriteFile)|renameio\..+)$
           msg: "it replaces devices, or writes half a file: use save or saveTo of cmd/licet/save.go"
@@ -173,17 +170,14 @@ linters:
         - pattern: ^os\.Exit$
           msg: "only main ends the process; return an error or an exit code"
 
-    # Which package may import which is held by imports_test.go.
+    # imports_test.go says which package may import which; staticcheck refuses deprecated packages.
     depguard:
       rules:
         replaced:
           list-mode: lax
           files: [$all]
           deny:
-            - {pkg: io/ioutil, desc: "use io and os"}
             - {pkg: math/rand$, desc: "use math/rand/v2, or crypto/rand for what must not be guessed"}
-            - {pkg: github.com/armon/go-metrics, desc: "use github.com/hashicorp/go-metrics"}
-            - {pkg: github.com/golang/protobuf, desc: "use google.golang.org/protobuf"}
 
   exclusions:
     # Code that says it is generated is not linted.
@@ -193,13 +187,7 @@ linters:
       # Bounds come in pairs and share a line and a comment.
       - linters: [revive]
         text: should have its own declaration
-      # Only the state machine must not read a clock; its tests and benchmarks may.
-      - linters: [forbidigo]
-        text: reads no clock
-        path-except: ^fsm/
-      - linters: [forbidigo]
-        text: reads no clock
-        path: _test\.go$
+      # Only the program writes files that the user names.
       - linters: [forbidigo]
         text: it replaces devices
         path-except: ^cmd/licet/

@@ -23,7 +23,7 @@ const (
 // neither the machine that it runs on nor the time (rule D1).
 var pure = []string{
 	"bufio", "bytes", "cmp", "compress/flate", "crypto", "crypto/ed25519", "crypto/sha256", "crypto/x509", "encoding/base64", "encoding/binary", "encoding/hex",
-	"encoding/json", "encoding/pem", "errors", "fmt", "hash", "hash/crc32", "io", "iter", "maps", "math", "math/bits", "regexp", "slices", "sort",
+	"encoding/json", "encoding/pem", "errors", "fmt", "hash", "hash/crc32", "io", "maps", "math", "math/bits", "regexp", "slices", "sort",
 	"strconv", "strings", "sync", "time", "unicode", "unicode/utf8",
 }
 
