@@ -127,13 +127,21 @@ var rules = map[string]rule{
 		why: "who somebody is to an issuer is found out without a node, and the interface is told the outcome alone",
 	},
 	"console": {
-		ours:   []string{"accounts", "api/apiv1", "backup", "client", "fsm/...", "issuer", "names", "report/...", "sheet", "text", "trail"},
+		ours:   []string{"accounts", "api/apiv1", "backup", "chart", "client", "fsm/...", "issuer", "names", "noun", "report/...", "sheet", "text", "trail"},
 		others: []string{"github.com/hashicorp/go-hclog", "github.com/hashicorp/golang-lru/v2"},
 		why:    "the console is a client, not a back door: it knows neither the node nor the inside of the API",
 	},
 	"report/remote": {
 		ours: []string{"api/apiv1", "client", "fsm/...", "names", "report", "text", "trail"}, others: nothing,
 		why: "the command line and the console read a cluster for reports in the same way, through its API",
+	},
+	"noun": {
+		ours: []string{"api/apiv1", "fsm/...", "report", "text", "trail"}, others: nothing,
+		why: "the API, the command line and the console follow from it, so it knows none of them",
+	},
+	"chart": {
+		ours: []string{"api/apiv1", "fsm/...", "noun", "report", "text", "trail"}, others: []string{"github.com/go-analyze/charts/chartdraw/..."},
+		why: "the command line and the console draw the same charts",
 	},
 	"sheet": {
 		ours: nothing, others: nothing,
@@ -160,7 +168,7 @@ var rules = map[string]rule{
 		why:  "the interface and the cluster know nothing of each other; this is where they meet",
 	},
 	"cmd/licet": {
-		ours: []string{"accounts", "api/...", "backup", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "chart", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "noun", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
 		why:  "the program wires the packages together, and no test of theirs",
 	},
 	"examples": example, "examples/intranet": example, "examples/dashboard": example,

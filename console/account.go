@@ -11,10 +11,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func (v *visit) accountTable(p *page, serial uint64) {
-	s, here := p.table("Accounts", "No account is found.", "Name", "Area", "State", "Last login", ""), address("instances", serial)
+	s, here := p.table("Accounts", "No account is found.", noun.Accounts.Titles("")...), address("instances", serial)
 	a, err := v.api.Accounts(v.ctx, serial, client.AccountPage{After: v.query.Get("after"), Limit: pageRows}, v.search(), local)
 	if client.CodeOf(err) == apiv1.CodeInstanceReports {
 		s.Empty = "The application keeps its accounts itself, and reports only their number. Block or delete them there."
@@ -25,12 +26,9 @@ func (v *visit) accountTable(p *page, serial uint64) {
 		return
 	}
 	for _, x := range a.Value.Accounts {
-		who, verb, login := asking("account", x.Name), either(x.State == apiv1.AccountStateActive, "Block", "Unblock"), ""
-		if x.LastLogin != nil {
-			login = x.LastLogin.In(v.zone).Format("2 Jan 2006")
-		}
-		s.add(v.person(x.Name), x.Area, joined(": ", string(x.State), spoken(x.Reason)), login, v.offer(fsm.MayKeepAccounts,
-			link{Text: verb, To: here + "/" + strings.ToLower(verb) + who, Of: x.Name}, link{Text: "Delete", To: here + "/delete" + who, Of: x.Name}))
+		who, verb := asking("account", x.Name), either(x.State == apiv1.AccountStateActive, "Block", "Unblock")
+		v.add(s, noun.Accounts.Values(x, v.offer(fsm.MayKeepAccounts,
+			link{Text: verb, To: here + "/" + strings.ToLower(verb) + who, Of: x.Name}, link{Text: "Delete", To: here + "/delete" + who, Of: x.Name})))
 	}
 	s.Actions = paging(v, "after", a.Value.Next)
 	p.Actions = slices.Concat(v.offer(fsm.MayKeepAccounts, link{Text: "Add an account", To: here + "/add"}, link{Text: "Import a list", To: here + "/import"}),

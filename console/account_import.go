@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/names"
+	"github.com/licet/licet/noun"
 )
 
 // maxShownRows is how many refused rows of a list are named.
@@ -27,7 +28,7 @@ func importAccounts(v *visit) (*form, error) {
 		synced bool
 	)
 	f := &form{Title: "Import accounts into " + x.Name, Lead: "You see the result before anything changes.", Verb: "Import", Back: address("instances", x.Serial)}
-	f.upload("File", &file).required().hint("An Excel or CSV file of at most 4 MB with the columns name and area, and perhaps state. The areas are " + some(sorted(x.Areas)) + ".")
+	f.upload("File", &file).required().hint("An Excel or CSV file of at most 4 MB with the columns name and area, and perhaps state. The areas are " + noun.Some(sorted(x.Areas)) + ".")
 	f.tick("sync", "Treat it like a directory", &synced).
 		hint("Then the list may have people who have an account, and those who find no room are added as blocked. Otherwise all are imported or none.")
 	f.try = func(ctx context.Context) ([]string, error) {
@@ -42,7 +43,7 @@ func importAccounts(v *visit) (*form, error) {
 			return nil, wrong("file", "The file has no accounts to add.")
 		}
 		result, err := v.sendList(ctx, list.Accounts, synced)
-		return []string{joined(" ", result, sentence(list.Assumed))}, refusedRows(err, list.Accounts)
+		return []string{noun.Joined(" ", result, sentence(list.Assumed))}, refusedRows(err, list.Accounts)
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		words, err := f.try(ctx)
@@ -91,7 +92,7 @@ func (v *visit) syncList(ctx context.Context, staged apiv1.StagedList) (string, 
 	}
 	var parts []string
 	for _, result := range sorted(results) {
-		parts = append(parts, fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], spoken(result))))
+		parts = append(parts, fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], noun.Spoken(result))))
 	}
 	return "Accounts in the list: " + strings.Join(parts, ", ") + ".", nil
 }
@@ -117,7 +118,7 @@ func refusedRows(err error, list []accounts.Account) error {
 	lines := []string{e.Detail}
 	for _, row := range e.Rows[:min(len(e.Rows), maxShownRows)] {
 		if i := slices.IndexFunc(list, func(a accounts.Account) bool { return a.Line == int(row.Line) }); i >= 0 {
-			lines = append(lines, fmt.Sprintf("Line %d, %s in %s: %s.", row.Line, list[i].Name, list[i].Area, cmp.Or(rowFaults[row.Code], spoken(row.Code))))
+			lines = append(lines, fmt.Sprintf("Line %d, %s in %s: %s.", row.Line, list[i].Name, list[i].Area, cmp.Or(rowFaults[row.Code], noun.Spoken(row.Code))))
 		}
 	}
 	return wrong("file", "%s", strings.Join(lines, "\n"))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 const everything, refusals = "everything", "refusals"
@@ -38,8 +39,8 @@ func auditPage(v *visit) (*page, error) {
 		if seat.Text != "" {
 			seat.To = "/audit" + asking("lease", seat.Text)
 		}
-		about := joined(", ", cmp.Or(asked["user"], got["lease user"]), asked["name"], cmp.Or(asked["pool"], asked["pool name"], got["lease pool"]), asked["product"], asked["contract"])
-		s.add(v.moment(x.Time), happened(x), about, seat, joined(", ", cmp.Or(x.Actor, "licet"), x.ActorName), []link{{Text: either(x.Outcome == "ok", "Details", "Why?"), To: address("audit", x.Seq), Of: fmt.Sprint("decision ", x.Seq)}})
+		about := noun.Joined(", ", cmp.Or(asked["user"], got["lease user"]), asked["name"], cmp.Or(asked["pool"], asked["pool name"], got["lease pool"]), asked["product"], asked["contract"])
+		s.add(v.moment(x.Time), happened(x), about, seat, noun.Joined(", ", cmp.Or(x.Actor, "licet"), x.ActorName), []link{{Text: either(x.Outcome == "ok", "Details", "Why?"), To: address("audit", x.Seq), Of: fmt.Sprint("decision ", x.Seq)}})
 	}
 	if len(a.Value.Missing) > 0 {
 		p.note("warn", nil, "This server does not have all older decisions, so the list may lack some.")
@@ -58,10 +59,10 @@ var deeds = map[string]string{
 }
 
 func happened(x apiv1.AuditRow) string {
-	deed := cmp.Or(deeds[x.Kind], spoken(x.Kind))
+	deed := cmp.Or(deeds[x.Kind], noun.Spoken(x.Kind))
 	switch {
 	case x.Outcome != "ok":
-		return deed + ": refused (" + spoken(x.Outcome) + ")"
+		return deed + ": refused (" + noun.Spoken(x.Outcome) + ")"
 	case x.Event == "checkout_queued":
 		return "wait for a seat"
 	}
@@ -76,7 +77,7 @@ func flat(object json.RawMessage) map[string]string {
 		switch x := value.(type) {
 		case map[string]any:
 			for name, inner := range x {
-				walk(joined(" ", path, spoken(name)), inner)
+				walk(noun.Joined(" ", path, noun.Spoken(name)), inner)
 			}
 		case []any:
 			for i, inner := range x[:min(len(x), pageRows)] {

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/backup"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 // maxBackup is the longest backup that the console restores, as it holds it in memory.
@@ -77,7 +78,7 @@ func (v *visit) describeBackup(file []byte, into string) ([]string, error) {
 	state := b.State.View()
 	return []string{
 		fmt.Sprintf("Contracts, instances, accounts, pools, seats and settings go back to %s, when %s wrote this backup.", v.moment(b.Created), b.Node),
-		fmt.Sprintf("It has %s and %s.", count(len(state.Instances("", 0, math.MaxInt)), "instance"), count(len(state.Pools("", "", math.MaxInt)), "pool")),
+		fmt.Sprintf("It has %s and %s.", noun.Count(len(state.Instances("", 0, math.MaxInt)), "instance"), noun.Count(len(state.Pools("", "", math.MaxInt)), "pool")),
 		"Everything that was decided since then is lost, and programs lose the seats that they took since. The audit trail stays.",
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func clusterPage(v *visit) (*page, error) {
@@ -25,11 +26,11 @@ func clusterPage(v *visit) (*page, error) {
 		{Text: "Messages", To: "/cluster/deliveries"},
 		{Text: "Download a backup", To: "/cluster/backup"},
 	}, v.offer(fsm.MayAdminister, link{Text: "Restore a backup", To: "/cluster/restore"})...)
-	s := p.table("Sites", "", "Server", "Site", "Role", "State", "Version")
+	s := p.table("Sites", "", noun.Members.Titles()...)
 	members, err := v.members()
 	s.failed(err)
 	for _, m := range members {
-		s.add(cell{Text: m.ID, To: m.HTTP}, m.Site, either(m.Leader, "leader", either(m.Voter, "follower", "does not vote")), either(m.Healthy, "answers", "is away"), m.Version)
+		v.add(s, noun.Members.Values(m)).To = m.HTTP
 	}
 	s = p.table("Settings", "")
 	if f, err := changeSettings(v); !s.failed(err) {
@@ -91,14 +92,14 @@ func changeSettings(v *visit) (*form, error) {
 func deliveriesPage(v *visit) (*page, error) {
 	p := &page{Title: "Messages", Lead: "licet sends warnings by mail and to webhooks, and tries again for a while if that fails.", Live: true}
 	for _, part := range []struct{ state, title string }{{"dead", "Given up"}, {"waiting", "On their way"}, {"delivered", "Delivered"}} {
-		s := p.table(part.title, "None.", "About", "To", "Since", "What went wrong", "")
+		s := p.table(part.title, "None.", noun.Deliveries.Titles("")...)
 		a, err := v.api.Deliveries(v.ctx, client.DeliveryPage{State: part.state, NumberPage: client.NumberPage{After: v.after(part.state), Limit: pageRows}}, local)
 		if s.failed(err) {
 			continue
 		}
 		for _, x := range a.Value.Deliveries {
-			s.add(spoken(x.Kind), cmp.Or(x.Address, x.Webhook), v.moment(x.Since), x.Reason,
-				v.offer(fsm.MayAdminister, link{Text: "Send again", To: address("cluster", "deliveries", x.ID, "resend"), Of: fmt.Sprint("message ", x.ID)}))
+			v.add(s, noun.Deliveries.Values(x,
+				v.offer(fsm.MayAdminister, link{Text: "Send again", To: address("cluster", "deliveries", x.ID, "resend"), Of: fmt.Sprint("message ", x.ID)})))
 		}
 		s.Actions = paging(v, part.state, a.Value.Next)
 	}

@@ -120,7 +120,7 @@ func TestForecastNamesTheDay(t *testing.T) {
 		days = append(days, report.Point{Pool: "cad", From: time.Date(2026, 2, 1+i, 0, 0, 0, 0, time.UTC), Peak: uint64(10 + i), Size: 50})
 	}
 	var s section
-	forecasts(&s, days)
+	new(visit).forecasts(&s, days)
 	if got := strings.Join(s.texts()[1], "|"); !strings.HasPrefix(got, "cad|will run out|50|37|7.0|2026-03-1") {
 		t.Error(got)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func (v *visit) loadLink() []link {
@@ -23,10 +24,10 @@ func contractsPage(v *visit) (*page, error) {
 	}
 	p := &page{Title: "Contracts", Lead: "A contract says how many users and seats you have bought, and until when."}
 	p.Actions = append(v.loadLink(), v.offer(fsm.MayReadVendorKeys, link{Text: "Keys of vendors", To: "/cluster/keys"})...)
-	s := p.table("All contracts", "No contract is loaded yet.", "Contract", "Customer", "Areas and products", "Runs until")
+	s := p.table("All contracts", "No contract is loaded yet.", noun.Contracts.Titles()...)
 	for _, x := range a.Value.Contracts {
 		v.noteContract(p, x)
-		s.add(cell{Text: x.ID, To: address("contracts", x.ID)}, x.Customer, some(slices.Concat(sorted(x.Areas), sorted(x.Products))), v.moment(x.Expiry))
+		v.add(s, noun.Contracts.Values(x)).To = address("contracts", x.ID)
 	}
 	s.Actions = paging(v, "after", a.Value.Next)
 	return p, nil
@@ -40,7 +41,7 @@ func (v *visit) noteContract(p *page, x apiv1.Contract) {
 	case left < 0:
 		p.note("fail", v.loadLink(), "Contract %s has expired. It still works until %s.", x.ID, v.moment(x.Ends))
 	case left < endsSoon:
-		p.note("warn", v.loadLink(), "Contract %s expires in %s, on %s. Its renewal is not loaded.", x.ID, lasting(left), v.moment(x.Expiry))
+		p.note("warn", v.loadLink(), "Contract %s expires in %s, on %s. Its renewal is not loaded.", x.ID, noun.Lasting(left), v.moment(x.Expiry))
 	}
 	if x.OverAllocated {
 		p.note("fail", []link{{Text: "See its totals", To: address("contracts", x.ID), Of: x.ID}}, "More is distributed than contract %s allows. Reduce instances or pools.", x.ID)
@@ -60,21 +61,19 @@ func contractPage(v *visit) (*page, error) {
 	v.noteContract(p, x)
 	p.Actions = slices.Concat(v.loadLink(), v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + of}))
 	if len(x.Areas) > 0 {
-		s := p.table("Users", "", "Area", "Distributed", "Free", "Active accounts", "Blocked accounts")
+		s := p.table("Users", "", noun.ContractAreas.Titles()...)
 		if totals, err := v.api.ContractTotals(v.ctx, x.ID, local); !s.failed(err) {
-			for _, name := range sorted(x.Areas) {
-				area, has := x.Areas[name], totals.Value.Areas[name]
-				s.add(name, bar(area.Allocated, area.Max), area.Free, has.Active, has.Blocked)
+			for _, area := range noun.ContractAreasOf(x, totals.Value.Areas) {
+				v.add(s, noun.ContractAreas.Values(area))
 			}
 		}
 		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "See its instances", To: "/instances" + of}),
 			v.offer(fsm.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + of}))
 	}
 	if len(x.Products) > 0 {
-		s := p.table("Products", "", "Product", "Kind", "In use", "Promised to pools")
-		for _, name := range sorted(x.Products) {
-			y := x.Products[name]
-			s.add(name, string(y.Model), bar(y.Used, y.Quantity), y.Promised)
+		s := p.table("Products", "", noun.ContractProducts.Titles()...)
+		for _, product := range noun.ContractProductsOf(x) {
+			v.add(s, noun.ContractProducts.Values(product))
 		}
 		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "See its pools", To: "/pools" + of}), v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + of}))
 	}
@@ -90,7 +89,7 @@ func contractPage(v *visit) (*page, error) {
 func (v *visit) term(x apiv1.Contract) string {
 	words := fmt.Sprintf("Revision %d for %s runs from %s until %s.", x.Revision, x.Customer, v.moment(x.Start), v.moment(x.Expiry))
 	if x.Ends.After(x.Expiry) {
-		words += " It works for " + count(x.GraceDays, "day") + " after that."
+		words += " It works for " + noun.Count(x.GraceDays, "day") + " after that."
 	}
 	if n := x.Next; n != nil {
 		words += fmt.Sprintf(" Revision %d follows from %s until %s.", n.Revision, v.moment(n.Start), v.moment(n.Expiry))
@@ -132,8 +131,8 @@ func loadContract(v *visit) (*form, error) {
 
 // changes compares the quantities of two revisions.
 func changes(before, after apiv1.Contract) (list []string) {
-	tell := func(what, noun string, old, now, over uint64) {
-		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, count(now, noun), either(before.ID != "" && old != now, fmt.Sprint(" instead of ", old), ""),
+	tell := func(what, unit string, old, now, over uint64) {
+		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, noun.Count(now, unit), either(before.ID != "" && old != now, fmt.Sprint(" instead of ", old), ""),
 			either(over > 0, fmt.Sprintf(" You have distributed %d too many.", over), "")))
 	}
 	both := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }

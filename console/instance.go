@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 const siteHint = "Optional. The people who look after this site may then change it."
@@ -21,29 +21,19 @@ func instancesPage(v *visit) (*page, error) {
 	}
 	p := &page{Title: "Instances", Lead: "An instance is one installation of an application. It gets a share of a contract's users.", Live: true}
 	p.Actions = v.offer(fsm.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + asking("contract", contract)})
-	s := p.table(joined(" of ", "All instances", contract), "There is no instance yet.", "Instance", "Contract", "Users", "Active accounts", "State", "Site")
+	s := p.table(noun.Joined(" of ", "All instances", contract), "There is no instance yet.", noun.Instances.Titles()...)
 	for _, x := range a.Value.Instances {
-		var users, active uint64
-		for _, area := range x.Areas {
-			users, active = users+area.Allocation, active+activeIn(area)
-		}
-		s.add(cell{Text: x.Name, To: address("instances", x.Serial)}, x.Contract, users, active, instanceState(x), x.Site)
+		v.add(s, noun.Instances.Values(x)).To = address("instances", x.Serial)
 	}
 	s.Actions = paging(v, "after", a.Value.Next)
 	return p, nil
 }
 
-func activeIn(area apiv1.InstanceArea) uint64 { return *cmp.Or(area.Active, new(uint64)) }
-
-func instanceState(x apiv1.Instance) string {
-	return either(x.State == apiv1.InstanceStateOverAllocation, "over its limit", spoken(x.State))
-}
-
 // excess says in which areas an instance has too many accounts.
 func excess(x apiv1.Instance) (list []string) {
-	for _, name := range sorted(x.Areas) {
-		if area := x.Areas[name]; area.MustRemove > 0 {
-			list = append(list, fmt.Sprintf("%s must go: %s has %d active in %s, and may have %d.", count(area.MustRemove, "account"), x.Name, activeIn(area), name, area.Allocation))
+	for _, area := range noun.AreasOf(x) {
+		if area.MustRemove > 0 {
+			list = append(list, fmt.Sprintf("%s must go: %s has %d active in %s, and may have %d.", noun.Count(area.MustRemove, "account"), x.Name, area.Accounts(), area.Name, area.Allocation))
 		}
 	}
 	return list
@@ -64,19 +54,18 @@ func instancePage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p, here := &page{Title: x.Name, Live: true}, address("instances", x.Serial)
-	p.Lead = joined(" ", fmt.Sprintf("Instance %d of contract %s is %s.", x.Serial, x.Contract, instanceState(x)), x.Note)
+	p.Lead = noun.Joined(" ", fmt.Sprintf("Instance %d of contract %s is %s.", x.Serial, x.Contract, noun.InstanceState(x).Words), x.Note)
 	for _, words := range excess(x) {
 		p.note("fail", nil, "%s", words)
 	}
 	p.Actions = slices.Concat(v.offer(fsm.MayReadKey, link{Text: "License key", To: here + "/key"}),
 		v.offer(fsm.MayManageInstances, link{Text: "Change", To: here + "/change"}, link{Text: "Remove", To: here + "/remove"}))
-	s := p.table("Users", "It has no users.", "Area", "Active", "Blocked")
-	for _, name := range sorted(x.Areas) {
-		area := x.Areas[name]
-		s.add(name, bar(activeIn(area), area.Allocation), area.Blocked)
-		if area.Allocation > 0 && activeIn(area) == area.Allocation {
-			p.note("warn", v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + asking("contract", x.Contract, "area", name), Of: name}),
-				"Area %s is full. Nobody can be added or unblocked there.", name)
+	s := p.table("Users", "It has no users.", noun.InstanceAreas.Titles()...)
+	for _, area := range noun.AreasOf(x) {
+		v.add(s, noun.InstanceAreas.Values(area))
+		if area.Allocation > 0 && area.Accounts() == area.Allocation {
+			p.note("warn", v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + asking("contract", x.Contract, "area", area.Name), Of: area.Name}),
+				"Area %s is full. Nobody can be added or unblocked there.", area.Name)
 		}
 	}
 	v.accountTable(p, x.Serial)
@@ -199,9 +188,8 @@ func removeInstance(v *visit) (*form, error) {
 	f := &form{Title: "Remove " + x.Name + "?", Verb: "Remove the instance", Back: address("instances", x.Serial), next: "/instances", atOnce: true}
 	f.try = func(dry context.Context) ([]string, error) {
 		words := []string{"Its license key stops working for good."}
-		for _, name := range sorted(x.Areas) {
-			area := x.Areas[name]
-			words = append(words, fmt.Sprintf("Contract %s gets back %s in %s, where the instance has %s.", x.Contract, count(area.Allocation, "user"), name, count(activeIn(area), "active account")))
+		for _, area := range noun.AreasOf(x) {
+			words = append(words, fmt.Sprintf("Contract %s gets back %s in %s, where the instance has %s.", x.Contract, noun.Count(area.Allocation, "user"), area.Name, noun.Count(area.Accounts(), "active account")))
 		}
 		_, err := v.api.RemoveInstance(dry, x.Serial)
 		return words, err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 const keysPath = "/cluster/keys"
@@ -25,7 +26,7 @@ func keysPage(v *visit) (*page, error) {
 	s := p.table("Keys of vendors", "There is none.", "Key", "Name", "State", "Added")
 	if a, err := v.api.VendorKeys(v.ctx, local); !s.failed(err) {
 		for _, x := range a.Value.VendorKeys {
-			s.add(x.ID, x.Name, spoken(x.State)+either(x.Limits != nil, ", with limits", ""), v.momentOr(x.Added, "with the cluster"))
+			s.add(x.ID, x.Name, noun.Spoken(x.State)+either(x.Limits != nil, ", with limits", ""), v.momentOr(x.Added, "with the cluster"))
 		}
 	}
 	s.Actions = v.offer(fsm.MayChangeVendorKeys, link{Text: "Add or revoke a key", To: keysPath + "/vendor"})

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/noun"
 )
 
 func minePage(v *visit) (*page, error) {
@@ -17,18 +18,18 @@ func minePage(v *visit) (*page, error) {
 	if a.Value.More {
 		p.note("warn", nil, "You have more than this page lists.")
 	}
-	s, seats := p.table("What you hold", "No program has a seat under the name "+a.Value.User+".", "Program", "Machine", "Since", "Ends", ""), uint64(0)
+	s, seats := p.table("What you hold", "No program has a seat under the name "+a.Value.User+".", noun.MyLeases.Titles("")...), uint64(0)
 	for _, x := range a.Value.Leases {
 		var actions []link
 		if seats += max(x.Count, 1); !x.Borrow {
 			actions = []link{{Text: "Give back", To: address("mine", "seats", x.ID), Of: x.Product + " on " + x.Client}}
 		}
-		s.add(held(x.Product, x.Project, x.Count), x.Client, v.since(x.Since), v.ending(x), actions)
+		v.add(s, noun.MyLeases.Values(x, actions))
 	}
-	p.Title = "You have " + either(seats == 0, "no seat", count(seats, "seat"))
-	s = p.table("What you wait for", "You wait for nothing.", "Program", "Your place", "Expected", "")
+	p.Title = "You have " + either(seats == 0, "no seat", noun.Count(seats, "seat"))
+	s = p.table("What you wait for", "You wait for nothing.", noun.MyTickets.Titles("")...)
 	for _, x := range a.Value.Tickets {
-		s.add(held(x.Product, x.Project, x.Count), place(x), v.expected(x), []link{{Text: "Stop waiting", To: address("mine", "tickets", x.ID), Of: x.Product}})
+		v.add(s, noun.MyTickets.Values(x, []link{{Text: "Stop waiting", To: address("mine", "tickets", x.ID), Of: x.Product}}))
 	}
 	return p, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 const (
@@ -43,7 +44,7 @@ func overview(v *visit) (*page, error) {
 	}
 	switch n := len(p.Notes); {
 	case n > 0:
-		p.Title = count(n, "thing") + either(n == 1, " needs you", " need you")
+		p.Title = noun.Count(n, "thing") + either(n == 1, " needs you", " need you")
 	case v.cutOff:
 		p.Title = "This server is cut off"
 	default:

@@ -7,10 +7,11 @@ import (
 	"html/template"
 	"mime"
 	"net/http"
-	"strconv"
 	"sync"
 	"time"
 
+	"github.com/licet/licet/chart"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/sheet"
 )
 
@@ -45,7 +46,7 @@ type link struct {
 // section is a table with what belongs to it.
 type section struct {
 	Title, Lead string
-	Chart       *chart
+	Chart       *chart.Bars
 	Head        []string
 	Rows        [][]cell
 	// Empty stands in for a table without rows.
@@ -80,24 +81,48 @@ func (s *section) failed(err error) bool {
 	return err != nil
 }
 
-// add adds a row of texts, cells, actions and numbers.
+// add adds a row of texts, cells, actions, numbers and what else is the same for every reader.
 func (s *section) add(values ...any) {
 	row := make([]cell, len(values))
 	for i, value := range values {
 		switch x := value.(type) {
-		case string:
-			row[i].Text = x
 		case cell:
 			row[i] = x
 		case []link:
 			row[i].Actions = x
-		case float64:
-			row[i] = cell{Text: strconv.FormatFloat(x, 'f', 1, 64), Number: true}
+		case []string:
+			row[i].Text = noun.Some(x)
+		case noun.Code:
+			row[i].Text = x.Words
+		case noun.Use:
+			row[i] = cell{Text: fmt.Sprintf("%d of %d", x.Used, x.Size), Used: x.Used, Size: x.Size}
+		case int, int64, uint32, uint64, float64:
+			row[i] = cell{Text: noun.Text(x), Number: true}
 		default:
-			row[i] = cell{Text: fmt.Sprint(x), Number: true}
+			row[i].Text = noun.Text(x)
 		}
 	}
 	s.Rows = append(s.Rows, row)
+}
+
+// add adds the values of a noun as this visitor sees them, and returns the first cell, which may lead somewhere.
+func (v *visit) add(s *section, values []any) *cell {
+	for i, value := range values {
+		switch x := value.(type) {
+		case noun.Person:
+			values[i] = v.person(string(x))
+		case time.Time:
+			values[i] = v.moment(x)
+		case noun.Since:
+			values[i] = v.since(time.Time(x))
+		case noun.Day:
+			values[i] = time.Time(x).In(v.zone).Format("2 Jan 2006")
+		case noun.Until:
+			values[i] = x.Words + v.moment(x.At)
+		}
+	}
+	s.add(values...)
+	return &s.Rows[len(s.Rows)-1][0]
 }
 
 // fact adds a name and its value, if it has one.
@@ -105,10 +130,6 @@ func (s *section) fact(name, value string) {
 	if value != "" {
 		s.add(name, value)
 	}
-}
-
-func bar(used, size uint64) cell {
-	return cell{Text: fmt.Sprintf("%d of %d", used, size), Used: used, Size: size}
 }
 
 // layout is parsed when it is needed, because the same program is the command line.
@@ -127,7 +148,7 @@ func (v *visit) draw(p *page) {
 		v.forget(doneCookie)
 	}
 	if v.cutOff {
-		frame.Stale = fmt.Sprintf("This server can't reach enough of the other sites. You see what it knew %s ago, and can't change anything.", lasting(v.seen.Age))
+		frame.Stale = fmt.Sprintf("This server can't reach enough of the other sites. You see what it knew %s ago, and can't change anything.", noun.Lasting(v.seen.Age))
 	}
 	var out bytes.Buffer
 	if err := layout().Execute(&out, frame); err != nil {
@@ -146,7 +167,7 @@ func (v *visit) name() string {
 	if v.who.Token != nil {
 		name = v.who.Token.Name
 	}
-	return joined(" · ", cmp.Or(v.who.Person, v.who.Subject, name), v.who.Role, v.who.Site)
+	return noun.Joined(" · ", cmp.Or(v.who.Person, v.who.Subject, name), v.who.Role, v.who.Site)
 }
 
 func (v *visit) attach(name string) {

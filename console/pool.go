@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,21 +9,18 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func poolsPage(v *visit) (*page, error) {
 	p := &page{Title: "Pools", Lead: "A pool lends a contract's seats to people while they use a program.", Filter: v.finder("Find a pool"), Live: true}
 	p.Actions = v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + asking("contract", v.query.Get("contract"))})
-	v.poolTable(p, pageRows).Title = joined(" of ", either(v.query.Has("full"), "Full pools", "All pools"), v.query.Get("contract"))
+	v.poolTable(p, pageRows).Title = noun.Joined(" of ", either(v.query.Has("full"), "Full pools", "All pools"), v.query.Get("contract"))
 	return p, nil
 }
 
-var poolStates = map[apiv1.PoolState]string{
-	apiv1.PoolStateActive: "gives out seats", apiv1.PoolStateInactive: "gives out no seats", apiv1.PoolStateEnded: "has ended", apiv1.PoolStateDeleting: "is being deleted",
-}
-
 func (v *visit) poolTable(p *page, rows int) *section {
-	s := p.table("Pools", "No pool is found.", "Pool", "Products", "In use", "Waiting", "State")
+	s := p.table("Pools", "No pool is found.", noun.Pools.Titles()...)
 	options := []client.ReadOption{v.search(), local}
 	if v.query.Has("full") {
 		options = append(options, client.OnlyFull())
@@ -34,8 +30,7 @@ func (v *visit) poolTable(p *page, rows int) *section {
 		return s
 	}
 	for _, x := range a.Value.Pools {
-		d := x.Definition
-		s.add(cell{Text: d.Name, To: address("pools", d.Name)}, some(sorted(d.Products)), bar(x.Use.Used, d.Size), x.Use.Waiting, poolStates[x.State])
+		v.add(s, noun.Pools.Values(x)).To = address("pools", x.Definition.Name)
 	}
 	s.Actions = paging(v, "after", a.Value.Next)
 	return s
@@ -57,7 +52,7 @@ func poolPage(v *visit) (*page, error) {
 	}
 	d, here := x.Definition, address("pools", x.Definition.Name)
 	p := &page{Title: "Pool " + d.Name, Live: true}
-	p.Lead = fmt.Sprintf("%d of %s in use, from contract %s, until %s. %s", x.Use.Used, count(d.Size, "seat"), d.Contract, v.momentOr(x.Ends, "it ends"), d.Note)
+	p.Lead = fmt.Sprintf("%d of %s in use, from contract %s, until %s. %s", x.Use.Used, noun.Count(d.Size, "seat"), d.Contract, v.momentOr(x.Ends, "it ends"), d.Note)
 	p.Actions = slices.Concat(v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/change"}), []link{{Text: "Who may use it", To: here + "/access"}},
 		v.offer(fsm.MayRead, link{Text: "Its use over time", To: "/reports/usage" + asking("pool", d.Name)}, link{Text: "Who was refused", To: "/audit" + asking("pool", d.Name, "show", refusals)}))
 	switch x.State {
@@ -66,7 +61,7 @@ func poolPage(v *visit) (*page, error) {
 	case apiv1.PoolStateInactive:
 		p.note("warn", v.offer(fsm.MayManagePools, link{Text: "Start giving out seats", To: here + "/start"}), "This pool gives out no seats.")
 	default:
-		p.note("fail", nil, "This pool %s.", poolStates[x.State])
+		p.note("fail", nil, "This pool %s.", noun.PoolState(*x).Words)
 	}
 	p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Delete", To: here + "/delete"})...)
 	if v.may(fsm.MayReadUse) {
@@ -75,10 +70,9 @@ func poolPage(v *visit) (*page, error) {
 		v.queueTable(p, d)
 		v.projectTable(p, d.Name)
 	}
-	s := p.table("Products", "", "Product", "In use", "Borrowed", "Waiting", "May be borrowed")
-	for _, name := range sorted(d.Products) {
-		y, use := d.Products[name], x.Use.Products[name]
-		s.add(name, bar(use.Used, cmp.Or(y.Cap, d.Size)), use.Borrowed, use.Waiting, either(y.MaxCheckoutDays == 0, "no", "for "+count(y.MaxCheckoutDays, "day")))
+	s := p.table("Products", "", noun.PoolProducts.Titles()...)
+	for _, product := range noun.ProductsOf(*x) {
+		v.add(s, noun.PoolProducts.Values(product))
 	}
 	return p, nil
 }
@@ -105,10 +99,10 @@ func (v *visit) switchPool(verb, effect, done string, change func(context.Contex
 // affected says whom the change of a pool hits.
 func affected(x apiv1.PoolChange, how string) (words []string) {
 	if x.LeasesTotal > 0 {
-		words = append(words, joined(": ", how+" "+count(x.LeasesTotal, "seat")+" in use", some(x.Users))+".")
+		words = append(words, noun.Joined(": ", how+" "+noun.Count(x.LeasesTotal, "seat")+" in use", noun.Some(x.Users))+".")
 	}
 	if x.TicketsTotal > 0 {
-		words = append(words, "The queue loses "+count(x.TicketsTotal, "waiting request")+".")
+		words = append(words, "The queue loses "+noun.Count(x.TicketsTotal, "waiting request")+".")
 	}
 	return words
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 const accessRule = "An address beats a domain. As soon as you allow somebody, all others are kept out. *.acme.example stands for the subdomains of acme.example."
@@ -22,19 +23,18 @@ func accessPage(v *visit) (*page, error) {
 	s := p.table("Lists", "", "For", "Allowed", "Kept out", "")
 	add := func(name, product string, r *apiv1.Restriction) {
 		r = cmp.Or(r, new(apiv1.Restriction))
-		s.add(name, cmp.Or(joined(", ", slices.Concat(r.IncludeDomains, r.IncludeEmails)...), either(product == "", "everybody", "as the pool")),
-			joined(", ", slices.Concat(r.ExcludeDomains, r.ExcludeEmails)...),
+		s.add(name, cmp.Or(noun.Joined(", ", slices.Concat(r.IncludeDomains, r.IncludeEmails)...), either(product == "", "everybody", "as the pool")),
+			noun.Joined(", ", slices.Concat(r.ExcludeDomains, r.ExcludeEmails)...),
 			v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/access/change" + asking("product", product), Of: name}))
 	}
 	add("the whole pool", "", d.Restriction)
-	reserved := p.table("Reserved seats", "No seats are reserved.", "Reservation", "Product", "Seats", "For", "")
+	reserved := p.table("Reserved seats", "No seats are reserved.", noun.Reservations.Titles("")...)
 	reserved.Actions = v.offer(fsm.MayManagePools, link{Text: "Reserve seats", To: here + "/reserve"})
 	for _, name := range sorted(d.Products) {
 		add(name, name, d.Products[name].Restriction)
-		for _, r := range d.Products[name].Reservations {
-			reserved.add(r.Name, name, r.Seats, some(slices.Concat(r.Groups, r.Domains, r.Users)),
-				v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/reserve" + asking("product", name, "name", r.Name), Of: r.Name}))
-		}
+	}
+	for _, r := range noun.ReservationsOf(*x) {
+		v.add(reserved, noun.Reservations.Values(r, v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/reserve" + asking("product", r.Product, "name", r.Name), Of: r.Name})))
 	}
 	return p, nil
 }
@@ -80,7 +80,7 @@ func changeAccess(v *visit) (*form, error) {
 		return nil, errNoPage
 	}
 	r := cmp.Or(*lists, new(apiv1.Restriction))
-	f := &form{Title: "Who may use " + joined(" of ", name, "pool "+d.Name), Lead: accessRule + " Write one on each line.", Back: address("pools", d.Name, "access")}
+	f := &form{Title: "Who may use " + noun.Joined(" of ", name, "pool "+d.Name), Lead: accessRule + " Write one on each line.", Back: address("pools", d.Name, "access")}
 	f.list("include_domains", "Allowed domains", &r.IncludeDomains)
 	f.list("exclude_domains", "Domains that are kept out", &r.ExcludeDomains)
 	f.list("include_emails", "Allowed addresses", &r.IncludeEmails)

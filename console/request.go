@@ -2,12 +2,12 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func requestsPage(v *visit) (*page, error) {
@@ -39,30 +39,19 @@ func (v *visit) ownContract() (*apiv1.Contract, error) {
 }
 
 func (v *visit) requestTable(p *page, contract string) {
-	s := p.table("Requests", "Nobody has asked for anything.", "Number", "Asked for", "Contract", "Sent", "Note", "Answer", "")
+	s := p.table("Requests", "Nobody has asked for anything.", noun.Requests.Titles("")...)
 	a, err := v.api.LicenseRequests(v.ctx, contract, client.NumberPage{After: v.after("requests"), Limit: pageRows}, local)
 	if s.failed(err) {
 		return
 	}
 	for _, x := range a.Value.Requests {
 		var actions []link
-		answer := joined(": ", x.State+either(x.Revision > 0, fmt.Sprint(" by revision ", x.Revision), ""), x.Answer)
 		if x.State == "open" {
-			answer, actions = "none yet", v.offer(fsm.MayCloseRequests, link{Text: v.closing(), To: address("requests", x.ID, "close"), Of: wish(x)})
+			actions = v.offer(fsm.MayCloseRequests, link{Text: v.closing(), To: address("requests", x.ID, "close"), Of: noun.Wish(x)})
 		}
-		s.add(fmt.Sprint(x.ID), wish(x), x.Contract, v.moment(x.Opened), x.Note, answer, actions)
+		v.add(s, noun.Requests.Values(x, actions))
 	}
 	s.Actions = paging(v, "requests", a.Value.Next)
-}
-
-func wish(x apiv1.LicenseRequest) string {
-	switch {
-	case x.From != "":
-		return fmt.Sprintf("%s moved from %s to %s", count(x.Seats, "user"), x.From, x.Area)
-	case x.Product != "":
-		return count(x.Seats, "more seat") + " of " + x.Product
-	}
-	return count(x.Seats, "more user") + " in " + x.Area
 }
 
 func (v *visit) closing() string {
@@ -112,7 +101,7 @@ func closeRequest(v *visit) (*form, error) {
 		return nil, err
 	}
 	x := apiv1.LicenseRequestClosing{As: either(v.who.Role == string(fsm.Vendor), "rejected", "withdrawn")}
-	f := &form{Title: v.closing() + " the request for " + wish(a.Value) + "?", Verb: v.closing(), Back: "/requests"}
+	f := &form{Title: v.closing() + " the request for " + noun.Wish(a.Value) + "?", Verb: v.closing(), Back: "/requests"}
 	f.line("note", "Reason", &x.Note)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.CloseRequest(ctx, v.id(), x)

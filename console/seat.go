@@ -3,44 +3,17 @@ package console
 import (
 	"context"
 	"fmt"
-	"math"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 // person leads to what happened to somebody.
 func (v *visit) person(name string) cell {
 	return v.linked(fsm.MayRead, name, "/audit"+asking("user", name))
 }
-
-func held(product, project string, seats uint64) string {
-	return joined(", project ", product, project) + either(seats > 1, " ("+count(seats, "seat")+")", "")
-}
-
-func (v *visit) ending(x apiv1.Lease) string {
-	switch {
-	case x.Borrow:
-		return "borrowed until " + v.moment(x.Ends)
-	case x.Lingering:
-		return "given back, kept until " + v.moment(x.Ends)
-	}
-	return "when the program closes"
-}
-
-func (v *visit) expected(x apiv1.Ticket) string {
-	switch {
-	case x.State == apiv1.TicketStateOffered:
-		return "a seat is offered until " + v.moment(x.Ends)
-	case x.EstimatedWait == 0:
-		return "not known yet"
-	}
-	return "in about " + lasting(time.Duration(min(x.EstimatedWait, math.MaxInt32))*time.Second)
-}
-
-func place(x apiv1.Ticket) string { return either(x.Position == 0, "next", fmt.Sprint(x.Position)) }
 
 // seatsPage is where a help desk finds a seat that hangs.
 func seatsPage(v *visit) (*page, error) {
@@ -53,13 +26,13 @@ func seatsPage(v *visit) (*page, error) {
 }
 
 func (v *visit) holderTable(p *page, pool string) {
-	s := p.table("Who has seats", "Nobody is found.", "Person", "Machine", "Product", "Since", "Ends", "")
+	s := p.table("Who has seats", "Nobody is found.", noun.Leases.Titles("")...)
 	a, err := v.api.Leases(v.ctx, client.LeasePage{Pool: pool, After: v.after("seats"), Limit: pageRows}, v.search(), local)
 	if s.failed(err) {
 		return
 	}
 	for _, x := range a.Value.Leases {
-		s.add(v.person(x.User), x.Client, held(x.Product, x.Project, x.Count), v.since(x.Since), v.ending(x), v.endLink(x))
+		v.add(s, noun.Leases.Values(x, v.endLink(x)))
 	}
 	s.Actions = paging(v, "seats", a.Value.Next)
 }
@@ -73,13 +46,13 @@ func (v *visit) endLink(x apiv1.Lease) []link {
 }
 
 func (v *visit) queueTable(p *page, d apiv1.PoolDefinition) {
-	s := p.table("Who waits", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody waits."), "Place", "Person", "Product", "Since", "Expected")
+	s := p.table("Who waits", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody waits."), noun.Tickets.Titles()...)
 	a, err := v.api.Tickets(v.ctx, d.Name, v.after("queue"), pageRows, local)
 	if s.failed(err) {
 		return
 	}
 	for _, x := range a.Value.Tickets {
-		s.add(place(x), v.person(x.User), held(x.Product, x.Project, x.Count), v.since(x.Since), v.expected(x))
+		v.add(s, noun.Tickets.Values(x))
 	}
 	s.Actions = paging(v, "queue", a.Value.Next)
 }
@@ -89,13 +62,13 @@ func (v *visit) projectTable(p *page, pool string) {
 	if err == nil && len(a.Value.Projects) == 0 {
 		return
 	}
-	s := p.table("Open projects", "", "Project", "Token", "Connections", "Since", "")
+	s := p.table("Open projects", "", noun.Projects.Titles("")...)
 	if s.failed(err) {
 		return
 	}
 	for _, x := range a.Value.Projects {
-		s.add(x.Project, x.Product, x.Connections, v.since(x.Since),
-			v.offer(fsm.MayManagePools, link{Text: "Convert", To: address("pools", pool, "convert") + asking("project", x.Project, "from", x.Product), Of: x.Project}))
+		v.add(s, noun.Projects.Values(x,
+			v.offer(fsm.MayManagePools, link{Text: "Convert", To: address("pools", pool, "convert") + asking("project", x.Project, "from", x.Product), Of: x.Project})))
 	}
 	s.Actions = paging(v, "projects", a.Value.Next)
 }
@@ -111,7 +84,7 @@ func endSeat(v *visit) (*form, error) {
 	f.try = func(dry context.Context) ([]string, error) {
 		_, err := v.api.Revoke(dry, x.ID, reason)
 		return []string{
-			fmt.Sprintf("%s loses %s on %s.", x.User, held(x.Product, x.Project, x.Count), x.Client),
+			fmt.Sprintf("%s loses %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
 			either(x.Borrow, "The seat is borrowed: the program on that machine may still run until "+v.moment(x.Ends)+".", "The program may close, and unsaved work may be lost."),
 		}, err
 	}

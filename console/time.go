@@ -2,12 +2,12 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"time"
 	_ "time/tzdata" // a container has no time zones of its own
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 const (
@@ -55,16 +55,6 @@ func (v *visit) momentOr(t *time.Time, never string) string {
 	return v.moment(*t)
 }
 
-func (v *visit) since(t time.Time) string { return v.moment(t) + " (" + lasting(v.now.Sub(t)) + ")" }
-
-func lasting(d time.Duration) string {
-	switch {
-	case d >= 2*day:
-		return count(int(d/day), "day")
-	case d >= time.Hour:
-		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
-	case d >= time.Minute:
-		return fmt.Sprintf("%d min", d/time.Minute)
-	}
-	return fmt.Sprintf("%d s", max(0, d/time.Second))
+func (v *visit) since(t time.Time) string {
+	return v.moment(t) + " (" + noun.Lasting(v.now.Sub(t)) + ")"
 }

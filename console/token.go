@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func tokensPage(v *visit) (*page, error) {
@@ -15,11 +16,9 @@ func tokensPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p := &page{Title: "Tokens", Lead: "A token lets a person or a program in, with a role.", Actions: v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"})}
-	s := p.table("All tokens", "There is no token yet.", "Name", "In the audit trail", "Role", "Only for", "Last used", "Ends", "")
+	s := p.table("All tokens", "There is no token yet.", noun.Tokens.Titles("")...)
 	for _, x := range a.Value.Tokens {
-		scope := joined(", ", x.Site, x.Customer, x.Only, either(x.Instance > 0, fmt.Sprint("instance ", x.Instance), ""), some(x.Pools), x.User, either(x.ReadOnly, "reading", ""))
-		s.add(x.Name, fmt.Sprint("token-", x.ID), string(x.Role), scope, v.momentOr(x.Used, "not yet"), v.momentOr(x.Expires, "never"),
-			v.offer(fsm.MayMakeTokens, link{Text: "Revoke", To: address("cluster", "tokens", x.ID, "revoke"), Of: x.Name}))
+		v.add(s, noun.Tokens.Values(x, v.offer(fsm.MayMakeTokens, link{Text: "Revoke", To: address("cluster", "tokens", x.ID, "revoke"), Of: x.Name})))
 	}
 	s.Actions = paging(v, "after", a.Value.Next)
 	return p, nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func accountCommand(streams Streams) *cli.Command {
@@ -141,41 +141,26 @@ func (s *session) changeAccount(send func(context.Context, *client.Client) (*cli
 }
 
 func showAccount(p *page, a apiv1.Account, deleted bool) {
-	state := stateOf(a)
+	state := noun.AccountState(a).Code
 	if deleted {
 		state = "deleted"
 	}
-	fields := []string{"instance", number(a.Serial), "account", a.Name, "area", a.Area, "state", state, "created", when(a.Created), "changed", when(a.Changed)}
+	fields := []string{"instance", noun.Number(a.Serial), "account", a.Name, "area", a.Area, "state", state, "created", noun.When(a.Created), "changed", noun.When(a.Changed)}
 	if a.Login != nil {
 		may := "allowed"
 		if !a.Login.Allowed {
 			may = "refused (" + a.Login.Reason + ")"
 		}
-		fields = append(fields, "login", may, "last login", lastLogin(a))
+		fields = append(fields, "login", may, "last login", noun.Text(noun.LastLogin(a)))
 	}
 	p.fields(fields...)
-}
-
-// lastLogin is the day of an account's last login; empty if none was noted.
-func lastLogin(a apiv1.Account) string {
-	if a.LastLogin == nil {
-		return ""
-	}
-	return a.LastLogin.Format(time.DateOnly)
-}
-
-func stateOf(a apiv1.Account) string {
-	if a.Reason != "" {
-		return string(a.State) + " (" + a.Reason + ")"
-	}
-	return string(a.State)
 }
 
 func showTotals(p *page, areas map[string]apiv1.AreaTotals) {
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(areas)) {
 		x := areas[name]
-		rows = append(rows, []string{name, number(x.Maximum), number(x.Active), number(x.Blocked)})
+		rows = append(rows, []string{name, noun.Number(x.Maximum), noun.Number(x.Active), noun.Number(x.Blocked)})
 	}
 	p.table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
 }
@@ -208,11 +193,7 @@ func accountList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.AccountList) {
-		var rows [][]string
-		for _, a := range list.Accounts {
-			rows = append(rows, []string{a.Name, a.Area, stateOf(a), when(a.Changed), lastLogin(a)})
-		}
-		p.table([]string{"NAME", "AREA", "STATE", "CHANGED", "LAST LOGIN"}, rows)
+		p.table(noun.Accounts.List(list.Accounts))
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func accountSyncVerb() verb {
@@ -179,7 +180,7 @@ func showSync(p *page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) 
 		fields = append(fields, result, fmt.Sprint(counts[result]))
 	}
 	if x.MissingTotal > 0 {
-		fields = append(fields, "blocked, not listed", number(x.MissingTotal))
+		fields = append(fields, "blocked, not listed", noun.Number(x.MissingTotal))
 	}
 	for _, name := range x.Missing {
 		rows = append(rows, []string{name, "", "not_listed"})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func auditCommand(streams Streams) *cli.Command {
@@ -122,7 +123,7 @@ func showAuditList(p *page, x apiv1.AuditList) {
 	}
 	var rows [][]string
 	for _, row := range x.Rows {
-		rows = append(rows, []string{number(row.Seq), when(row.Time), row.Actor, row.Kind, string(row.Subject), row.Outcome, row.ActorName}[:len(header)])
+		rows = append(rows, []string{noun.Number(row.Seq), noun.When(row.Time), row.Actor, row.Kind, string(row.Subject), row.Outcome, row.ActorName}[:len(header)])
 	}
 	p.table(header, rows)
 }
@@ -161,7 +162,7 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 }
 
 func showAuditRow(p *page, x apiv1.AuditRow) {
-	p.fields("row", number(x.Seq), "time", when(x.Time), "index", number(x.Index), "actor", x.Actor, "token", x.ActorName, "request id", x.RequestID,
+	p.fields("row", noun.Number(x.Seq), "time", noun.When(x.Time), "index", noun.Number(x.Index), "actor", x.Actor, "token", x.ActorName, "request id", x.RequestID,
 		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "chain", x.Chain, "source", string(x.Source))
 	if x.Detail == "" {
 		return

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/trail"
 )
 
@@ -128,7 +129,7 @@ func (e *export) tell(s *session) {
 		s.note("rows %d to %d were exported", e.first, e.last)
 	}
 	if e.missing > 0 {
-		s.note("%d rows from before %s are missing; unless they were deleted for their age, another node may have them", e.missing, when(e.completeFrom))
+		s.note("%d rows from before %s are missing; unless they were deleted for their age, another node may have them", e.missing, noun.When(e.completeFrom))
 	}
 }
 

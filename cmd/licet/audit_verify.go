@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/trail"
 )
 
@@ -309,14 +310,14 @@ func (s *session) sayVerdict(v *verdictOfTrail) error {
 func showTrailVerdict(p *page, v *verdictOfTrail) {
 	var rows [][]string
 	for _, r := range v.Reports {
-		rows = append(rows, []string{r.Dir, r.Node, number(r.First), number(r.Last), number(r.Rows), number(uint64(len(r.Gaps))), number(uint64(len(r.Damage) + r.MoreDamage))}) //nolint:gosec // G115: a count or a length is not negative
+		rows = append(rows, []string{r.Dir, r.Node, noun.Number(r.First), noun.Number(r.Last), noun.Number(r.Rows), noun.Number(uint64(len(r.Gaps))), noun.Number(uint64(len(r.Damage) + r.MoreDamage))}) //nolint:gosec // G115: a count or a length is not negative
 	}
 	if len(rows) > 0 {
 		p.table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS", "GAPS", "DAMAGE"}, rows)
 	}
 	rows = nil
 	for _, n := range v.Nodes {
-		rows = append(rows, []string{n.Endpoint, n.Node, number(n.Last), n.Chain, n.Problem})
+		rows = append(rows, []string{n.Endpoint, n.Node, noun.Number(n.Last), n.Chain, n.Problem})
 	}
 	if len(rows) > 0 {
 		p.table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN", "PROBLEM"}, rows)
@@ -345,7 +346,7 @@ func showSigned(p *page, r *trail.Report) {
 		return
 	}
 	p.line("signed: %s: up to row %d, by node %s at %s (checkpoints: %d)",
-		clean(r.Dir), r.Signed.Row, r.Signed.Node, when(r.Signed.Issued), r.Signed.Checkpoints)
+		clean(r.Dir), r.Signed.Row, r.Signed.Node, noun.When(r.Signed.Issued), r.Signed.Checkpoints)
 }
 
 func showReport(p *page, r *trail.Report) {

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func backupCommand(streams Streams) *cli.Command {
@@ -205,7 +206,7 @@ func restore(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, r apiv1.Restored) {
-		p.line("Cluster %s has the contents of the backup that node %s wrote at %s.", clean(into), clean(r.Node), when(r.Created))
+		p.line("Cluster %s has the contents of the backup that node %s wrote at %s.", clean(into), clean(r.Node), noun.When(r.Created))
 		p.line("It goes on at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
 }

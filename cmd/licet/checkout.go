@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // maxPatience is the longest time that licet checkout --wait takes.
@@ -176,11 +177,11 @@ func (s *session) printDone(a *client.Answer[apiv1.CheckoutDone]) error {
 // wanting says what is still missing after a checkout: the seats, or the proof that was asked for.
 func (s *session) wanting(a *client.Answer[apiv1.CheckoutDone], file string) error {
 	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
-		return unproven("the token of lease " + number(x.ID))
+		return unproven("the token of lease " + noun.Number(x.ID))
 	}
 	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
 		return failf(exitQueued, fmt.Sprintf("Wait with `licet queue wait %d`, and claim the seats with `licet queue claim %d --handle-file %s`.", t.ID, t.ID, cmp.Or(clean(file), "FILE")),
-			"there are no seats yet: ticket %d waits, %d ahead of it%s", t.ID, t.Ahead, clause(estimateOf(*t)))
+			"there are no seats yet: ticket %d waits, %d ahead of it%s", t.ID, t.Ahead, clause(noun.Estimate(*t)))
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func contractCommand(streams Streams) *cli.Command {
@@ -85,11 +85,7 @@ func contractList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.ContractList) {
-		var rows [][]string
-		for _, c := range list.Contracts {
-			rows = append(rows, []string{c.ID, number(c.Revision), c.Customer, when(c.Expiry), when(c.Ends), contractState(c), allocatedOf(c)})
-		}
-		p.table([]string{"ID", "REVISION", "CUSTOMER", "EXPIRY", "ENDS", "STATE", "ALLOCATED"}, rows)
+		p.table(noun.Contracts.List(list.Contracts))
 	})
 }
 
@@ -143,80 +139,28 @@ func joinPages[T any](first *client.Answer[T], parts []json.RawMessage) (*client
 	return all, json.Unmarshal(text, &all.Value)
 }
 
-// clusterOf says for which cluster the vendor signed a contract.
-func clusterOf(c apiv1.Contract) string {
-	switch {
-	case c.ClusterKey == "":
-		return "any"
-	case c.Unproven:
-		return "with key " + c.ClusterKey + ", which is not this one"
-	}
-	return "this one alone"
-}
-
 func showContract(p *page, c apiv1.Contract) {
-	p.fields("contract", c.ID, "revision", number(c.Revision), "customer", c.Customer, "e-mail", c.Email,
-		"start", when(c.Start), "expiry", when(c.Expiry), "grace", strconv.Itoa(int(c.GraceDays))+" days", "ends", when(c.Ends), "trial", trialText(c.TrialDays),
-		"state", contractState(c), "vendor key", c.VendorKey+map[bool]string{true: " (revoked)"}[c.VendorKeyRevoked], "cluster", clusterOf(c))
+	p.fields(noun.Contracts.Details(c)...)
 	if len(c.Areas) > 0 {
-		var rows [][]string
-		for _, name := range slices.Sorted(maps.Keys(c.Areas)) {
-			a := c.Areas[name]
-			rows = append(rows, []string{name, number(a.Max), number(a.Allocated), number(a.Free), number(a.Over)})
-		}
 		p.line("")
-		p.table([]string{"AREA", "MAX", "ALLOCATED", "FREE", "OVER"}, rows)
+		p.table(noun.ContractAreas.List(noun.ContractAreasOf(c, nil)))
 	}
-	if len(c.Products) > 0 {
-		var rows [][]string
-		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
-			x := c.Products[name]
-			rows = append(rows, []string{name, string(x.Model), number(x.Quantity), number(x.Overdraft), number(x.Promised), number(x.Used), number(x.Over), number(x.Overdrawn)})
-		}
+	products := noun.ContractProductsOf(c)
+	if len(products) > 0 {
 		p.line("")
-		p.table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT", "PROMISED", "USED", "OVER", "OVERDRAWN"}, rows)
+		p.table(noun.ContractProducts.List(products))
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.Products)) {
-		x := c.Products[name]
+	for _, x := range products {
 		if x.Extra != nil {
 			for _, more := range *x.Extra {
-				p.line("%s", extraText(name, more.Quantity, more.Start, more.Expiry))
+				p.line("%s", noun.Extra(x.Name, more.Quantity, more.Start, more.Expiry))
 			}
 		}
 		if x.UpdatesUntil != nil {
-			p.line("%s", updatesText(name, *x.UpdatesUntil))
+			p.line("%s", noun.Updates(x.Name, *x.UpdatesUntil))
 		}
 	}
 }
-
-func contractState(c apiv1.Contract) string {
-	state := "in force"
-	switch {
-	case c.Ended:
-		state = "ended"
-	case c.Waits:
-		return "waits for " + when(c.Start)
-	case c.OverAllocated:
-		state = "over_allocated"
-	case c.VendorKeyRevoked:
-		state += ", its vendor key revoked"
-	}
-	if c.Next != nil {
-		state += "; revision " + number(c.Next.Revision) + " from " + when(c.Next.Start)
-	}
-	return state
-}
-
-// allocatedOf has the areas as "primary 25/30".
-func allocatedOf(c apiv1.Contract) string {
-	var areas []string
-	for _, name := range slices.Sorted(maps.Keys(c.Areas)) {
-		areas = append(areas, name+" "+number(c.Areas[name].Allocated)+"/"+number(c.Areas[name].Max))
-	}
-	return strings.Join(areas, ", ")
-}
-
-func number(n uint64) string { return strconv.FormatUint(n, 10) }
 
 // contractUsage shows how many seats were in use in a month, and writes it as a signed page for the vendor.
 func contractUsage(s *session) error {
@@ -250,14 +194,14 @@ func contractUsage(s *session) error {
 }
 
 func showUsage(p *page, u apiv1.ContractUsage, more ...string) {
-	p.fields(append([]string{"contract", u.Contract, "from", when(u.From), "until", when(u.Until)}, more...)...)
+	p.fields(append([]string{"contract", u.Contract, "from", noun.When(u.From), "until", noun.When(u.Until)}, more...)...)
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
-		rows = append(rows, []string{name, number(u.Products[name].Peak), number(u.Products[name].Overdraft)})
+		rows = append(rows, []string{name, noun.Number(u.Products[name].Peak), noun.Number(u.Products[name].Overdraft)})
 	}
 	p.line("")
 	p.table([]string{"PRODUCT", "PEAK", "OVERDRAFT"}, rows)
 	if u.SetBack != nil {
-		p.line("On %s, a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", when(*u.SetBack))
+		p.line("On %s, a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", noun.When(*u.SetBack))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 const contractFileHelp = `CONTRACT.yaml looks like this; - reads standard input:
@@ -107,7 +108,7 @@ func (f *contractFile) terms(path string, value ast.Node) {
 }
 
 func (f *contractFile) expiry(path string, value ast.Node) time.Time {
-	if v, ok := value.(*ast.StringNode); ok && v.Value == never {
+	if v, ok := value.(*ast.StringNode); ok && v.Value == noun.Never {
 		return signed.Never
 	}
 	return f.time(path, value, true)

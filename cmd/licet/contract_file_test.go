@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // C1: everything that is wrong with a contract is said, with its line.
@@ -91,7 +92,7 @@ func TestExamplesOfTheHelp(t *testing.T) {
 	if len(c.Extra) != 1 || c.Extra[0] != (signed.Extra{Product: "editor", Quantity: 10, Start: at("2026-07-01"), Expiry: at("2026-07-15")}) || c.TrialDays != 30 || !c.Updates["editor"].Equal(at("2027-01-01")) {
 		t.Errorf("%+v", c)
 	}
-	if c, _, err = parseContract("c.yaml", []byte(strings.Replace(text, "expiry: 2026-12-31", "expiry: never", 1))); err != nil || when(c.Expiry) != "never" || when(c.Ends()) != "never" {
+	if c, _, err = parseContract("c.yaml", []byte(strings.Replace(text, "expiry: 2026-12-31", "expiry: never", 1))); err != nil || noun.When(c.Expiry) != "never" || noun.When(c.Ends()) != "never" {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

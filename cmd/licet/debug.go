@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func debugCommand(streams Streams) *cli.Command {
@@ -46,8 +47,8 @@ func debugBackup(s *session) error {
 		summary.Seal = "verified"
 	}
 	return s.printOwn(summary, func(p *page) {
-		p.fields("cluster", b.Cluster, "written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version), "at", when(b.Created),
-			"index", number(b.Index), "term", number(b.Term), "state's clock", when(summary.Clock), "digest", b.Digest, "sha256", b.SHA256,
+		p.fields("cluster", b.Cluster, "written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version), "at", noun.When(b.Created),
+			"index", noun.Number(b.Index), "term", noun.Number(b.Term), "state's clock", noun.When(summary.Clock), "digest", b.Digest, "sha256", b.SHA256,
 			"seal", map[string]string{"own": "fits; name --public-key to see whose it is", "verified": "by one of the keys named"}[summary.Seal])
 		showCounts(p, summary.Counts)
 	})
@@ -57,7 +58,7 @@ func showCounts(p *page, counts []fsm.Count) {
 	p.line("")
 	var rows [][]string
 	for _, c := range counts {
-		rows = append(rows, []string{c.Name, number(uint64(c.N))}) //nolint:gosec // G115: a count or a length is not negative
+		rows = append(rows, []string{c.Name, noun.Number(uint64(c.N))}) //nolint:gosec // G115: a count or a length is not negative
 	}
 	p.table([]string{"HOLDS", "NUMBER"}, rows)
 }
@@ -178,8 +179,8 @@ func showData(p *page, d dataSummary) {
 	if d.VotedFor != "" {
 		voted = fmt.Sprintf("in term %d for %s", d.VotedTerm, d.VotedFor)
 	}
-	p.fields("node", d.Node, "cluster", d.Cluster, "left", left, "term", number(d.Term), "voted", voted,
-		"log", fmt.Sprintf("entries %d to %d", d.First, d.Last), "state", fmt.Sprintf("at index %d", d.Index), "digest", d.Digest, "state's clock", when(d.Clock))
+	p.fields("node", d.Node, "cluster", d.Cluster, "left", left, "term", noun.Number(d.Term), "voted", voted,
+		"log", fmt.Sprintf("entries %d to %d", d.First, d.Last), "state", fmt.Sprintf("at index %d", d.Index), "digest", d.Digest, "state's clock", noun.When(d.Clock))
 	var rows [][]string
 	for _, m := range d.Members {
 		rows = append(rows, []string{m.ID, m.Role, m.Address})
@@ -192,7 +193,7 @@ func showData(p *page, d dataSummary) {
 		if f.Fault != "" {
 			state = f.Fault
 		}
-		rows = append(rows, []string{f.ID, number(f.Index), mebibytes(f.Bytes), state})
+		rows = append(rows, []string{f.ID, noun.Number(f.Index), mebibytes(f.Bytes), state})
 	}
 	p.line("")
 	p.table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
@@ -202,9 +203,9 @@ func showData(p *page, d dataSummary) {
 	for _, e := range d.Entries {
 		at := ""
 		if e.Time != nil {
-			at = when(*e.Time)
+			at = noun.When(*e.Time)
 		}
-		rows = append(rows, []string{number(e.Index), number(e.Term), at, entryText(e)})
+		rows = append(rows, []string{noun.Number(e.Index), noun.Number(e.Term), at, entryText(e)})
 	}
 	p.line("")
 	p.table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
@@ -289,10 +290,10 @@ func showLoss(p *page, d dataSummary) {
 			others = append(others, m.ID)
 		}
 	}
-	p.fields("node", d.Node, "cluster", d.Cluster, "term", number(d.Term), "log up to", number(d.Last), "state", fmt.Sprintf("index %d at %s", d.Index, when(d.Clock)))
+	p.fields("node", d.Node, "cluster", d.Cluster, "term", noun.Number(d.Term), "log up to", noun.Number(d.Last), "state", fmt.Sprintf("index %d at %s", d.Index, noun.When(d.Clock)))
 	p.line("")
 	p.line("If this node is recovered:")
-	p.line("- Writes that only %s had are lost, also those that were acknowledged: this node has nothing after index %d, %s.", orNobody(others), d.Last, when(d.Clock))
+	p.line("- Writes that only %s had are lost, also those that were acknowledged: this node has nothing after index %d, %s.", orNobody(others), d.Last, noun.When(d.Clock))
 	p.line("- If its directory is a copy, the original must never start again.")
 	p.line("- Its last entries are taken as decided, also if no majority had them.")
 	p.line("- Seats that the others gave out after that are free here, and may be out twice until their leases and borrows end.")

@@ -3,7 +3,9 @@ package main
 import (
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 // tokenSummary is a token as a state has it, without its hash.
@@ -24,7 +26,7 @@ func tokensOf(v *fsm.View) []tokenSummary {
 	var list []tokenSummary
 	for _, x := range v.Tokens(0, shownTokens) {
 		t := tokenSummary{
-			ID: x.ID, Name: x.Name, Role: x.Role, Scope: scopeText(x.Scope.Site, x.Scope.Instance, x.Scope.Pools, x.Scope.User),
+			ID: x.ID, Name: x.Name, Role: x.Role, Scope: noun.Scope(apiv1.Token{Site: x.Scope.Site, Instance: x.Scope.Instance, Pools: x.Scope.Pools, User: x.Scope.User}),
 			Created: time.UnixMilli(x.CreatedMs).UTC(),
 		}
 		if x.ExpiryMs != 0 {
@@ -42,7 +44,7 @@ func showTokens(p *page, list []tokenSummary) {
 	}
 	var rows [][]string
 	for _, x := range list {
-		rows = append(rows, []string{number(x.ID), x.Name, string(x.Role), x.Scope, when(x.Created), moment(x.Expires, "never")})
+		rows = append(rows, []string{noun.Number(x.ID), x.Name, string(x.Role), x.Scope, noun.When(x.Created), noun.WhenOr(x.Expires, "never")})
 	}
 	p.line("")
 	p.table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "CREATED", "EXPIRES"}, rows)

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 const (
@@ -38,23 +39,10 @@ func noticeDeliveries(s *session) error {
 	if err != nil {
 		return err
 	}
-	return printAnswer(s, all, func(p *page, list apiv1.DeliveryList) { showDeliveries(p, list.Deliveries) })
+	return printAnswer(s, all, showDeliveries)
 }
 
-func showDeliveries(p *page, list []apiv1.Delivery) {
-	var rows [][]string
-	for _, d := range list {
-		rows = append(rows, []string{number(d.ID), number(d.Notice), d.Kind, receiverOf(d), d.State, number(d.Attempts), d.Reason})
-	}
-	p.table([]string{"DELIVERY", "NOTICE", "KIND", "TO", "STATE", "FAILED", "REASON"}, rows)
-}
-
-func receiverOf(d apiv1.Delivery) string {
-	if d.Webhook != "" {
-		return "webhook " + d.Webhook
-	}
-	return d.Address
-}
+func showDeliveries(p *page, list apiv1.DeliveryList) { p.table(noun.Deliveries.List(list.Deliveries)) }
 
 func noticeResend(s *session) error {
 	dead := len(s.args) == 1 && s.args[0] == "dead"
@@ -86,7 +74,7 @@ func noticeResend(s *session) error {
 	if err != nil {
 		return err
 	}
-	return printAnswer(s, a, func(p *page, list apiv1.DeliveryList) { showDeliveries(p, list.Deliveries) })
+	return printAnswer(s, a, showDeliveries)
 }
 
 // resend sends deliveries again, one after the other, and joins the answers.
@@ -127,7 +115,7 @@ func (s *session) testReceiver(test apiv1.NoticeTest) error {
 	if err != nil {
 		return err
 	}
-	if err := printAnswer(s, a, func(p *page, list apiv1.DeliveryList) { showDeliveries(p, list.Deliveries) }); err != nil {
+	if err := printAnswer(s, a, showDeliveries); err != nil {
 		return err
 	}
 	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
@@ -150,7 +138,7 @@ func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answ
 		}
 		select {
 		case <-ctx.Done():
-			return nil, failf(exitUnknown, "`licet notice deliveries --notice "+number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
+			return nil, failf(exitUnknown, "`licet notice deliveries --notice "+noun.Number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
 		case <-time.After(testPause):
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
 )
 
 func voters(members []apiv1.Member) (list []string) {
@@ -38,7 +39,7 @@ func worstClock(members []apiv1.Member) string {
 			least, most = min(least, *m.ClockOffsetMs), max(most, *m.ClockOffsetMs)
 		}
 	}
-	return span(time.Duration(most-least) * time.Millisecond)
+	return noun.Span(time.Duration(most-least) * time.Millisecond)
 }
 
 func versionsOf(members []apiv1.Member) (list []string) {
@@ -93,7 +94,7 @@ func (d *doctor) examineSetback(nodes []seen) {
 			continue
 		}
 		d.warn("data", "Find out which node was started with an older disk or backup of its data. `licet audit list --kind note_setback` shows who noticed.",
-			"on %s, a program noticed that the cluster had gone on from an older copy of its data; seats may have been lent twice", when(*x.value.SetBack))
+			"on %s, a program noticed that the cluster had gone on from an older copy of its data; seats may have been lent twice", noun.When(*x.value.SetBack))
 		return
 	}
 }
@@ -112,7 +113,7 @@ func (d *doctor) examineTokens(c *client.Client) {
 		}
 		from, warns := (&fsm.Token{CreatedMs: x.Created.UnixMilli(), ExpiryMs: x.Expires.UnixMilli()}).WarnsFrom()
 		if warns && time.Now().UnixMilli() >= from && time.Until(*x.Expires) < 30*24*time.Hour {
-			d.warn("tokens", "Make a new one with `licet token create`, hand it out, and revoke this one.", "token %d (%s) expires at %s", x.ID, x.Name, when(*x.Expires))
+			d.warn("tokens", "Make a new one with `licet token create`, hand it out, and revoke this one.", "token %d (%s) expires at %s", x.ID, x.Name, noun.When(*x.Expires))
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/names"
+	"github.com/licet/licet/noun"
 )
 
 // examineNames warns of people whom the cluster takes for two, as builds did that told names apart by their spelling (rule N1). Who may
@@ -47,7 +48,7 @@ func (d *doctor) examineAccounts(c *client.Client, x apiv1.Instance) {
 		}
 		for _, a := range page.Value.Accounts {
 			key := names.Key(a.Name)
-			if people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, stateOf(a))); len(people[key]) == 2 {
+			if people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code)); len(people[key]) == 2 {
 				twice = append(twice, key)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/transport"
 )
 
@@ -166,11 +167,11 @@ func (d *doctor) examinePeer(c config.Config, s cluster.Surveyed) {
 	case s.Err != nil:
 		d.fail("peers", "Start the node. If it runs, open its node port in the firewall, and check that both nodes have certificates of the same authority.", "%s: %s", s.Address, status.Convert(s.Err).Message())
 	case apart > limit:
-		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, signedMs(s.ClockDifference.Milliseconds()), limit)
+		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
 	case apart > limit/clockShare:
-		d.warn("clocks", "Check the time service of both (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, signedMs(s.ClockDifference.Milliseconds()), limit)
+		d.warn("clocks", "Check the time service of both (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
 	default:
-		d.ok("peers", "%s answers at %s, version %s, clock %s", s.Node, s.Address, s.Version, signedMs(s.ClockDifference.Milliseconds()))
+		d.ok("peers", "%s answers at %s, version %s, clock %s", s.Node, s.Address, s.Version, noun.Offset(s.ClockDifference.Milliseconds()))
 	}
 }
 

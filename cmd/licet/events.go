@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func eventsCommand(streams Streams) *cli.Command {
@@ -67,7 +68,7 @@ func showEvents(s *session) error {
 // writeEvent prints an event at once. Columns are of a fixed width, as nobody knows what comes.
 func (s *session) writeEvent(x apiv1.AuditRow) error {
 	return s.printOwn(x, func(p *page) {
-		p.line("%-8d %s  %-18s %-12s %s", x.Seq, when(x.Time), clean(x.Event), clean(x.Actor), clean(aboutEvent(x)))
+		p.line("%-8d %s  %-18s %-12s %s", x.Seq, noun.When(x.Time), clean(x.Event), clean(x.Actor), clean(aboutEvent(x)))
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/transport"
 )
 
@@ -72,7 +73,7 @@ func gossipKeyShow(s *session) error {
 			if !m.Answers {
 				key = "does not answer"
 			}
-			rows = append(rows, []string{m.ID, key, m.Other, number(m.Generation)})
+			rows = append(rows, []string{m.ID, key, m.Other, noun.Number(m.Generation)})
 		}
 		p.table([]string{"NODE", "KEY", "ALSO ACCEPTS", "GENERATION"}, rows)
 		p.line("\n%s", gossipKeysSummary(list.Members))

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -13,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func instanceCommand(streams Streams) *cli.Command {
@@ -232,11 +231,7 @@ func instanceList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.InstanceList) {
-		var rows [][]string
-		for _, x := range list.Instances {
-			rows = append(rows, []string{number(x.Serial), x.Contract, x.Name, string(x.State), areasOf(x), number(x.KeyRevision), when(x.Ends), x.Note})
-		}
-		p.table([]string{"SERIAL", "CONTRACT", "NAME", "STATE", "ALLOCATED (ACTIVE)", "KEY", "ENDS", "NOTE"}, rows)
+		p.table(noun.Instances.List(list.Instances))
 	})
 }
 
@@ -302,35 +297,7 @@ func activate(s *session) error {
 }
 
 func showInstance(p *page, x apiv1.Instance) {
-	activated := ""
-	if x.Activated != nil {
-		activated = when(*x.Activated)
-	}
-	p.fields("serial", number(x.Serial), "contract", x.Contract, "name", x.Name, "site", x.Site, "note", x.Note, "state", string(x.State),
-		"key revision", number(x.KeyRevision), "created", when(x.Created), "activated", activated,
-		"expiry", when(x.Expiry), "grace", fmt.Sprintf("%d days", x.GraceDays), "ends", when(x.Ends))
-	var rows [][]string
-	for _, name := range slices.Sorted(maps.Keys(x.Areas)) {
-		a := x.Areas[name]
-		active := ""
-		if a.Active != nil {
-			active = number(*a.Active)
-		}
-		rows = append(rows, []string{name, number(a.Allocation), active, number(a.MustRemove)})
-	}
+	p.fields(noun.Instances.Details(x)...)
 	p.line("")
-	p.table([]string{"AREA", "ALLOCATION", "ACTIVE", "MUST REMOVE"}, rows)
-}
-
-// areasOf has the areas as "primary 10 (12)".
-func areasOf(x apiv1.Instance) string {
-	var areas []string
-	for _, name := range slices.Sorted(maps.Keys(x.Areas)) {
-		text := name + " " + number(x.Areas[name].Allocation)
-		if active := x.Areas[name].Active; active != nil {
-			text += " (" + number(*active) + ")"
-		}
-		areas = append(areas, text)
-	}
-	return strings.Join(areas, ", ")
+	p.table(noun.InstanceAreas.List(noun.AreasOf(x)))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/text"
 )
 
@@ -98,36 +99,9 @@ func leaseList(s *session) error {
 	return printAnswer(s, all, showLeases)
 }
 
-func showLeases(p *page, list apiv1.LeaseList) {
-	var rows [][]string
-	for _, x := range list.Leases {
-		rows = append(rows, []string{number(x.ID), x.Pool, x.Product, x.User, x.Client, number(x.Count), x.Project, leaseState(x), when(x.Since), when(x.Ends)})
-	}
-	p.table([]string{"LEASE", "POOL", "PRODUCT", "USER", "CLIENT", "COUNT", "PROJECT", "STATE", "SINCE", "ENDS"}, rows)
-}
+func showLeases(p *page, list apiv1.LeaseList) { p.table(noun.Leases.List(list.Leases)) }
 
-func leaseState(x apiv1.Lease) string {
-	switch {
-	case x.Borrow:
-		return "borrowed"
-	case x.Lingering:
-		return "lingering"
-	default:
-		return "in use"
-	}
-}
-
-func showLease(p *page, x apiv1.Lease) {
-	ttl, reserved := "", ""
-	if x.TTL != 0 {
-		ttl = number(uint64(x.TTL)) + " s"
-	}
-	if x.Reserved != 0 {
-		reserved = number(x.Reserved) + " of " + x.Reservation
-	}
-	p.fields("lease", number(x.ID), "state", leaseState(x), "pool", x.Pool, "product", x.Product, "user", x.User, "client", x.Client,
-		"count", number(x.Count), "reserved", reserved, "project", x.Project, "since", when(x.Since), "ttl", ttl, "renewals", number(x.Renewals), "ends", when(x.Ends))
-}
+func showLease(p *page, x apiv1.Lease) { p.fields(noun.Leases.Details(x)...) }
 
 func leaseShow(s *session) error {
 	id, err := s.id("LEASE")
@@ -169,7 +143,7 @@ func leaseRenew(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Renewed) {
-		p.fields("lease", number(x.Lease), "ttl", number(uint64(x.TTL))+" s", "renewals", number(x.Renewals), "ends", when(x.Ends))
+		p.fields("lease", noun.Number(x.Lease), "ttl", noun.Number(uint64(x.TTL))+" s", "renewals", noun.Number(x.Renewals), "ends", noun.When(x.Ends))
 	})
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func clusterCommand(streams Streams) *cli.Command {
@@ -52,59 +52,13 @@ func clusterMembers(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, list apiv1.MemberList) {
-		var rows [][]string
-		for _, m := range list.Members {
-			rows = append(rows, []string{m.ID, m.Site, memberRole(m), yesNo(m.Healthy), optional(m.Index), contact(m.LastContactMs), clockOffset(m.ClockOffsetMs), m.Address, m.HTTP, m.Version})
-		}
-		p.table([]string{"ID", "SITE", "ROLE", "HEALTHY", "INDEX", "LAST CONTACT", "CLOCK", "ADDRESS", "HTTP", "VERSION"}, rows)
+		p.table(noun.Members.List(list.Members))
 		found := examineMembers(list.Members)
 		if len(found.wrong) > 0 {
 			p.line("")
 		}
 		found.show(p)
 	})
-}
-
-// clockOffset is how far a member's clock is from that of the node that was asked.
-func clockOffset(ms *int64) string {
-	if ms == nil {
-		return ""
-	}
-	return signedMs(*ms)
-}
-
-func memberRole(m apiv1.Member) string {
-	switch {
-	case m.Leader:
-		return "leader"
-	case m.Voter:
-		return "voter"
-	case m.Replica:
-		return "replica"
-	default:
-		return "non-voter"
-	}
-}
-
-func yesNo(b bool) string {
-	if b {
-		return "yes"
-	}
-	return "no"
-}
-
-func optional(n *uint64) string {
-	if n == nil {
-		return ""
-	}
-	return number(*n)
-}
-
-func contact(ms *int64) string {
-	if ms == nil {
-		return ""
-	}
-	return fmt.Sprintf("%d ms", *ms)
 }
 
 // changeMembers sends a change of the cluster and says what was done.
@@ -166,7 +120,7 @@ func clusterJoinToken(s *session) error {
 		return err
 	}
 	return s.printOwn(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *page) {
-		p.line("%s lets %s join until %s.", file, id, when(a.Value.Expires))
+		p.line("%s lets %s join until %s.", file, id, noun.When(a.Value.Expires))
 	})
 }
 

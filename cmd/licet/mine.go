@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func mineCommand(streams Streams) *cli.Command {
@@ -60,10 +61,10 @@ func mineList(s *session) error {
 	return printAnswer(s, a, func(p *page, own apiv1.MySeats) {
 		var rows [][]string
 		for _, x := range own.Leases {
-			rows = append(rows, []string{number(x.ID), "", x.Pool, x.Product, x.Client, leaseState(x), "", when(x.Since)})
+			rows = append(rows, []string{noun.Number(x.ID), "", x.Pool, x.Product, x.Client, noun.LeaseState(x), "", noun.When(x.Since)})
 		}
 		for _, x := range own.Tickets {
-			rows = append(rows, []string{"", number(x.ID), x.Pool, x.Product, x.Client, string(x.State), positionOf(x), when(x.Since)})
+			rows = append(rows, []string{"", noun.Number(x.ID), x.Pool, x.Product, x.Client, string(x.State), noun.Position(x).Code, noun.When(x.Since)})
 		}
 		p.table([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT", "STATE", "POSITION", "SINCE"}, rows)
 	})
@@ -82,7 +83,7 @@ func mineFree(s *session) error {
 		var rows [][]string
 		for _, pool := range list.Pools {
 			for _, x := range pool.Products {
-				rows = append(rows, []string{pool.Name, x.Name, map[bool]string{true: "yes", false: "no"}[x.Free], number(x.Used), number(x.Waiting)})
+				rows = append(rows, []string{pool.Name, x.Name, map[bool]string{true: "yes", false: "no"}[x.Free], noun.Number(x.Used), noun.Number(x.Waiting)})
 			}
 		}
 		p.table([]string{"POOL", "PRODUCT", "FREE", "IN USE", "WAITING"}, rows)

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func noticeCommand(streams Streams) *cli.Command {
@@ -39,7 +40,7 @@ func noticeList(s *session) error {
 	return printAnswer(s, all, func(p *page, list apiv1.NoticeList) {
 		var rows [][]string
 		for _, n := range list.Notices {
-			rows = append(rows, []string{number(n.ID), when(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
+			rows = append(rows, []string{noun.Number(n.ID), noun.When(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
 		}
 		p.table([]string{"NOTICE", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -190,7 +191,7 @@ func (o *office) wait(ticket uint64, until time.Time) {
 
 // hold renews a lease each hour, and returns it.
 func (o *office) hold(lease uint64, until time.Time) {
-	o.plan(minTime(o.now.Add(time.Hour), until), func() {
+	o.plan(slices.MinFunc([]time.Time{o.now.Add(time.Hour), until}, time.Time.Compare), func() {
 		if holder := make([]byte, fsm.HolderSize); o.now.Before(until) {
 			o.do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: holder}}})
 			o.hold(lease, until)

@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
-	"time"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/sheet"
 	"github.com/licet/licet/text"
 )
@@ -154,16 +152,6 @@ func (s *session) note(format string, args ...any) {
 		fmt.Fprintln(s.Err, "note: "+clean(fmt.Sprintf(format, args...)))
 	}
 }
-
-func when(t time.Time) string {
-	if !t.Before(signed.Never) {
-		return never
-	}
-	return t.UTC().Format(time.RFC3339)
-}
-
-// never is when a contract without an end expires.
-const never = "never"
 
 // wantsJSON guesses the form of errors, also where the arguments are wrong.
 func wantsJSON(args []string, streams Streams) bool {

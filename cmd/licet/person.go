@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 // erasePatience is how long the command waits for the nodes to clear their disks. They go on without it.
@@ -68,7 +69,7 @@ func personForget(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.PersonForgotten) {
-		p.fields("forgotten", s.args[0], "records", number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		p.fields("forgotten", s.args[0], "records", noun.Number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
 		if len(x.OtherNames) > 0 {
 			p.line("\nThe person's accounts have further names. Forget each of them, too: %s", clean(strings.Join(x.OtherNames, ", ")))
 		}
@@ -78,7 +79,7 @@ func personForget(s *session) error {
 		p.line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
 		var rows [][]string
 		for _, b := range x.Backups {
-			rows = append(rows, []string{when(b.Time), b.Actor, b.Node})
+			rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
 		}
 		if len(rows) == 0 {
 			p.line("The cluster knows of no backup.")

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func poolCommand(streams Streams) *cli.Command {
@@ -261,7 +261,7 @@ func (s *session) changePool(ctx context.Context, c *client.Client, revision uin
 		a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
 		switch {
 		case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
-			return nil, repeatedWith{err, "--if-revision " + number(expected)}
+			return nil, repeatedWith{err, "--if-revision " + noun.Number(expected)}
 		case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
 			return a, err
 		}
@@ -321,7 +321,7 @@ func (s *session) printPoolChange(a *client.Answer[apiv1.PoolChange], err error)
 func numbers(list []uint64) string {
 	texts := make([]string, len(list))
 	for i, n := range list {
-		texts[i] = number(n)
+		texts[i] = noun.Number(n)
 	}
 	return strings.Join(texts, ", ")
 }
@@ -356,80 +356,18 @@ func poolList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.PoolList) {
-		var rows [][]string
-		for _, x := range list.Pools {
-			d := x.Definition
-			rows = append(rows, []string{
-				d.Name, d.Contract, string(x.State), number(d.Size), number(x.Use.Used), number(x.Use.Offered), number(x.Use.Waiting),
-				strings.Join(slices.Sorted(maps.Keys(d.Products)), ", "), endOf(x), d.Note,
-			})
-		}
-		p.table([]string{"NAME", "CONTRACT", "STATE", "SIZE", "USED", "OFFERED", "WAITING", "PRODUCTS", "ENDS", "NOTE"}, rows)
+		p.table(noun.Pools.List(list.Pools))
 	})
 }
 
-func endOf(x apiv1.Pool) string {
-	if x.Ends == nil {
-		return ""
-	}
-	return when(*x.Ends)
-}
-
 func showPool(p *page, x apiv1.Pool) {
-	d := x.Definition
-	until, shared := "", ""
-	if d.ValidUntil != nil {
-		until = when(*d.ValidUntil)
-	}
-	if d.Shared {
-		shared = "yes"
-	}
-	each := ""
-	if d.QueueLimitEach > 0 {
-		each = fmt.Sprintf("at most %d requests of one user", d.QueueLimitEach)
-	}
-	p.fields("pool", d.Name, "contract", d.Contract, "site", d.Site, "note", d.Note, "revision", number(x.Revision), "state", string(x.State), "size", number(d.Size), "shared", shared, "created", when(x.Created),
-		"valid until", until, "ends", endOf(x), "ttl", fmt.Sprintf("%d s (%d to %d s)", d.TTLDefault, d.TTLMin, d.TTLMax), "linger", fmt.Sprintf("%d s", d.Linger),
-		"queue", fmt.Sprintf("%d of %d wait; offers hold %d s, tickets live %d s", x.Use.Waiting, d.QueueLimit, d.OfferTTL, d.TicketTTL), "waiting each", each,
-		"restriction", restrictionText(d.Restriction), "in use", fmt.Sprintf("%d of %d, %d offered", x.Use.Used, d.Size, x.Use.Offered))
-	var rows, reserved [][]string
-	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
-		product, use := d.Products[name], x.Use.Products[name]
-		most := ""
-		if product.Cap != 0 {
-			most = number(product.Cap)
-		}
-		rows = append(rows, []string{
-			name, most, number(use.Used), number(use.Offered), number(use.Waiting), number(use.Borrowed),
-			number(uint64(product.MaxCheckoutDays)), number(product.LowWater), restrictionText(product.Restriction),
-		})
-		for _, r := range product.Reservations {
-			reserved = append(reserved, []string{name, r.Name, number(r.Seats), strings.Join(slices.Concat(r.Users, r.Domains, r.Groups), ", ")})
-		}
-	}
+	p.fields(noun.Pools.Details(x)...)
 	p.line("")
-	p.table([]string{"PRODUCT", "CAP", "USED", "OFFERED", "WAITING", "BORROWED", "BORROW DAYS", "LOW WATER", "RESTRICTION"}, rows)
-	if len(reserved) > 0 {
+	p.table(noun.PoolProducts.List(noun.ProductsOf(x)))
+	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
 		p.line("")
-		p.table([]string{"PRODUCT", "RESERVATION", "SEATS", "FOR"}, reserved)
+		p.table(noun.Reservations.List(reserved))
 	}
-}
-
-// restrictionText has a restriction as "+acme.example -x@acme.example", what is excluded with a minus.
-func restrictionText(r *apiv1.Restriction) string {
-	if r == nil {
-		return ""
-	}
-	var all []string
-	for _, list := range []struct {
-		sign    string
-		entries []string
-	}{{"+", r.IncludeDomains}, {"-", r.ExcludeDomains}, {"+", r.IncludeEmails}, {"-", r.ExcludeEmails}} {
-		for _, entry := range list.entries {
-			all = append(all, list.sign+entry)
-		}
-	}
-	return strings.Join(all, " ")
 }
 
 func poolUsage(s *session) error {
@@ -456,13 +394,13 @@ func poolUsage(s *session) error {
 		for _, h := range u.Hours {
 			var denials []string
 			for _, code := range slices.Sorted(maps.Keys(h.Denials)) {
-				denials = append(denials, code+" "+number(h.Denials[code]))
+				denials = append(denials, code+" "+noun.Number(h.Denials[code]))
 			}
-			rows = append(rows, []string{when(h.Hour), number(h.HighWater), strings.Join(denials, ", ")})
+			rows = append(rows, []string{noun.When(h.Hour), noun.Number(h.HighWater), strings.Join(denials, ", ")})
 		}
 		p.table([]string{"HOUR", "HIGH WATER", "DENIALS"}, rows)
 		if u.KeptFrom != nil {
-			s.caveats(p, "hours before "+when(*u.KeptFrom)+" are forgotten (settings usage_hours, usage_limit); `licet report usage` may still have them")
+			s.caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are forgotten (settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 // killAfter is how long a program that has lost its seat may take to end once it was asked to.
@@ -195,7 +196,7 @@ func numberOf(x os.Signal) int {
 func (p *program) sayTicket(t apiv1.Ticket) {
 	if t.State == apiv1.TicketStateWaiting && t.Position != p.position {
 		p.position = t.Position
-		p.s.note("waiting for a seat: position %d in the queue%s", t.Position, clause(estimateOf(t)))
+		p.s.note("waiting for a seat: position %d in the queue%s", t.Position, clause(noun.Estimate(t)))
 	}
 }
 

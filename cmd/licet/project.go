@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func projectCommand(streams Streams) *cli.Command {
@@ -35,11 +36,7 @@ func projectList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.ProjectList) {
-		var rows [][]string
-		for _, x := range list.Projects {
-			rows = append(rows, []string{x.Project, x.Product, number(x.Connections), when(x.Since)})
-		}
-		p.table([]string{"PROJECT", "PRODUCT", "CONNECTIONS", "SINCE"}, rows)
+		p.table(noun.Projects.List(list.Projects))
 	})
 }
 
@@ -67,6 +64,6 @@ func projectConvert(s *session) error {
 		return err
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Project) {
-		p.fields("project", x.Project, "pool", x.Pool, "product", x.Product, "connections", number(x.Connections), "since", when(x.Since))
+		p.fields(noun.Projects.Details(x)...)
 	})
 }

@@ -2,13 +2,13 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func queueCommand(streams Streams) *cli.Command {
@@ -41,33 +41,11 @@ func queueList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.TicketList) {
-		var rows [][]string
-		for _, x := range list.Tickets {
-			rows = append(rows, []string{number(x.ID), positionOf(x), estimateOf(x), string(x.State), x.Product, x.User, x.Client, number(x.Count), x.Project, when(x.Ends)})
-		}
-		p.table([]string{"TICKET", "POSITION", "ESTIMATED WAIT", "STATE", "PRODUCT", "USER", "CLIENT", "COUNT", "PROJECT", "ENDS"}, rows)
+		p.table(noun.Tickets.List(list.Tickets))
 	})
 }
 
-func positionOf(x apiv1.Ticket) string {
-	if x.Position == 0 {
-		return ""
-	}
-	return number(x.Position)
-}
-
-// estimateOf is about how long a ticket still waits, empty if nobody can say.
-func estimateOf(x apiv1.Ticket) string {
-	if x.EstimatedWait == 0 {
-		return ""
-	}
-	return fmt.Sprintf("about %s", time.Duration(x.EstimatedWait)*time.Second) //nolint:gosec // G115: only shown
-}
-
-func showTicket(p *page, x apiv1.Ticket) {
-	p.fields("ticket", number(x.ID), "state", string(x.State), "position", positionOf(x), "ahead", number(x.Ahead), "estimated wait", estimateOf(x), "pool", x.Pool, "product", x.Product,
-		"user", x.User, "client", x.Client, "count", number(x.Count), "project", x.Project, "since", when(x.Since), "ends", when(x.Ends))
-}
+func showTicket(p *page, x apiv1.Ticket) { p.fields(noun.Tickets.Details(x)...) }
 
 func queueShow(s *session) error {
 	return s.readTicket(func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {

@@ -1,14 +1,14 @@
 package main
 
 import (
-	"fmt"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/chart"
+	"github.com/licet/licet/noun"
 	reports "github.com/licet/licet/report"
 )
 
@@ -82,70 +82,18 @@ func reportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 }
 
 func reportUsage(s *session, q reports.Question, a *reports.Answer) error {
-	by, per, points, split := q.By, q.Per, a.Points, reports.Split(q.Per)
-	if err := s.draw(usagePicture(points, q.Step(), split), a.Notes...); err != nil {
+	split := reports.Split(q.Per)
+	if err := s.draw(chart.Usage(a.Points, q.Step(), split), a.Notes); err != nil {
 		return err
 	}
-	return s.printReport(a, map[string]any{"by": by, "per": per, "until": a.Until, "points": points}, func(p *page) {
-		var rows [][]string
-		for _, x := range points {
-			rows = append(rows, append(named(split, x), timeOf(by, x.From), number(x.Peak), oneDecimal(x.Average), sizeOf(x.Size), number(x.Denials)))
-		}
-		p.table(append(named(split, reports.Point{Pool: "POOL", Product: "PRODUCT", Site: "SITE"}), strings.ToUpper(by), "PEAK", "AVERAGE", "SIZE", "DENIALS"), rows)
-	})
-}
-
-// named are the columns that say whose use it is.
-func named(split reports.Split, x reports.Point) []string {
-	switch split {
-	case reports.BySite:
-		return []string{x.Site}
-	case reports.ByProduct:
-		return []string{x.Pool, x.Product}
-	}
-	return []string{x.Pool}
-}
-
-func timeOf(by string, at time.Time) string {
-	if by == "day" {
-		return at.Format(time.DateOnly)
-	}
-	return when(at)
-}
-
-func oneDecimal(x float64) string { return strconv.FormatFloat(x, 'f', 1, 64) }
-
-func sizeOf(n uint64) string {
-	if n == 0 {
-		return ""
-	}
-	return number(n)
+	return printReport(s, a, map[string]any{"by": q.By, "per": q.Per, "until": a.Until, "points": a.Points}, noun.Usage(split, q.By), a.Points)
 }
 
 func reportDenials(s *session, q reports.Question, a *reports.Answer) error {
-	by, counts := q.By, a.Denials
-	if err := s.draw(denialPicture(counts, by), a.Notes...); err != nil {
+	if err := s.draw(chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
 		return err
 	}
-	return s.printReport(a, map[string]any{"by": by, "within_seconds": q.Within.Seconds(), "until": a.Until, "denials": counts}, func(p *page) {
-		header := []string{"REASON", "REQUESTS", "TRUE", "LATER", "OPEN", "USERS", "SCARCE"}
-		if by != "reason" {
-			header = append([]string{strings.ToUpper(by)}, header...)
-		}
-		var rows [][]string
-		for _, c := range counts {
-			scarce := "no"
-			if c.Scarce {
-				scarce = "yes"
-			}
-			row := []string{string(c.Reason), number(c.Requests), number(c.True), number(c.Later), number(c.Open), strconv.Itoa(c.Users), scarce}
-			if by != "reason" {
-				row = append([]string{c.Of}, row...)
-			}
-			rows = append(rows, row)
-		}
-		p.table(header, rows)
-	})
+	return printReport(s, a, map[string]any{"by": q.By, "within_seconds": q.Within.Seconds(), "until": a.Until, "denials": a.Denials}, noun.Denials(q.By), a.Denials)
 }
 
 func reportHolders(s *session, _ reports.Question, a *reports.Answer) error {
@@ -153,71 +101,53 @@ func reportHolders(s *session, _ reports.Question, a *reports.Answer) error {
 	if s.Bool("idle-only") {
 		list = slices.DeleteFunc(list, func(x reports.Holder) bool { return x.Idle == "" })
 	}
-	return s.printReport(a, map[string]any{"at": a.Until, "holders": list}, func(p *page) {
-		var rows [][]string
-		for _, x := range list {
-			idle := string(x.Idle)
-			if x.Elsewhere != "" {
-				idle += ": " + x.Elsewhere
-			}
-			rows = append(rows, []string{number(x.Lease), x.Pool, x.Product, x.User, x.Client, number(x.Seats), when(x.Since), lasted(a.Until.Sub(x.Since)), when(x.Sign), idle})
-		}
-		p.table([]string{"LEASE", "POOL", "PRODUCT", "USER", "CLIENT", "SEATS", "SINCE", "HELD", "LAST SIGN", "IDLE"}, rows)
-	})
-}
-
-// lasted is a time that passed, as somebody would say it.
-func lasted(d time.Duration) string {
-	switch {
-	case d >= 48*time.Hour:
-		return fmt.Sprintf("%dd %dh", d/(24*time.Hour), d%(24*time.Hour)/time.Hour)
-	case d >= time.Hour:
-		return fmt.Sprintf("%dh %dm", d/time.Hour, d%time.Hour/time.Minute)
-	}
-	return fmt.Sprintf("%dm", d/time.Minute)
+	return printReport(s, a, map[string]any{"at": a.Until, "holders": list}, noun.Holders(a.Until), list)
 }
 
 func reportForecast(s *session, q reports.Question, a *reports.Answer) error {
-	points, list, split := a.Points, a.Forecasts, reports.Split(q.Per)
-	if err := s.draw(forecastPicture(points, list, split), a.Notes...); err != nil {
+	split := reports.Split(q.Per)
+	if err := s.draw(chart.Forecast(a.Points, a.Forecasts, split), a.Notes); err != nil {
 		return err
 	}
-	return s.printReport(a, map[string]any{"until": a.Until, "forecasts": list}, func(p *page) {
-		var rows [][]string
-		for _, f := range list {
-			rows = append(rows, append(named(split, reports.Point{Pool: f.Pool, Product: f.Product}), string(f.Outlook), sizeOf(f.Size), number(f.Peak), strconv.Itoa(f.FullDays), strconv.Itoa(f.Days),
-				growth(f), dayOf(f.Exhausted), dayOf(f.Earliest), dayOf(f.Latest)))
-		}
-		p.table(append(named(split, reports.Point{Pool: "POOL", Product: "PRODUCT"}), "OUTLOOK", "SIZE", "PEAK", "FULL DAYS", "DAYS", "A WEEK", "EXHAUSTED", "EARLIEST", "LATEST"), rows)
-	})
-}
-
-// growth is by how much use grows in a week; empty if that can't be told.
-func growth(f reports.Forecast) string {
-	if f.Outlook == reports.Unknown || f.Outlook == reports.Full {
-		return ""
-	}
-	return oneDecimal(f.PerWeek)
-}
-
-func dayOf(at *time.Time) string {
-	if at == nil {
-		return ""
-	}
-	return at.Format(time.DateOnly)
+	return printReport(s, a, map[string]any{"until": a.Until, "forecasts": a.Forecasts}, noun.Forecasts(split), a.Forecasts)
 }
 
 func reportWhatIf(s *session, q reports.Question, a *reports.Answer) error {
-	list := a.Scenarios
-	if err := s.draw(whatIfPicture(q.Pool, list), a.Notes...); err != nil {
+	if err := s.draw(chart.Denied(q.Pool, a.Scenarios).Picture(), a.Notes); err != nil {
 		return err
 	}
-	return s.printReport(a, map[string]any{"pool": q.Pool, "product": q.Product, "until": a.Until, "scenarios": list}, func(p *page) {
-		var rows [][]string
-		for _, x := range list {
-			wait := time.Duration(x.Wait * float64(time.Second)).Round(time.Second)
-			rows = append(rows, []string{fmt.Sprintf("%+d", x.More), number(x.Size), number(x.Needs), number(x.Unmet), number(x.Denials), strconv.FormatInt(x.Vanished, 10), number(x.Waited), wait.String()})
+	return printReport(s, a, map[string]any{"pool": q.Pool, "product": q.Product, "until": a.Until, "scenarios": a.Scenarios}, noun.Scenarios, a.Scenarios)
+}
+
+// pictureFormat says how a picture is drawn, by the name of its file; it is empty if none is wanted.
+func (s *session) pictureFormat() (chart.Format, error) {
+	name := s.String("picture")
+	format := chart.Format(strings.ToLower(filepath.Ext(name)))
+	if s.IsSet("picture") && format != chart.SVG && format != chart.PNG {
+		return "", s.usagef("--picture: %.60q must end in .svg or .png", name)
+	}
+	return format, nil
+}
+
+// draw writes a picture, whole or not at all, if one is wanted.
+func (s *session) draw(picture chart.Picture, notes []string) error {
+	format, err := s.pictureFormat()
+	if err != nil || format == "" {
+		return err
+	}
+	if picture.Empty() {
+		s.note("the report has nothing to draw")
+		return nil
+	}
+	file, err := saveTo(s.context(), s.String("picture"), publicMode)
+	if err == nil {
+		defer file.discard()
+		if err = picture.Draw(file, format, notes); err == nil {
+			err = file.commit()
 		}
-		p.table([]string{"MORE", "SIZE", "NEEDS", "UNMET", "DENIALS", "VANISHED", "WAITED", "AVERAGE WAIT"}, rows)
-	})
+	}
+	if err != nil {
+		return failf(exitInternal, "Check whether the disk is full, or choose another place.", "licet could not write the picture: %v", pathError(err))
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 	reports "github.com/licet/licet/report"
 	"github.com/licet/licet/report/remote"
 	"github.com/licet/licet/trail"
@@ -32,7 +33,7 @@ func (s *session) question() (q reports.Question, err error) {
 	q.Within, errs[3] = s.length("within", reports.UsualWithin)
 	q.Idle, errs[4] = s.length("idle", reports.UsualIdle)
 	// It is read when there is something to draw; what is wrong with it is said before.
-	_, errs[5] = s.drawer()
+	_, errs[5] = s.pictureFormat()
 	if err := cmp.Or(errs[:]...); err != nil || q.Kind != "what-if" {
 		return q, err
 	}
@@ -139,12 +140,12 @@ func (s *session) answer(q reports.Question) (a *reports.Answer, err error) {
 }
 
 // printReport prints a report with what its numbers lack.
-func (s *session) printReport(a *reports.Answer, value map[string]any, table func(*page)) error {
+func printReport[T any](s *session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T) error {
 	if value["from"] = a.From; len(a.Notes) > 0 {
 		value["notes"] = a.Notes
 	}
 	return s.printOwn(value, func(p *page) {
-		table(p)
+		p.table(columns.List(rows))
 		s.caveats(p, a.Notes...)
 	})
 }

@@ -12,11 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	chart "github.com/go-analyze/charts/chartdraw"
-
-	reports "github.com/licet/licet/report"
 )
 
 const reportsPage = "../../docs/reports.md"
@@ -136,15 +131,5 @@ func TestReportsOfAYoungTrail(t *testing.T) {
 		if !strings.Contains(text, "so more may have been in use") {
 			t.Errorf("%s: %v, %.500s", form, err, text)
 		}
-	}
-}
-
-func TestPictureLeavesAGapEmpty(t *testing.T) {
-	day := func(n int) reports.Point {
-		return reports.Point{Pool: "design", From: time.Date(2026, 3, n, 0, 0, 0, 0, time.UTC), Peak: 4}
-	}
-	series := usagePicture([]reports.Point{day(1), day(2), day(6)}, 24*time.Hour, reports.ByPool).Series
-	if len(series) != 2 || len(series[0].(chart.ContinuousSeries).XValues) != 4 || series[1].GetName() != "" {
-		t.Errorf("%+v", series)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func requestCommand(streams Streams) *cli.Command {
@@ -96,24 +97,8 @@ func (s *session) printRequest(a *client.Answer[apiv1.LicenseRequest], err error
 		return err
 	}
 	return printAnswer(s, a, func(p *page, r apiv1.LicenseRequest) {
-		closed, revision := "", ""
-		if r.Closed != nil {
-			closed = when(*r.Closed)
-		}
-		if r.Revision != 0 {
-			revision = number(r.Revision)
-		}
-		p.fields("request", number(r.ID), "contract", r.Contract, "area", areaOf(r), "product", r.Product, "seats", number(r.Seats), "from", r.From, "state", r.State,
-			"note", r.Note, "opened", when(r.Opened), "closed", closed, "answered by revision", revision, "answer", r.Answer)
+		p.fields(noun.Requests.Details(r)...)
 	})
-}
-
-// areaOf is empty if the request is for a product.
-func areaOf(r apiv1.LicenseRequest) string {
-	if r.Product != "" {
-		return ""
-	}
-	return r.Area
 }
 
 func requestList(s *session) error {
@@ -132,10 +117,6 @@ func requestList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.LicenseRequestList) {
-		var rows [][]string
-		for _, r := range list.Requests {
-			rows = append(rows, []string{number(r.ID), r.Contract, areaOf(r), number(r.Seats), r.From, r.State, when(r.Opened), r.Product})
-		}
-		p.table([]string{"REQUEST", "CONTRACT", "AREA", "SEATS", "FROM", "STATE", "OPENED", "PRODUCT"}, rows)
+		p.table(noun.Requests.List(list.Requests))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // setting is one of the replicated settings.
@@ -148,7 +149,7 @@ func showSettings(p *page, x apiv1.Settings) {
 	}
 	var rows [][]string
 	for _, setting := range settings {
-		rows = append(rows, []string{setting.name, number(setting.value(&x))})
+		rows = append(rows, []string{setting.name, noun.Number(setting.value(&x))})
 	}
 	rows = append(rows, []string{operatorAddress, x.OperatorAddress})
 	p.table([]string{"SETTING", "VALUE"}, rows)

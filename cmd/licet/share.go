@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func shareCommand(streams Streams) *cli.Command {
@@ -68,7 +69,7 @@ func showShares(p *page, list ...apiv1.Share) {
 	var rows [][]string
 	for _, x := range list {
 		for _, line := range x.Lines {
-			rows = append(rows, []string{x.Site, line.Of, line.Name, number(line.Share), number(line.Taken)})
+			rows = append(rows, []string{x.Site, line.Of, line.Name, noun.Number(line.Share), noun.Number(line.Taken)})
 		}
 	}
 	p.table([]string{"SITE", "OF", "NAME", "SHARE", "TAKEN"}, rows)

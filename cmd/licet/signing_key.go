@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 func signingKeyCommand(streams Streams) *cli.Command {
@@ -45,7 +46,7 @@ func signingKeyShow(s *session) error {
 		}
 		missing := false
 		for _, m := range list.Members {
-			can := yesNo(m.Current)
+			can := noun.YesNo(m.Current)
 			if !m.Answers {
 				can = "does not answer"
 			}

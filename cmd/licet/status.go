@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 // statusTimeout bounds the wait for each node: one that is down must not hide the others. Once one has answered, the others have stragglerTimeout.
@@ -135,7 +136,7 @@ func showNodes(p *page, nodes []seen, found findings) {
 		}
 		v := x.value
 		rows = append(rows, []string{
-			v.ID, x.Endpoint, v.Site, string(v.Role), v.Leader, number(v.Consensus.Term), number(v.State.Index), short(v.State.Digest), yesNo(v.Ready),
+			v.ID, x.Endpoint, v.Site, string(v.Role), v.Leader, noun.Number(v.Consensus.Term), noun.Number(v.State.Index), short(v.State.Digest), noun.YesNo(v.Ready),
 		})
 	}
 	p.table([]string{"NODE", "ENDPOINT", "SITE", "ROLE", "LEADER", "TERM", "INDEX", "DIGEST", "READY"}, rows)
@@ -159,7 +160,7 @@ func showVitals(p *page, nodes []seen) {
 		if v := x.value; v != nil {
 			behind := v.Consensus.CommitIndex - min(v.Consensus.CommitIndex, v.Consensus.AppliedIndex)
 			rows = append(rows, []string{
-				v.ID, v.Version, number(behind), contact(v.Consensus.LastContactMs), strconv.Itoa(v.Queue.Waiting), trust(v.Clock), space(v.Disk), until(v.CertificateEnds),
+				v.ID, v.Version, noun.Number(behind), noun.Contact(v.Consensus.LastContactMs), strconv.Itoa(v.Queue.Waiting), trust(v.Clock), space(v.Disk), until(v.CertificateEnds),
 			})
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 const rolesHelp = `The roles are:
@@ -113,7 +114,7 @@ func tokenCreate(s *session) error {
 		return c.CreateToken(ctx, wanted)
 	})
 	if err == nil && a.Value.Expires != nil && (wanted.Expires == nil || wanted.Expires.Sub(*a.Value.Expires) > time.Second) {
-		s.note("the token expires at %s, together with the one that made it", when(*a.Value.Expires))
+		s.note("the token expires at %s, together with the one that made it", noun.When(*a.Value.Expires))
 	}
 	if err == nil && scope.Customer != "" {
 		s.noteUnknownCustomer(scope.Customer)
@@ -167,13 +168,7 @@ func tokenList(s *session) error {
 		return err
 	}
 	return printAnswer(s, all, func(p *page, list apiv1.TokenList) {
-		var rows [][]string
-		for _, x := range list.Tokens {
-			rows = append(rows, []string{
-				number(x.ID), x.Name, string(x.Role), tokenScope(x), tokenState(x), when(x.Created), moment(x.Expires, "never"), moment(x.Used, "not yet"), x.Maker,
-			})
-		}
-		p.table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "STATE", "CREATED", "EXPIRES", "USED", "MAKER"}, rows)
+		p.table(noun.Tokens.List(list.Tokens))
 	})
 }
 
@@ -200,7 +195,7 @@ func tokenSelf(s *session) error {
 	}
 	return printAnswer(s, a, func(p *page, x apiv1.Principal) {
 		p.fields("actor", x.Actor, "proved by", string(x.Kind), "role", x.Role, "scope",
-			tokenScope(apiv1.Token{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, Customer: x.Customer, Only: x.Only, Names: x.Names}))
+			noun.Scope(apiv1.Token{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, Customer: x.Customer, Only: x.Only, Names: x.Names}))
 		if x.Issuer != "" {
 			p.fields("issuer", x.Issuer, "subject", x.Subject)
 		}
@@ -240,63 +235,7 @@ func (s *session) tokenNumber() (uint64, error) {
 	return n, nil
 }
 
-func showToken(p *page, x apiv1.Token) {
-	p.fields("token", number(x.ID), "name", x.Name, "role", string(x.Role), "scope", tokenScope(x),
-		"state", string(x.State), "created", when(x.Created), "expires", moment(x.Expires, "never"), "used", moment(x.Used, "not yet"), "maker", x.Maker)
-	for _, limit := range []struct {
-		name      string
-		has, most uint64
-	}{{"leases", x.Leases, x.MaxLeases}, {"tickets", x.Tickets, x.MaxTickets}} {
-		if limit.most != 0 {
-			p.fields(limit.name, number(limit.has)+" of "+number(limit.most))
-		}
-	}
-}
-
-func moment(at *time.Time, none string) string {
-	if at == nil {
-		return none
-	}
-	return when(*at)
-}
-
-func tokenScope(x apiv1.Token) string {
-	text := scopeText(x.Site, x.Instance, x.Pools, x.User)
-	if x.ReadOnly {
-		text += ", read-only"
-	}
-	if x.Customer != "" {
-		text += ", customer " + x.Customer
-	}
-	if x.Only != "" {
-		text += ", only " + x.Only
-	}
-	if x.Names {
-		text += ", with names"
-	}
-	return strings.TrimPrefix(text, ", ")
-}
-
-// scopeText says what a role reaches, empty if that has no bounds.
-func scopeText(site string, instance uint64, pools []string, user string) string {
-	var parts []string
-	for _, x := range []struct{ name, value string }{{"site", site}, {"pools", strings.Join(pools, ",")}, {"user", user}} {
-		if x.value != "" {
-			parts = append(parts, x.name+" "+x.value)
-		}
-	}
-	if instance != 0 {
-		parts = append(parts, "instance "+number(instance))
-	}
-	return strings.Join(parts, ", ")
-}
-
-func tokenState(x apiv1.Token) string {
-	if x.Revoked != nil {
-		return "revoked"
-	}
-	return string(x.State)
-}
+func showToken(p *page, x apiv1.Token) { p.fields(noun.Tokens.Details(x)...) }
 
 func tokenLimit(s *session) error {
 	id, err := s.tokenNumber()
@@ -331,7 +270,7 @@ func (s *session) showMade(p *page, x apiv1.Token) {
 		p.line("It made token %d (%s, %s), which still works: `licet token revoke %[1]d`", made.ID, clean(made.Name), clean(made.Role))
 	}
 	var all apiv1.AuditList
-	actor := "token-" + number(x.ID)
+	actor := "token-" + noun.Number(x.ID)
 	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool", "put_share", "note_access"} {
 		a, err := read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 			return c.SearchAudit(s.context(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 const (
@@ -146,11 +147,11 @@ func (o *overview) show(p *page) {
 					denials += n
 				}
 			}
-			peak, denied = number(most), number(denials)
+			peak, denied = noun.Number(most), noun.Number(denials)
 			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
 		}
 		rows = append(rows, []string{
-			x.Definition.Name, fmt.Sprintf("%d %%", fullness(x)), number(x.Use.Used), number(x.Definition.Size), peak, number(x.Use.Waiting), denied, string(x.State),
+			x.Definition.Name, fmt.Sprintf("%d %%", fullness(x)), noun.Number(x.Use.Used), noun.Number(x.Definition.Size), peak, noun.Number(x.Use.Waiting), denied, string(x.State),
 		})
 	}
 	if len(rows) > 0 {
@@ -158,7 +159,7 @@ func (o *overview) show(p *page) {
 		p.table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE"}, rows)
 	}
 	if kept != nil {
-		p.line("PEAK and DENIED begin at %s: the cluster has dropped earlier hours.", when(*kept))
+		p.line("PEAK and DENIED begin at %s: the cluster has dropped earlier hours.", noun.When(*kept))
 	}
 	if len(o.Tickets) > 0 {
 		p.line("")
@@ -182,7 +183,7 @@ func (o *overview) headline() string {
 	}
 	text += fmt.Sprintf("index %d", o.meta.Index)
 	if o.meta.Age.Milliseconds() > contactLate {
-		text += fmt.Sprintf(", as node %s had it %s ago", o.meta.Node, span(o.meta.Age))
+		text += fmt.Sprintf(", as node %s had it %s ago", o.meta.Node, noun.Span(o.meta.Age))
 	}
 	return clean(text)
 }
@@ -198,9 +199,9 @@ func (o *overview) showMembers(p *page) {
 	for _, m := range o.Members[:o.nodes] {
 		behind := ""
 		if m.Index != nil {
-			behind = number(newest - *m.Index)
+			behind = noun.Number(newest - *m.Index)
 		}
-		rows = append(rows, []string{m.ID, memberRole(m), yesNo(m.Healthy), behind, contact(m.LastContactMs)})
+		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, noun.YesNo(m.Healthy), behind, noun.Contact(m.LastContactMs)})
 	}
 	p.table([]string{"NODE", "ROLE", "HEALTHY", "BEHIND", "LAST CONTACT"}, rows)
 }
@@ -208,7 +209,7 @@ func (o *overview) showMembers(p *page) {
 func (o *overview) showTickets(p *page) {
 	var rows [][]string
 	for _, x := range o.Tickets {
-		rows = append(rows, []string{x.User, x.Client, x.Pool, x.Product, number(x.Count), cmp.Or(positionOf(x), string(x.State)), estimateOf(x), when(x.Since)})
+		rows = append(rows, []string{x.User, x.Client, x.Pool, x.Product, noun.Number(x.Count), cmp.Or(noun.Position(x).Code, string(x.State)), noun.Estimate(x), noun.When(x.Since)})
 	}
 	p.table([]string{"WHO WAITS", "CLIENT", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)
 }

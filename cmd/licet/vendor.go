@@ -11,11 +11,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func vendorCommand(streams Streams) *cli.Command {
@@ -208,13 +208,13 @@ func vendorVerify(s *session) error {
 }
 
 func showDocument(p *page, c *signed.Contract, keyID, cluster string) {
-	p.fields("contract", c.ID, "revision", number(c.Revision), "customer", c.Customer, "e-mail", c.Email,
-		"start", when(c.Start), "expiry", when(c.Expiry), "grace", strconv.Itoa(int(c.GraceDays))+" days", "ends", when(c.Ends()), "trial", trialText(c.TrialDays),
+	p.fields("contract", c.ID, "revision", noun.Number(c.Revision), "customer", c.Customer, "e-mail", c.Email,
+		"start", noun.When(c.Start), "expiry", noun.When(c.Expiry), "grace", strconv.Itoa(int(c.GraceDays))+" days", "ends", noun.When(c.Ends()), "trial", noun.Trial(c.TrialDays),
 		"vendor key", keyID, "cluster", cluster, "signature", "genuine")
 	if len(c.Users) > 0 {
 		var rows [][]string
 		for _, area := range slices.Sorted(maps.Keys(c.Users)) {
-			rows = append(rows, []string{area, number(c.Users[area])})
+			rows = append(rows, []string{area, noun.Number(c.Users[area])})
 		}
 		p.line("")
 		p.table([]string{"AREA", "MAX"}, rows)
@@ -223,31 +223,15 @@ func showDocument(p *page, c *signed.Contract, keyID, cluster string) {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
 			x := c.Products[name]
-			rows = append(rows, []string{name, string(x.Model), number(x.Quantity), number(x.Overdraft)})
+			rows = append(rows, []string{name, string(x.Model), noun.Number(x.Quantity), noun.Number(x.Overdraft)})
 		}
 		p.line("")
 		p.table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)
 	}
 	for _, x := range c.Extra {
-		p.line("%s", extraText(x.Product, x.Quantity, x.Start, x.Expiry))
+		p.line("%s", noun.Extra(x.Product, x.Quantity, x.Start, x.Expiry))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
-		p.line("%s", updatesText(name, c.Updates[name]))
+		p.line("%s", noun.Updates(name, c.Updates[name]))
 	}
-}
-
-// trialText is empty if it is no trial.
-func trialText(days uint32) string {
-	if days == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d days from when it is loaded", days)
-}
-
-func extraText(product string, quantity uint64, start, expiry time.Time) string {
-	return fmt.Sprintf("%d more seats of %s from %s to %s", quantity, product, when(start), when(expiry))
-}
-
-func updatesText(product string, until time.Time) string {
-	return fmt.Sprintf("releases of %s before %s are covered", product, when(until))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // statementDays is for how long a statement is good if nobody says.
@@ -176,10 +177,10 @@ func vendorKeyList(s *session) error {
 				state = "in force, with limits"
 			}
 			if k.Added != nil {
-				since, by, with = when(*k.Added), k.AddedBy, k.AddedWith
+				since, by, with = noun.When(*k.Added), k.AddedBy, k.AddedWith
 			}
 			if k.Revoked != nil {
-				state, since, by, with = "revoked", when(*k.Revoked), k.RevokedBy, k.RevokedWith
+				state, since, by, with = "revoked", noun.When(*k.Revoked), k.RevokedBy, k.RevokedWith
 			}
 			rows = append(rows, []string{strconv.Itoa(i + 1), k.ID, k.Name, state, since, by, with, pemLine(k.Pem)})
 		}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // A vendor's record is a directory with each contract's text in NAME.yaml, and beside it what was signed last, in NAME.contract.
@@ -114,7 +115,7 @@ func vendorList(s *session) error {
 	return s.printOwn(map[string]any{"contracts": list}, func(p *page) {
 		var rows [][]string
 		for _, x := range list {
-			rows = append(rows, []string{x.ID, number(x.Revision), x.Customer, when(x.Start), when(x.Expiry), when(x.Ends()), x.File})
+			rows = append(rows, []string{x.ID, noun.Number(x.Revision), x.Customer, noun.When(x.Start), noun.When(x.Expiry), noun.When(x.Ends()), x.File})
 		}
 		p.table([]string{"ID", "REVISION", "CUSTOMER", "START", "EXPIRY", "ENDS", "FILE"}, rows)
 	})
@@ -175,7 +176,7 @@ func vendorRenew(s *session) error {
 	return s.printOwn(map[string]any{"renewed": len(renewed)}, func(p *page) {
 		var rows [][]string
 		for _, x := range renewed {
-			rows = append(rows, []string{x.contract.ID, number(x.contract.Revision), when(x.contract.Expiry), x.signedFile()})
+			rows = append(rows, []string{x.contract.ID, noun.Number(x.contract.Revision), noun.When(x.contract.Expiry), x.signedFile()})
 		}
 		p.table([]string{"ID", "REVISION", "EXPIRY", "FILE"}, rows)
 	})
@@ -254,7 +255,7 @@ func (r recorded) renew(expiry string, key crypto.Signer) (next recorded, docume
 		return next, "", faults
 	}
 	if !c.Expiry.After(r.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s already lasts until %s", c.ID, when(r.contract.Expiry))
+		return next, "", fmt.Errorf("contract %s already lasts until %s", c.ID, noun.When(r.contract.Expiry))
 	}
 	document, err = signBound(c, cluster, key)
 	return recorded{r.file, text, c, cluster}, document, err

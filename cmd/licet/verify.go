@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func verifyCommand(streams Streams) *cli.Command {
@@ -124,8 +125,8 @@ func (s *session) verifyBorrow(token string, v *client.Verifier, at time.Time) e
 	}
 	said := borrowVerdict{fault == nil, at, b}
 	err := s.printOwn(said, func(p *page) {
-		p.fields("valid", fmt.Sprint(said.Valid), "lease", number(b.Lease), "pool", b.Pool, "product", b.Product, "user", b.User, "client", b.Client,
-			"count", number(b.Count), "cluster", b.Cluster, "issued", when(b.Issued), "expiry", when(b.Expiry))
+		p.fields("valid", fmt.Sprint(said.Valid), "lease", noun.Number(b.Lease), "pool", b.Pool, "product", b.Product, "user", b.User, "client", b.Client,
+			"count", noun.Number(b.Count), "cluster", b.Cluster, "issued", noun.When(b.Issued), "expiry", noun.When(b.Expiry))
 	})
 	if err == nil && fault != nil {
 		return failf(exitRefused, nextFor(fault, "Check out again."), "lease %d: %s", b.Lease, faultText(fault))
@@ -183,11 +184,11 @@ func (s *session) at() (time.Time, error) {
 }
 
 func showVerdict(p *page, v verdict) {
-	p.fields("state", string(v.State), "instance", number(v.Serial), "contract", v.Contract, "cluster", v.Cluster,
-		"key revision", number(v.Revision), "expiry", when(v.Expiry), "grace", fmt.Sprintf("%d days", v.GraceDays), "ends", when(v.Ends))
+	p.fields("state", string(v.State), "instance", noun.Number(v.Serial), "contract", v.Contract, "cluster", v.Cluster,
+		"key revision", noun.Number(v.Revision), "expiry", noun.When(v.Expiry), "grace", fmt.Sprintf("%d days", v.GraceDays), "ends", noun.When(v.Ends))
 	var rows [][]string
 	for _, area := range slices.Sorted(maps.Keys(v.Allocation)) {
-		rows = append(rows, []string{area, number(v.Allocation[area])})
+		rows = append(rows, []string{area, noun.Number(v.Allocation[area])})
 	}
 	p.line("")
 	p.table([]string{"AREA", "ALLOCATION"}, rows)

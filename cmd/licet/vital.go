@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/noun"
 )
 
 // From where on something is worth a word. The alerts of deploy/prometheus/alerts.yaml have the same bounds.
@@ -26,7 +27,7 @@ func (f *findings) vitals(v *apiv1.NodeStatus, now time.Time) {
 		f.add("If it has just started, wait. Otherwise check its processor and its disk.", "%s has %d committed entries still to apply", v.ID, behind)
 	}
 	if ms := v.Consensus.LastContactMs; ms != nil && *ms > contactLate && v.Leader != "" {
-		f.add("Check the network between it and the leader.", "%s last heard of its leader %s ago", v.ID, span(time.Duration(*ms)*time.Millisecond))
+		f.add("Check the network between it and the leader.", "%s last heard of its leader %s ago", v.ID, noun.Span(time.Duration(*ms)*time.Millisecond))
 	}
 	if v.Queue.Limit > 0 && 2*v.Queue.Waiting > v.Queue.Limit {
 		f.add("Find out who sends so many writes, and run `licet doctor` to see whether disks or the network are slow.", "%s has %d of at most %d writes waiting", v.ID, v.Queue.Waiting, v.Queue.Limit)
@@ -65,7 +66,7 @@ func (f *findings) clocks(limit int64, members []apiv1.Member) {
 		}
 		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/clockShare {
 			f.add("Check the time service of both (`chronyc tracking`).",
-				"%s's clock is %s from that of the node that was asked; %s is allowed", m.ID, signedMs(offset), span(time.Duration(limit)*time.Millisecond))
+				"%s's clock is %s from that of the node that was asked; %s is allowed", m.ID, noun.Offset(offset), noun.Span(time.Duration(limit)*time.Millisecond))
 		}
 	}
 }
@@ -115,33 +116,9 @@ func amountOf(bytes uint64) string {
 	return fmt.Sprintf("%d B", bytes)
 }
 
-// span is a time for people, with two digits that count.
-func span(d time.Duration) string {
-	const day = 24 * time.Hour
-	switch {
-	case d >= 2*day:
-		return fmt.Sprintf("%d days", d/day)
-	case d >= 2*time.Hour:
-		return fmt.Sprintf("%d hours", d/time.Hour)
-	case d >= 2*time.Minute:
-		return fmt.Sprintf("%d minutes", d/time.Minute)
-	case d >= time.Second:
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	default:
-		return fmt.Sprintf("%d ms", d.Milliseconds())
-	}
-}
-
-func signedMs(ms int64) string {
-	if ms < 0 {
-		return "-" + span(time.Duration(-ms)*time.Millisecond)
-	}
-	return "+" + span(time.Duration(ms)*time.Millisecond)
-}
-
 func ending(ends, now time.Time) string {
 	if left := ends.Sub(now); left > 0 {
-		return "ends in " + span(left)
+		return "ends in " + noun.Span(left)
 	}
-	return "ended " + span(now.Sub(ends)) + " ago"
+	return "ended " + noun.Span(now.Sub(ends)) + " ago"
 }

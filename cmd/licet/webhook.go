@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func webhookCommand(streams Streams) *cli.Command {
@@ -69,7 +70,7 @@ func (s *session) printWebhook(a *client.Answer[apiv1.Webhook], err error) error
 		return err
 	}
 	return printAnswer(s, a, func(p *page, w apiv1.Webhook) {
-		p.fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", when(w.Changed))
+		p.fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", noun.When(w.Changed))
 	})
 }
 
@@ -92,7 +93,7 @@ func webhookList(s *session) error {
 		for _, w := range list.Webhooks {
 			ended := "-"
 			if w.Ended != nil {
-				ended = when(*w.Ended)
+				ended = noun.When(*w.Ended)
 			}
 			rows = append(rows, []string{w.Name, w.URL, kindsText(w.Kinds), ended})
 		}

@@ -1,0 +1,41 @@
+package noun
+
+import (
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+type request = apiv1.LicenseRequest
+
+// Requests are the columns of a request to the vendor.
+var Requests = Table[request]{
+	{"request", inBoth, "Number", func(x request) any { return Number(x.ID) }},
+	{"", inConsole, "Asked for", func(x request) any { return Wish(x) }},
+	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
+	{"area", inBoth, "", func(x request) any { return only(x.Product == "", x.Area) }},
+	{"product", inDetails, "", func(x request) any { return x.Product }},
+	{"seats", inBoth, "", func(x request) any { return x.Seats }},
+	{"from", inBoth, "", func(x request) any { return x.From }},
+	{"state", inBoth, "", func(x request) any { return x.State }},
+	{"note", inDetails, "Note", func(x request) any { return x.Note }},
+	{"opened", inBoth, "Sent", func(x request) any { return x.Opened }},
+	{"product", inList, "", func(x request) any { return x.Product }},
+	{"closed", inDetails, "", func(x request) any { return or(x.Closed, nil) }},
+	{"answered by revision", inDetails, "", func(x request) any { return only(x.Revision != 0, x.Revision) }},
+	{"answer", inDetails, "Answer", func(x request) any {
+		told := Joined(": ", x.State+either(x.Revision > 0, fmt.Sprint(" by revision ", x.Revision), ""), x.Answer)
+		return Code{x.Answer, either(x.State == "open", "none yet", told)}
+	}},
+}
+
+// Wish says what a request asks for.
+func Wish(x apiv1.LicenseRequest) string {
+	switch {
+	case x.From != "":
+		return fmt.Sprintf("%s moved from %s to %s", Count(x.Seats, "user"), x.From, x.Area)
+	case x.Product != "":
+		return Count(x.Seats, "more seat") + " of " + x.Product
+	}
+	return Count(x.Seats, "more user") + " in " + x.Area
+}
