@@ -100,7 +100,7 @@ var rules = map[string]rule{
 		why: "the port carries Raft and RPC without knowing either",
 	},
 	"api": {
-		ours: []string{"accounts", "fsm/...", "api/apiv1", "pace", "report", "trail", "names", "text"}, others: []string{
+		ours: []string{"accounts", "fsm/...", "api/apiv1", "api/scim", "pace", "report", "trail", "names", "text"}, others: []string{
 			"github.com/go-json-experiment/json/jsontext", "github.com/hashicorp/go-hclog", "github.com/hashicorp/golang-lru/v2/simplelru", "github.com/oklog/ulid/v2", "golang.org/x/time/rate", "google.golang.org/protobuf/...",
 			otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/trace",
 		},
@@ -109,6 +109,10 @@ var rules = map[string]rule{
 	"api/apiv1": {
 		others: []string{"github.com/oapi-codegen/runtime/...", "github.com/oapi-codegen/nullable"},
 		why:    "the client, and so every third party, takes in what the API's types take in",
+	},
+	"api/scim": {
+		ours: []string{"api/apiv1", "fsm/...", "names"}, others: []string{"github.com/hashicorp/go-hclog", "github.com/oklog/ulid/v2", "google.golang.org/protobuf/proto"},
+		why: "SCIM reaches the node only through its interface Cluster, and knows nothing of the rest of the API",
 	},
 	"api/spec": {
 		ours: []string{"fsm/..."}, others: []string{"github.com/goccy/go-yaml"},

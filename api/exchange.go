@@ -17,6 +17,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/scim"
 )
 
 // exchange is what the log says about a request and its answer.
@@ -132,8 +133,8 @@ func (s *service) reply(w http.ResponseWriter, r *http.Request, a *answer) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if isScim(r.URL.Path) {
-		w.Header().Set("Content-Type", scimType)
+	if scim.Owns(r.URL.Path) {
+		w.Header().Set("Content-Type", scim.MediaType)
 	}
 	send(w, a.status, text)
 }
@@ -170,9 +171,9 @@ func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	}
 	h.Set("Content-Type", "application/problem+json")
 	body := any(p.body(x.id))
-	if isScim(r.URL.Path) {
-		h.Set("Content-Type", scimType)
-		body = p.scim(x.id)
+	if scim.Owns(r.URL.Path) {
+		h.Set("Content-Type", scim.MediaType)
+		body = scim.ErrorBody(p.body(x.id), p.scimType)
 	}
 	text, err := encode(body)
 	if err != nil {

@@ -106,15 +106,3 @@ func Noted(n uint64) int {
 	}
 	return len(x.noted)
 }
-
-// AccountsExamined is how many accounts of an area a SCIM filter is tried on.
-func AccountsExamined(t *testing.T, v *fsm.View, serial uint64, area, text string) (n int) {
-	filter, err := parseUserFilter(text)
-	if err == nil {
-		err = (&directory{view: v, serial: serial, area: area}).each(&call{ctx: t.Context()}, filter, func(*fsm.Account) { n++ })
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
-}

@@ -75,13 +75,16 @@ type problem struct {
 	retryAfter   time.Duration
 	// challenge is what WWW-Authenticate says.
 	challenge string
-	// scimType is the detail error keyword that SCIM has for it, if it is one of a directory's requests.
+	// scimType is the Type of a scim.Error.
 	scimType string
 	// cause is for the log only.
 	cause error
 }
 
 func (p *problem) Error() string { return string(p.code) + ": " + p.detail }
+
+// ProblemCode implements scim.Coded.
+func (p *problem) ProblemCode() apiv1.Code { return p.code }
 
 func (p *problem) Unwrap() error { return p.cause }
 

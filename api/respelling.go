@@ -61,7 +61,7 @@ func (s *service) respelled(c *call, serial uint64, sent *fsmpb.StagedList) (*fs
 	real.dryRun = false // it does nothing to accounts
 	for part := range slices.Chunk(list, respelledPart) {
 		staged.Parts++
-		if _, err := s.decideBeside(&real, ulid.Make().String(), &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: &fsmpb.StageAccounts{
+		if _, err := s.decideExtra(&real, ulid.Make().String(), &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: &fsmpb.StageAccounts{
 			Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part,
 		}}}); err != nil {
 			return nil, err

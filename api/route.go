@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm"
 )
 
@@ -178,18 +179,18 @@ var routes = []route{
 	{method: "POST", path: "/v1/people/search", kind: read, body: requiredBody, streams: true, right: fsm.MayRead, handle: (*service).showPerson},
 	{method: "POST", path: "/v1/people/forget", kind: write, body: requiredBody, right: fsm.MayAdminister, handle: (*service).forgetPerson},
 	{method: "GET", path: "/v1/reports/{report}", kind: read, params: []string{"pool", "product", "from", "to", "by", "per", "within", "idle", "seats", "names"}, streams: true, right: fsm.MayReport, handle: (*service).getReport},
-	{method: "GET", path: scimArea + "/ServiceProviderConfig", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getScimConfig},
-	{method: "GET", path: scimArea + "/ResourceTypes", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).listScimTypes},
-	{method: "GET", path: scimArea + "/ResourceTypes/{type}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getScimType},
-	{method: "GET", path: scimArea + "/Schemas", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).listScimSchemas},
-	{method: "GET", path: scimArea + "/Schemas/{schema}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).getScimSchema},
-	{method: "GET", path: scimArea + "/Groups", kind: read, right: fsm.MayReadInstance, names: "serial", handle: (*service).listScimGroups},
-	{method: "GET", path: scimArea + "/Users", kind: read, params: []string{"filter", "startIndex", "count", "attributes", "excludedAttributes"}, right: fsm.MayReadInstance, names: "serial", handle: (*service).listScimUsers},
-	{method: "POST", path: scimArea + "/Users", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).createScimUser},
-	{method: "GET", path: scimArea + "/Users/{user}", kind: read, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayReadInstance, names: "serial", handle: (*service).getScimUser},
-	{method: "PUT", path: scimArea + "/Users/{user}", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).replaceScimUser},
-	{method: "PATCH", path: scimArea + "/Users/{user}", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).changeScimUser},
-	{method: "DELETE", path: scimArea + "/Users/{user}", kind: write, right: fsm.MayKeepAccounts, names: "serial", handle: (*service).deleteScimUser},
+	{method: "GET", path: scim.AreaPattern + "/ServiceProviderConfig", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.GetConfig)},
+	{method: "GET", path: scim.AreaPattern + "/ResourceTypes", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.ListTypes)},
+	{method: "GET", path: scim.AreaPattern + "/ResourceTypes/{type}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.GetType)},
+	{method: "GET", path: scim.AreaPattern + "/Schemas", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.ListSchemas)},
+	{method: "GET", path: scim.AreaPattern + "/Schemas/{schema}", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.GetSchema)},
+	{method: "GET", path: scim.AreaPattern + "/Groups", kind: read, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.ListGroups)},
+	{method: "GET", path: scim.AreaPattern + "/Users", kind: read, params: []string{"filter", "startIndex", "count", "attributes", "excludedAttributes"}, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.ListUsers)},
+	{method: "POST", path: scim.AreaPattern + "/Users", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: scimHandler(scim.CreateUser)},
+	{method: "GET", path: scim.AreaPattern + "/Users/{user}", kind: read, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayReadInstance, names: "serial", handle: scimHandler(scim.GetUser)},
+	{method: "PUT", path: scim.AreaPattern + "/Users/{user}", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: scimHandler(scim.ReplaceUser)},
+	{method: "PATCH", path: scim.AreaPattern + "/Users/{user}", kind: write, body: scimBody, params: []string{"attributes", "excludedAttributes"}, right: fsm.MayKeepAccounts, names: "serial", handle: scimHandler(scim.PatchUser)},
+	{method: "DELETE", path: scim.AreaPattern + "/Users/{user}", kind: write, right: fsm.MayKeepAccounts, names: "serial", handle: scimHandler(scim.DeleteUser)},
 	{method: "POST", path: "/v1/activations", kind: write, body: requiredBody, right: fsm.MayActivate, handle: (*service).activate},
 	{method: "POST", path: "/v1/instances/{serial}/logins", kind: read, body: requiredBody, right: fsm.MayLogIn, names: "serial", handle: (*service).logIn},
 	{method: "GET", path: "/v1/instances/{serial}/permit", kind: read, right: fsm.MayReadPermit, names: "serial", handle: (*service).getPermit},
@@ -224,7 +225,7 @@ func (s *service) routed(table []route) http.Handler {
 			}
 			w.Header().Set("Allow", allow)
 			p := problemf(apiv1.CodeMethodNotAllowed, "%.200q has no method %.20q; it has %s.", r.URL.Path, r.Method, allow)
-			if pattern == scimArea+"/Groups" {
+			if pattern == scim.AreaPattern+"/Groups" {
 				p.next = "There are no groups here. Assign them to the application in the identity provider, so that it provisions their members, and switch off that it provisions groups."
 			}
 			s.fail(w, r, p)
@@ -232,8 +233,8 @@ func (s *service) routed(table []route) http.Handler {
 	}
 	mux.HandleFunc("/", s.notFound)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isScim(r.URL.Path) {
-			r.URL.Path, r.URL.RawPath = joined(r.URL.Path), joined(r.URL.RawPath)
+		if scim.Owns(r.URL.Path) {
+			r.URL.Path, r.URL.RawPath = scim.CleanPath(r.URL.Path), scim.CleanPath(r.URL.RawPath)
 		}
 		// ServeMux would redirect to the clean path.
 		if !strings.HasPrefix(r.URL.Path, "/") || r.URL.Path != path.Clean(r.URL.Path) || r.Method == http.MethodConnect {
@@ -341,7 +342,7 @@ func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
 			return err
 		}
 	}
-	if c.query, err = parseQuery(c.URL.RawQuery, append(slices.Clone(rt.params), kindParams[rt.kind]...), isScim(rt.path)); err != nil {
+	if c.query, err = parseQuery(c.URL.RawQuery, append(slices.Clone(rt.params), kindParams[rt.kind]...), scim.Owns(rt.path)); err != nil {
 		return err
 	}
 	if c.expected, err = ifMatch(c.Header, rt.matches); err != nil {
@@ -389,7 +390,7 @@ func (s *service) checkBody(w http.ResponseWriter, c *call, want content) error 
 	case csvBody:
 		kinds = []string{"text/csv"}
 	case scimBody:
-		kinds = []string{scimType, "application/json"}
+		kinds = []string{scim.MediaType, "application/json"}
 	}
 	body, err := readBody(w, c.Request, s.maxBody.Load(), kinds...)
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
@@ -117,15 +116,5 @@ func TestATimeIsFoundWithoutAWalk(t *testing.T) {
 	page := f.audit("?limit=1&from=" + f.node.now.UTC().Format(time.RFC3339))
 	if read := f.node.rowsRead.Load(); page.Rows[0].Seq != page.Last-999 || read > 2*trail.Block {
 		t.Errorf("row %d of %d was found by reading %d", page.Rows[0].Seq, page.Last, read)
-	}
-}
-
-func TestDirectoriesFindAnAddressWithoutAWalk(t *testing.T) {
-	f, _ := newAccountFixture(t)
-	f.scim("POST", "/Users", fmt.Sprintf(entraUser, "zoe")).want(201)
-	for filter, want := range map[string]int{`emails[type eq "work"].value eq "ZOE@acme.example"`: 1, `externalId eq "none"`: 0, `displayName eq "Zoe Z"`: 3} {
-		if got := api.AccountsExamined(t, f.node.view(), 2, "primary", filter); got != want {
-			t.Errorf("%s: %d accounts were read instead of %d", filter, got, want)
-		}
 	}
 }

@@ -228,3 +228,13 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 	}
 	forState(v).write(body)
 }
+
+// lowered replaces A to Z by a to z, as the state machine does when it compares names.
+func lowered(text string) string {
+	return strings.Map(func(r rune) rune {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}, text)
+}

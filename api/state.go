@@ -107,6 +107,15 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	return o, nil
 }
 
+// decideExtra decides a further command of a request, under a request id of its own.
+func (s *service) decideExtra(c *call, requestKey string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	extra := *c
+	extra.requestKey = requestKey
+	o, err := s.decide(&extra, body)
+	c.header.Set("Idempotency-Key", c.requestKey)
+	return o, err
+}
+
 func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")

@@ -1,4 +1,4 @@
-package api
+package scim
 
 import (
 	"regexp"
@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/names"
 )
 
-// attributeName is the name of one, in lower case, as A to Z count as a to z.
+// attributeName is the name of an attribute, in lower case.
 type attributeName struct {
-	// schema is its URN, empty if that is not said; name may have a part behind a dot.
+	// schema is a URN, or empty. name may have a sub-attribute after a dot.
 	schema, name string
 }
 
@@ -26,41 +26,31 @@ func parseAttribute(text string) (attributeName, bool) {
 	return attributeName{m[1], m[2]}, true
 }
 
-// ours reports an attribute of the schema that users have here.
-func (x attributeName) ours() bool { return x.schema == "" || x.schema == lowered(userSchema) }
+// inUserSchema reports whether the attribute belongs to the core schema of users.
+func (x attributeName) inUserSchema() bool { return x.schema == "" || x.schema == lowered(userSchema) }
 
-// lowered is text as names of accounts and attributes are compared.
-func lowered(text string) string {
-	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' {
-			return r + 'a' - 'A'
-		}
-		return r
-	}, text)
-}
-
-// form says how values of an attribute are written and compared.
-type valueForm int
+// valueType says how values of an attribute are written and compared.
+type valueType int
 
 const (
-	anyCase valueForm = iota
+	anyCase valueType = iota
 	exact
 	boolean
-	temporal
+	dateTime
 )
 
-// userAttributes are those that filters can ask for. Their values are texts whose order is that of what they stand for.
+// userAttributes are those that filters can ask for. Their values are strings that sort like the values they stand for.
 var userAttributes = map[string]struct {
-	form valueForm
-	of   func(person) []string
+	kind   valueType
+	values func(person) []string
 }{
 	"id":                {exact, func(x person) []string { return []string{x.DirectoryID()} }},
 	"username":          {anyCase, func(x person) []string { return []string{lowered(names.Person(x.Name))} }},
 	"active":            {boolean, func(x person) []string { return []string{strconv.FormatBool(x.Active())} }},
 	"schemas":           {anyCase, func(person) []string { return []string{lowered(userSchema)} }},
 	"meta.resourcetype": {anyCase, func(person) []string { return []string{"user"} }},
-	"meta.created":      {temporal, func(x person) []string { return []string{ordered(time.UnixMilli(x.CreatedMs))} }},
-	"meta.lastmodified": {temporal, func(x person) []string { return []string{ordered(time.UnixMilli(x.ChangedMs))} }},
+	"meta.created":      {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.CreatedMs))} }},
+	"meta.lastmodified": {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.ChangedMs))} }},
 
 	"externalid":      {exact, profileText("externalid")},
 	"displayname":     {anyCase, profileText("displayname")},
@@ -73,7 +63,7 @@ var userAttributes = map[string]struct {
 	"emails.primary":  {boolean, emailText(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
 }
 
-// profileText is an attribute of a profile as filters compare it.
+// profileText reads an attribute of a profile in the form that filters compare.
 func profileText(name string) func(person) []string {
 	return func(x person) []string {
 		if x.Account == nil || x.Profile == nil {
@@ -90,7 +80,7 @@ func profileText(name string) func(person) []string {
 	}
 }
 
-// emailText is a part of the e-mail addresses as filters compare it.
+// emailText reads a sub-attribute of the e-mail addresses in the form that filters compare.
 func emailText(of func(*fsmpb.Email) string) func(person) []string {
 	return func(x person) (values []string) {
 		for _, e := range x.emails {
@@ -102,7 +92,7 @@ func emailText(of func(*fsmpb.Email) string) func(person) []string {
 	}
 }
 
-func ordered(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000") }
+func sortableTime(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05.000") }
 
 // comparisons are the operators.
 var comparisons = map[string]func(got, want string) bool{

@@ -1,4 +1,4 @@
-package api
+package scim
 
 import (
 	"encoding/json"
@@ -7,14 +7,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
 const (
-	// maxEmails is how many e-mail addresses of a user are kept; maxProfileText how many bytes of each text are.
-	// What is beyond is passed over, like all that licet does not keep.
+	// maxEmails is how many e-mail addresses of a user are stored, and maxProfileText is the longest text in bytes.
+	// Further addresses and longer texts are ignored.
 	maxEmails, maxProfileText = 16, 254
 )
 
@@ -30,27 +29,27 @@ var profileTexts = map[string]func(*fsmpb.Profile) *string{
 	"name.honorificsuffix": func(p *fsmpb.Profile) *string { return &p.HonorificSuffix },
 }
 
-// setProfileText sets one of profileTexts, or the parts of a name that an object has. Other attributes are passed over.
+// setProfileText sets one of profileTexts, or the parts of a name that an object has. It ignores other attributes.
 func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 	if text := profileTexts[attribute]; text != nil {
-		*text(p) = keptText(single(value))
+		*text(p) = storableText(singleValue(value))
 		return
 	}
 	if attribute != "name" {
 		return
 	}
 	given, _ := value.(object)
-	given, _ = folded(given) // who sends a part twice has sent none
+	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
 	for name, text := range profileTexts {
 		part, ofName := strings.CutPrefix(name, "name.")
 		if part, ok := given[part]; ofName && (ok || value == nil) {
-			*text(p) = keptText(part)
+			*text(p) = storableText(part)
 		}
 	}
 }
 
-// keptText is a value as it is kept: empty if it is none, or too long.
-func keptText(value any) string {
+// storableText returns a string or number as text. It is empty for other values, and for those that are too long.
+func storableText(value any) string {
 	text, _ := value.(string)
 	if number, isNumber := value.(json.Number); isNumber {
 		text = number.String()
@@ -61,18 +60,18 @@ func keptText(value any) string {
 	return text
 }
 
-// changedEmails are the e-mail addresses after an operation on all of them, on those that are chosen, or on one part of these.
-func changedEmails(emails []*fsmpb.Email, part string, chosen *userFilter, op string, value any) []*fsmpb.Email {
+// changedEmails applies an operation to the e-mail addresses that match valueFilter, or to all. If part is set, only that sub-attribute changes.
+func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op string, value any) []*fsmpb.Email {
 	var rest, picked []*fsmpb.Email
 	for _, e := range emails {
-		if chosen == nil || chosen.match(person{emails: []*fsmpb.Email{e}}) {
+		if valueFilter == nil || valueFilter.match(person{emails: []*fsmpb.Email{e}}) {
 			picked = append(picked, e)
 		} else {
 			rest = append(rest, e)
 		}
 	}
 	switch {
-	case chosen == nil && part == "":
+	case valueFilter == nil && part == "":
 		rest = readEmails(value)
 		if op == "add" {
 			rest = append(slices.Clone(emails), rest...)
@@ -81,10 +80,10 @@ func changedEmails(emails []*fsmpb.Email, part string, chosen *userFilter, op st
 	case value == nil && (part == "" || part == "value"):
 		return rest
 	case len(picked) == 0 && value != nil && len(emails) < maxEmails:
-		// An address of the kind that was chosen is made, as Entra ID expects.
+		// Entra ID expects that an address is created if none matches.
 		e := new(fsmpb.Email)
-		if chosen != nil {
-			e.Type, e.Primary = chosen.equal["emails.type"], lowered(chosen.equal["emails.primary"]) == "true"
+		if valueFilter != nil {
+			e.Type, e.Primary = valueFilter.equal["emails.type"], lowered(valueFilter.equal["emails.primary"]) == "true"
 		}
 		picked, emails = append(picked, e), append(slices.Clone(emails), e)
 	}
@@ -98,20 +97,20 @@ func changedEmails(emails []*fsmpb.Email, part string, chosen *userFilter, op st
 func setEmail(e *fsmpb.Email, part string, value any) {
 	switch part {
 	case "value":
-		e.Value = keptText(single(value))
+		e.Value = storableText(singleValue(value))
 	case "type":
-		e.Type = keptText(value)
+		e.Type = storableText(value)
 	case "display":
-		e.Display = keptText(value)
+		e.Display = storableText(value)
 	case "primary":
-		e.Primary, _ = truth(value)
+		e.Primary, _ = parseBool(value)
 	case "":
 		if list, isList := value.([]any); isList && len(list) == 1 {
 			value = list[0]
 		}
 		parts, isObject := value.(object)
 		if !isObject {
-			e.Value = keptText(value)
+			e.Value = storableText(value)
 		}
 		for name, value := range parts {
 			if name != "" {
@@ -136,38 +135,15 @@ func readEmails(value any) (emails []*fsmpb.Email) {
 	return emails
 }
 
-// fitting is the profile with as many addresses as the state keeps.
-func fitting(p *fsmpb.Profile) *fsmpb.Profile {
+// trimProfile drops e-mail addresses until the state machine accepts the size of the profile.
+func trimProfile(p *fsmpb.Profile) *fsmpb.Profile {
 	for len(p.Emails) > 0 && p.SizeVT() > fsm.MaxProfile {
 		p.Emails = p.Emails[:len(p.Emails)-1]
 	}
 	return p
 }
 
-// sameProfile takes none for an empty one.
+// sameProfile treats nil like an empty profile.
 func sameProfile(a, b *fsmpb.Profile) bool {
 	return a.SizeVT() == 0 && b.SizeVT() == 0 || proto.Equal(a, b)
-}
-
-// showProfile adds to a user what is kept of his profile and asked for.
-func (x scimShape) showProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
-	if x.has("externalid") {
-		u.ExternalID = p.GetExternalId()
-	}
-	if x.has("displayname") {
-		u.DisplayName = p.GetDisplayName()
-	}
-	name := apiv1.ScimName{
-		Formatted: p.GetFormattedName(), FamilyName: p.GetFamilyName(), GivenName: p.GetGivenName(), MiddleName: p.GetMiddleName(),
-		HonorificPrefix: p.GetHonorificPrefix(), HonorificSuffix: p.GetHonorificSuffix(),
-	}
-	if x.has("name") && name != (apiv1.ScimName{}) {
-		u.Name = &name
-	}
-	if !x.has("emails") {
-		return
-	}
-	for _, e := range p.GetEmails() {
-		u.Emails = append(u.Emails, apiv1.ScimEmail{Value: e.Value, Type: e.Type, Primary: e.Primary, Display: e.Display})
-	}
 }

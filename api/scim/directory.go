@@ -1,0 +1,114 @@
+package scim
+
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm"
+)
+
+// directory is the area that a request is about, in one view of the state.
+type directory struct {
+	*Request
+	view   *fsm.View
+	serial uint64
+	area   string
+	totals fsm.Totals
+}
+
+// directory reads the area in the path. Writes read it too, before they propose anything.
+func (r *Request) directory() (*directory, error) {
+	v, serial, area, err := r.Cluster.Area()
+	if err != nil {
+		return nil, err
+	}
+	return r.directoryIn(v, serial, area)
+}
+
+func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directory, error) {
+	// An instance that reports its accounts has none here.
+	if _, refused := v.Accounts(serial, "", 1); refused != nil {
+		return nil, &Error{Refusal: refused}
+	}
+	all, refused := v.InstanceTotals(serial)
+	if refused != nil {
+		return nil, &Error{Refusal: refused}
+	}
+	for _, totals := range all {
+		if totals.Area == area {
+			return &directory{r, v, serial, area, totals}, nil
+		}
+	}
+	return nil, refuse(fsm.AreaNotFound, serial, "area", area)
+}
+
+// account reads the account in the path.
+func (r *Request) account() (*directory, *fsm.Account, error) {
+	d, err := r.directory()
+	if err != nil {
+		return nil, nil, err
+	}
+	id := r.PathValue("user")
+	a, refused := d.view.AccountByID(d.serial, id)
+	if refused != nil || a.Area != d.area {
+		return nil, nil, refuse(fsm.AccountNotFound, d.serial, "account", id[:min(len(id), 80)])
+	}
+	return d, a, nil
+}
+
+// page returns up to count accounts that match a filter, after skipping some, and how many match in all.
+func (d *directory) page(f filter, skip, count int) (found []*fsm.Account, total int, err error) {
+	if f.match == nil {
+		for a := range d.view.FindAccounts(d.serial, fsm.InArea, d.area, skip) {
+			if len(found) == count {
+				break
+			}
+			found = append(found, a)
+		}
+		return found, int(d.totals.Active + d.totals.Blocked), nil //nolint:gosec // G115: a count is far below 2^63
+	}
+	err = d.candidates(f, func(a *fsm.Account) {
+		if !f.match(personOf(a)) {
+			return
+		}
+		if total++; total > skip && len(found) < count {
+			found = append(found, a)
+		}
+	})
+	return found, total, err
+}
+
+// candidates visits the accounts of the area that may match a filter, in the order of their names.
+func (d *directory) candidates(f filter, visit func(*fsm.Account)) error {
+	name, id := f.equal["username"], f.equal["id"]
+	if name != "" || id != "" {
+		a, refused := d.view.Account(d.serial, d.Cluster.StoredName(d.view, d.serial, name))
+		if id != "" {
+			a, refused = d.view.AccountByID(d.serial, id)
+		}
+		if refused == nil && a.Area == d.area {
+			visit(a)
+		}
+		return nil
+	}
+	term, text := bestIndex(f, d.area)
+	for a := range d.view.FindAccounts(d.serial, term, text, 0) {
+		if err := d.Context.Err(); err != nil {
+			return err
+		}
+		if a.Area == d.area {
+			visit(a)
+		}
+	}
+	return nil
+}
+
+// bestIndex chooses the index of accounts that leaves the fewest candidates for a filter.
+func bestIndex(f filter, area string) (fsm.Term, string) {
+	if id := f.equal["externalid"]; id != "" {
+		return fsm.WithExternalID, id
+	}
+	if email := cmp.Or(f.equal["emails.value"], f.equal["emails"]); email != "" {
+		return fsm.WithEmail, email
+	}
+	return fsm.InArea, area
+}

@@ -1,0 +1,129 @@
+package scim
+
+import (
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+// GetConfig answers GET /ServiceProviderConfig.
+func GetConfig(r *Request) (*Response, error) {
+	no := object{"supported": false}
+	return r.static(object{
+		"schemas": []string{coreSchemas + "ServiceProviderConfig"},
+		"patch":   object{"supported": true},
+		"bulk":    object{"supported": false, "maxOperations": 0, "maxPayloadSize": 0},
+		"filter":  object{"supported": true, "maxResults": maxCount},
+		// Nobody logs in here.
+		"changePassword": no, "sort": no, "etag": no,
+		"authenticationSchemes": []object{{
+			"type": "oauthbearertoken", "name": "Bearer token", "primary": true,
+			"description": "A token of the instance: licet token create NAME --role instance --instance SERIAL",
+		}},
+		"meta": object{"resourceType": "ServiceProviderConfig", "location": r.base() + "/ServiceProviderConfig"},
+	})
+}
+
+// ListTypes answers GET /ResourceTypes.
+func ListTypes(r *Request) (*Response, error) { return r.static(listOf(userType(r.base()))) }
+
+// GetType answers GET /ResourceTypes/{type}.
+func GetType(r *Request) (*Response, error) {
+	return r.staticByID("resource type", r.PathValue("type"), userType(r.base()))
+}
+
+func userType(base string) object {
+	return object{
+		"schemas": []string{coreSchemas + "ResourceType"}, "id": "User", "name": "User", "endpoint": "/Users", "schema": userSchema,
+		"description":      "An account of the area.",
+		"schemaExtensions": []object{{"schema": loginSchema, "required": false}},
+		"meta":             object{"resourceType": "ResourceType", "location": base + "/ResourceTypes/User"},
+	}
+}
+
+// ListSchemas answers GET /Schemas.
+func ListSchemas(r *Request) (*Response, error) {
+	return r.static(listOf(schemaOfUsers(r.base()), schemaOfLogins(r.base())))
+}
+
+// GetSchema answers GET /Schemas/{schema}.
+func GetSchema(r *Request) (*Response, error) {
+	if lowered(r.PathValue("schema")) == lowered(loginSchema) {
+		return r.static(schemaOfLogins(r.base()))
+	}
+	return r.staticByID("schema", r.PathValue("schema"), schemaOfUsers(r.base()))
+}
+
+// describeAttribute describes a stored attribute (RFC 7643, section 7).
+func describeAttribute(name, kind, description string, parts ...object) object {
+	x := object{
+		"name": name, "type": kind, "multiValued": false, "description": description, "required": false, "caseExact": false,
+		"mutability": "readWrite", "returned": "default", "uniqueness": "none",
+	}
+	if len(parts) > 0 {
+		x["subAttributes"] = parts
+	}
+	return x
+}
+
+func schemaOfUsers(base string) object {
+	userName := describeAttribute("userName", "string", "The account's name, 1 to 254 bytes, unique within the instance.")
+	userName["required"], userName["uniqueness"] = true, "server"
+	emails := describeAttribute("emails", "complex", "E-mail addresses: 16 at most.",
+		describeAttribute("value", "string", "The address."), describeAttribute("type", "string", "Such as work or home."),
+		describeAttribute("primary", "boolean", "It is the preferred one."), describeAttribute("display", "string", "How to show it."))
+	emails["multiValued"] = true
+	return object{
+		"schemas": []string{coreSchemas + "Schema"}, "id": userSchema, "name": "User",
+		"description": "An account. These attributes are kept, and externalId; the others of RFC 7643 are taken and passed over, and so are texts of more than 254 bytes.",
+		"attributes": []object{
+			userName,
+			describeAttribute("active", "boolean", "The account is not blocked. It stays false while no seat is free."),
+			describeAttribute("name", "complex", "The parts of the person's name.",
+				describeAttribute("formatted", "string", "The full name."), describeAttribute("familyName", "string", "The last name."),
+				describeAttribute("givenName", "string", "The first name."), describeAttribute("middleName", "string", "The middle names."),
+				describeAttribute("honorificPrefix", "string", "Such as Dr."), describeAttribute("honorificSuffix", "string", "Such as III.")),
+			describeAttribute("displayName", "string", "The name to show."),
+			emails,
+		},
+		"meta": object{"resourceType": "Schema", "location": base + "/Schemas/" + userSchema},
+	}
+}
+
+func schemaOfLogins(base string) object {
+	attributes := []object{
+		describeAttribute("allowed", "boolean", "The account is active, its instance is activated and its contract is in force."),
+		describeAttribute("reason", "string", "Why not, as a code."), describeAttribute("message", "string", "Why not, in words for the person."),
+	}
+	for _, x := range attributes {
+		x["mutability"] = "readOnly"
+	}
+	return object{
+		"schemas": []string{coreSchemas + "Schema"}, "id": loginSchema, "name": "Login", "description": "Whether the user may log in.", "attributes": attributes,
+		"meta": object{"resourceType": "Schema", "location": base + "/Schemas/" + loginSchema},
+	}
+}
+
+func (r *Request) base() string { return baseURL(r.PathValue("serial"), r.PathValue("area")) }
+
+// listOf is a list of resources that fits on one page.
+func listOf(all ...object) object {
+	return object{"schemas": []string{listSchema}, "totalResults": len(all), "startIndex": 1, "itemsPerPage": len(all), "Resources": all}
+}
+
+// static answers with a body that is the same for every area, if the area exists.
+func (r *Request) static(body any) (*Response, error) {
+	if _, err := r.directory(); err != nil {
+		return nil, err
+	}
+	return ok(body), nil
+}
+
+// staticByID is static for the only resource of its kind, which the path must name.
+func (r *Request) staticByID(kind, id string, only object) (*Response, error) {
+	response, err := r.static(only)
+	if err == nil && lowered(id) != lowered(only["id"].(string)) {
+		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; there is %s.", kind, id, only["id"])}
+	}
+	return response, err
+}

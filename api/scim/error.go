@@ -1,0 +1,68 @@
+package scim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// Error is a failure that this package found itself. It has either a Refusal or a Code.
+type Error struct {
+	// Refusal is what the state machine would have answered.
+	Refusal *fsmpb.Refusal
+	Code    apiv1.Code
+	// Detail is a sentence for the sender.
+	Detail string
+	// Type is SCIM's keyword for a malformed request (RFC 7644, section 3.12).
+	Type string
+	// Cause is for the log only.
+	Cause error
+}
+
+func (e *Error) Error() string {
+	if e.Refusal != nil {
+		return e.Refusal.Code + ": " + fsm.Detail(e.Refusal)
+	}
+	return string(e.Code) + ": " + e.Detail
+}
+
+// Coded is an error of [Cluster] that has the code of a problem.
+type Coded interface {
+	error
+	ProblemCode() apiv1.Code
+}
+
+// seatLimitReached reports whether a command was refused because no seat is free.
+func seatLimitReached(err error) bool {
+	var coded Coded
+	return errors.As(err, &coded) && coded.ProblemCode() == apiv1.CodeSeatLimitReached
+}
+
+func malformed(scimType, format string, args ...any) error {
+	return &Error{Code: apiv1.CodeBadRequest, Type: scimType, Detail: "The request is malformed: " + fmt.Sprintf(format, args...) + "."}
+}
+
+// refuse returns a refusal about something in an instance: fact is "account" or "area".
+func refuse(code fsm.Code, serial uint64, fact, name string) error {
+	return &Error{Refusal: &fsmpb.Refusal{Code: string(code), Facts: []*fsmpb.Fact{
+		{Name: "serial", Value: &fsmpb.Fact_Number{Number: int64(serial)}}, //nolint:gosec // G115: it was held to its bounds when it was read
+		{Name: fact, Value: &fsmpb.Fact_Text{Text: name}},
+	}}}
+}
+
+// typeOfCode has the keywords of problems that package api or the state machine found.
+var typeOfCode = map[apiv1.Code]string{apiv1.CodeBadRequest: "invalidSyntax", apiv1.CodeAccountExists: "uniqueness"}
+
+// ErrorBody wraps a problem in SCIM's format for errors. scimType is the Type of its [Error], or empty.
+func ErrorBody(p apiv1.Problem, scimType string) apiv1.ScimError {
+	return apiv1.ScimError{
+		Schemas: []string{errorSchema}, Status: strconv.Itoa(p.Status), ScimType: cmp.Or(scimType, typeOfCode[p.Code]),
+		Detail: strings.TrimSpace(p.Detail + " " + p.Next), Problem: p,
+	}
+}

@@ -1,0 +1,330 @@
+package scim
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/names"
+)
+
+const (
+	// maxFilter is the longest filter or path of an attribute, in bytes. A filter may be tried on every account.
+	maxFilter = 2048
+	// maxFilterDepth bounds how deep parentheses nest.
+	maxFilterDepth = 16
+)
+
+// filter says which accounts a query finds (RFC 7644, section 3.4.2.2).
+type filter struct {
+	match func(person) bool
+	// equal has the values that every match must have, by attribute. They let a search use an index.
+	equal map[string]string
+}
+
+// person is an account, with the e-mail addresses that a filter looks at.
+type person struct {
+	*fsm.Account
+	emails []*fsmpb.Email
+}
+
+func personOf(a *fsm.Account) person { return person{a, a.Profile.GetEmails()} }
+
+// anyEmail returns a filter that matches if one e-mail address passes both f and valueFilter.
+func (f filter) anyEmail(valueFilter *filter) filter {
+	if valueFilter == nil {
+		return f
+	}
+	equal := f.equal
+	if equal == nil {
+		equal = valueFilter.equal
+	}
+	return filter{equal: equal, match: func(x person) bool {
+		return slices.ContainsFunc(x.emails, func(e *fsmpb.Email) bool {
+			one := person{x.Account, []*fsmpb.Email{e}}
+			return valueFilter.match(one) && f.match(one)
+		})
+	}}
+}
+
+// filterParser is a recursive descent parser for filters and paths.
+type filterParser struct {
+	rest  []string
+	depth int
+	// scimType is the keyword of its errors, and field is what they call the text.
+	scimType, field string
+	// within is the attribute and a dot while the parser is inside its square brackets.
+	within string
+}
+
+func (p *filterParser) fault(format string, args ...any) error {
+	return malformed(p.scimType, p.field+": "+format, args...)
+}
+
+// parsePath reads the path of a PATCH's operation: an attribute, and the filter in its square brackets or nil.
+func parsePath(text string) (x attributeName, valueFilter *filter, err error) {
+	p, err := newFilterParser("invalidPath", "path", text)
+	if err != nil {
+		return x, nil, err
+	}
+	x, valueFilter, err = p.parseAttributePath()
+	if err == nil && len(p.rest) > 0 {
+		err = p.unexpected("the end")
+	}
+	return x, valueFilter, err
+}
+
+func parseFilter(text string) (filter, error) {
+	p, err := newFilterParser("invalidFilter", "filter", text)
+	if err != nil {
+		return filter{}, err
+	}
+	f, err := p.parseOr()
+	if err == nil && len(p.rest) > 0 {
+		err = p.unexpected("the end")
+	}
+	return f, err
+}
+
+// newFilterParser splits a text into words, strings with their quotes, and brackets.
+func newFilterParser(scimType, field, text string) (*filterParser, error) {
+	p := &filterParser{scimType: scimType, field: field}
+	if len(text) > maxFilter {
+		return nil, p.fault("%d bytes are more than %d", len(text), maxFilter)
+	}
+	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
+		n := strings.IndexAny(text, ` "()[]`)
+		switch {
+		case n < 0:
+			n = len(text)
+		case n == 0 && text[0] == '"':
+			if n = quotedLength(text); n == 0 {
+				return nil, p.fault("a quotation mark is not closed: %.40q", text)
+			}
+		case n == 0:
+			n = 1
+		}
+		p.rest, text = append(p.rest, text[:n]), text[n:]
+	}
+	return p, nil
+}
+
+// quotedLength is the length of the quoted string at the start of a text, or 0 if it is not closed.
+func quotedLength(text string) int {
+	for i := 1; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case '"':
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// peek returns the next token, or "" at the end.
+func (p *filterParser) peek() string {
+	if len(p.rest) == 0 {
+		return ""
+	}
+	return p.rest[0]
+}
+
+// accept consumes the next token if it is this one, in upper or lower case.
+func (p *filterParser) accept(token string) bool {
+	if lowered(p.peek()) != token {
+		return false
+	}
+	p.rest = p.rest[1:]
+	return true
+}
+
+func (p *filterParser) unexpected(wanted string) error {
+	if len(p.rest) == 0 {
+		return p.fault("it ends where %s is wanted", wanted)
+	}
+	return p.fault("%.40q stands where %s is wanted", p.rest[0], wanted)
+}
+
+func (p *filterParser) parseOr() (filter, error) {
+	f, err := p.parseAnd()
+	for err == nil && p.accept("or") {
+		var g filter
+		g, err = p.parseAnd()
+		a, b := f.match, g.match
+		f = filter{match: func(x person) bool { return a(x) || b(x) }}
+	}
+	return f, err
+}
+
+func (p *filterParser) parseAnd() (filter, error) {
+	f, err := p.parseTerm()
+	for err == nil && p.accept("and") {
+		var g filter
+		g, err = p.parseTerm()
+		a, b := f.match, g.match
+		f.match = func(x person) bool { return a(x) && b(x) }
+		equal := map[string]string{}
+		maps.Copy(equal, g.equal)
+		maps.Copy(equal, f.equal)
+		f.equal = equal
+	}
+	return f, err
+}
+
+func (p *filterParser) parseTerm() (filter, error) {
+	if p.depth++; p.depth > maxFilterDepth {
+		return filter{}, p.fault("it nests deeper than %d levels", maxFilterDepth)
+	}
+	defer func() { p.depth-- }()
+	not := p.accept("not")
+	if !p.accept("(") {
+		if not {
+			return filter{}, p.unexpected("(")
+		}
+		return p.parseComparison()
+	}
+	f, err := p.parseOr()
+	if err == nil && !p.accept(")") {
+		err = p.unexpected(")")
+	}
+	if match := f.match; not {
+		f = filter{match: func(x person) bool { return !match(x) }}
+	}
+	return f, err
+}
+
+// parseAttributePath reads a path such as emails[type eq "work"].value. Without square brackets, valueFilter is nil.
+func (p *filterParser) parseAttributePath() (x attributeName, valueFilter *filter, err error) {
+	x, ok := parseAttribute(p.peek())
+	if !ok {
+		return x, nil, p.unexpected("an attribute")
+	}
+	p.rest = p.rest[1:]
+	x.name = p.within + x.name
+	if p.within != "" || !p.accept("[") {
+		return x, nil, nil
+	}
+	p.within = x.name + "."
+	f, err := p.parseOr()
+	p.within = ""
+	if err != nil {
+		return x, nil, err
+	}
+	if !p.accept("]") {
+		return x, nil, p.unexpected("]")
+	}
+	if part, dotted := strings.CutPrefix(p.peek(), "."); dotted {
+		sub, ok := parseAttribute(part)
+		if !ok || sub.schema != "" {
+			return x, nil, p.unexpected("a part of the attribute")
+		}
+		x.name += "." + sub.name
+		p.rest = p.rest[1:]
+	}
+	return x, &f, nil
+}
+
+// parseComparison reads an attribute, an operator and a value. An attribute that licet does not store matches nothing.
+func (p *filterParser) parseComparison() (filter, error) {
+	nobody := filter{match: func(person) bool { return false }}
+	x, valueFilter, err := p.parseAttributePath()
+	if err != nil {
+		return nobody, err
+	}
+	attribute, stored := userAttributes[x.name]
+	stored = stored && x.inUserSchema() && (valueFilter == nil || strings.HasPrefix(x.name, "emails"))
+	present := nobody
+	if stored {
+		present = filter{match: func(x person) bool { return len(attribute.values(x)) > 0 }}.anyEmail(valueFilter)
+	}
+	if p.accept("pr") {
+		return present, nil
+	}
+	operator := lowered(p.peek())
+	if comparisons[operator] == nil {
+		if valueFilter != nil && (operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)) {
+			return present, nil
+		}
+		return nobody, p.unexpected("an operator")
+	}
+	p.rest = p.rest[1:]
+	value, err := p.parseValue()
+	if err != nil || !stored {
+		return nobody, err
+	}
+	f, err := p.compare(x.name, operator, value)
+	return f.anyEmail(valueFilter), err
+}
+
+// compare returns the filter that compares a stored attribute with a value.
+func (p *filterParser) compare(name, operator string, value any) (filter, error) {
+	attribute, holds := userAttributes[name], comparisons[operator]
+	want, fits, err := p.normalise(attribute.kind, operator, value)
+	if err != nil || !fits {
+		// A value of another type is never equal.
+		return filter{match: func(person) bool { return operator == "ne" }}, err
+	}
+	if name == "username" && (operator == "eq" || operator == "ne") {
+		want = lowered(names.Person(want))
+	}
+	f := filter{match: func(x person) bool {
+		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return holds(got, want) })
+	}}
+	if operator == "eq" {
+		f.equal = map[string]string{name: fmt.Sprint(value)}
+	}
+	return f, nil
+}
+
+// bareWord is a string without quotation marks, as in examples of Entra ID's documentation.
+var bareWord = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@+-]*$`)
+
+// parseValue reads a JSON value. true and false may have capitals.
+func (p *filterParser) parseValue() (any, error) {
+	text := p.peek()
+	if text != "" && text[0] != '"' {
+		text = lowered(text)
+	}
+	var value any
+	switch err := json.Unmarshal([]byte(text), &value); {
+	case err == nil:
+	case bareWord.MatchString(p.peek()):
+		value = p.peek()
+	default:
+		return nil, p.unexpected("a value")
+	}
+	p.rest = p.rest[1:]
+	return value, nil
+}
+
+// normalise converts a value to the form in which a type is compared, and reports whether it fits the type. It refuses operators that
+// the type does not have.
+func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, fits bool, err error) {
+	text, isText := value.(string)
+	equality := operator == "eq" || operator == "ne"
+	switch kind {
+	case anyCase:
+		return lowered(text), isText, nil
+	case exact:
+		return text, isText, nil
+	case boolean:
+		is, ok := parseBool(value)
+		if !equality {
+			return "", false, p.fault("a boolean has no %s", operator)
+		}
+		return strconv.FormatBool(is), ok, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil || !equality && operator[0] != 'g' && operator[0] != 'l' {
+		return "", false, p.fault("a time is compared with eq, ne, gt, ge, lt or le and one such as 2026-12-31T18:00:00Z")
+	}
+	return sortableTime(at), true, nil
+}

@@ -1,0 +1,154 @@
+package scim
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// The default and the largest number of users on a page.
+const defaultCount, maxCount = 100, 1000
+
+// ListUsers answers GET /Users.
+func ListUsers(r *Request) (*Response, error) {
+	var f filter
+	var err error
+	if text := r.Query.Get("filter"); text != "" {
+		if f, err = parseFilter(text); err != nil {
+			return nil, err
+		}
+	}
+	start, err := r.integer("startIndex", 1)
+	if err != nil {
+		return nil, err
+	}
+	count, err := r.integer("count", defaultCount)
+	if err != nil {
+		return nil, err
+	}
+	d, err := r.directory()
+	if err != nil {
+		return nil, err
+	}
+	// Values out of bounds are no error (RFC 7644, section 3.4.2.4).
+	start, count = max(start, 1), min(max(count, 0), maxCount)
+	found, total, err := d.page(f, start-1, count)
+	if err != nil {
+		return nil, err
+	}
+	return ok(apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: start, TotalResults: total, ItemsPerPage: len(found), Resources: d.users(found...)}), nil
+}
+
+// integer reads a query parameter, which may be negative.
+func (r *Request) integer(name string, absent int) (int, error) {
+	text := r.Query.Get(name)
+	if text == "" {
+		return absent, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return 0, malformed("invalidValue", "%s: %.40q is not a whole number", name, text)
+	}
+	return n, nil
+}
+
+// ListGroups answers GET /Groups with an empty list: some providers ask even if they provision no groups.
+func ListGroups(r *Request) (*Response, error) {
+	return r.static(apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: 1, Resources: []apiv1.ScimUser{}})
+}
+
+// GetUser answers GET /Users/{user}.
+func GetUser(r *Request) (*Response, error) {
+	d, a, err := r.account()
+	if err != nil {
+		return nil, err
+	}
+	return ok(d.user(a)), nil
+}
+
+// CreateUser answers POST /Users. If no seat is free, the account is created blocked (rule A3).
+func CreateUser(r *Request) (*Response, error) {
+	asked, err := readUser(r.Body, nil)
+	if err != nil {
+		return nil, err
+	}
+	if asked.fault != nil {
+		return nil, asked.fault
+	}
+	d, err := r.directory()
+	if err != nil {
+		return nil, err
+	}
+	active := !asked.deactivates()
+	if active {
+		// Accounts that wait for a seat come before new ones.
+		if err := d.activateWaiting(); err != nil {
+			return nil, err
+		}
+	}
+	a, err := d.create(asked.name, active)
+	if err != nil {
+		return nil, err
+	}
+	a = d.putProfile(a, asked.profile)
+	if r.DryRun {
+		return ok(d.user(a)), nil
+	}
+	return &Response{Status: http.StatusCreated, Location: location(a), Body: d.user(a)}, nil
+}
+
+// ReplaceUser answers PUT /Users/{user}.
+func ReplaceUser(r *Request) (*Response, error) { return r.update(readUser) }
+
+// PatchUser answers PATCH /Users/{user}.
+func PatchUser(r *Request) (*Response, error) { return r.update(readPatch) }
+
+// update changes what the body asks for, and nothing else.
+func (r *Request) update(read func(object, *fsmpb.Profile) (*change, error)) (*Response, error) {
+	// A malformed body is refused before the state is read.
+	if _, err := read(r.Body, nil); err != nil {
+		return nil, err
+	}
+	d, a, err := r.account()
+	if err != nil {
+		return nil, err
+	}
+	asked, err := read(r.Body, a.Profile)
+	if err != nil {
+		return nil, err
+	}
+	// Someone who leaves loses their seat first, so that a new name which is taken can't prevent it.
+	if !asked.deactivates() {
+		if a, err = d.rename(a, asked.name); err != nil {
+			return nil, err
+		}
+	}
+	if a, err = d.setActive(a, asked.active); err != nil {
+		return nil, err
+	}
+	if asked.deactivates() {
+		a, _ = d.rename(a, asked.name)
+	}
+	a = d.putProfile(a, asked.profile)
+	if r.DryRun && asked.name != "" {
+		a = edited(a, func(a *fsm.Account) { a.Name = asked.name })
+	}
+	return ok(d.user(a)), nil
+}
+
+// DeleteUser answers DELETE /Users/{user}.
+func DeleteUser(r *Request) (*Response, error) {
+	d, a, err := r.account()
+	if err != nil {
+		return nil, err
+	}
+	o, err := r.Cluster.Decide(d.deleteCommand(a.Name))
+	if err != nil {
+		return nil, err
+	}
+	d.activateWaitingAfter(o.Index)
+	return &Response{Status: http.StatusNoContent}, nil
+}

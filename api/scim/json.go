@@ -1,0 +1,76 @@
+package scim
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// object is a JSON object.
+type object = map[string]any
+
+// lowered replaces A to Z by a to z. Names of accounts and attributes are compared in this form.
+func lowered(text string) string {
+	return strings.Map(func(r rune) rune {
+		if 'A' <= r && r <= 'Z' {
+			return r + 'a' - 'A'
+		}
+		return r
+	}, text)
+}
+
+// lowerKeys returns a copy of an object with its keys in lower case.
+func lowerKeys(o object) (object, error) {
+	out := make(object, len(o))
+	for _, name := range slices.Sorted(maps.Keys(o)) {
+		low := lowered(name)
+		if _, twice := out[low]; twice {
+			return nil, malformed("invalidSyntax", "attribute %.80q stands there twice", name)
+		}
+		out[low] = o[name]
+	}
+	return out, nil
+}
+
+// singleValue unwraps the value of a single-valued attribute. Older connections of Entra ID send it as a list of one object.
+func singleValue(value any) any {
+	if list, isList := value.([]any); isList && len(list) == 1 {
+		value = list[0]
+	}
+	if o, isObject := value.(object); isObject {
+		if inner, ok := o["value"]; ok {
+			return inner
+		}
+	}
+	return value
+}
+
+// parseBool reads a boolean, which some providers send as a text.
+func parseBool(value any) (is, ok bool) {
+	switch x := value.(type) {
+	case bool:
+		return x, true
+	case string:
+		text := lowered(x)
+		return text == "true", text == "true" || text == "false"
+	}
+	return false, false
+}
+
+func typeName(value any) string {
+	switch value.(type) {
+	case object:
+		return "an object"
+	case []any:
+		return "an array"
+	case string:
+		return "a string"
+	case json.Number:
+		return "a number"
+	case bool:
+		return "a boolean"
+	default:
+		return "null"
+	}
+}

@@ -1,0 +1,195 @@
+package scim
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"github.com/oklog/ulid/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// maxActivated is how many waiting accounts one request activates. They must fit into one command.
+const maxActivated = 1000
+
+// create creates an account. If no seat is free, it syncs this one account instead, which creates it blocked until there is a seat (rule A3).
+func (d *directory) create(name string, active bool) (*fsm.Account, error) {
+	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: &fsmpb.CreateAccount{
+		Serial: d.serial, Name: name, Area: d.area, Blocked: !active,
+	}}})
+	if err == nil {
+		return fsm.AccountFromProto(o.GetAccount().GetAccount()), nil
+	}
+	if !seatLimitReached(err) {
+		return nil, err
+	}
+	o, err = d.decideStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
+	switch {
+	case err != nil:
+		return nil, err
+	case !created(o.GetSynced().GetResults()[0]):
+		// Somebody else created it in between.
+		return nil, refuse(fsm.AccountExists, d.serial, "account", name)
+	case d.DryRun:
+		now := d.Cluster.Now().UnixMilli()
+		return &fsm.Account{Serial: d.serial, Name: name, Area: d.area, Blocked: fsmpb.BlockReason_BLOCK_REASON_LIMIT, CreatedMs: now, ChangedMs: now}, nil
+	}
+	v, err := d.Cluster.ViewAt(o.Index)
+	if err != nil {
+		return nil, &Error{Code: apiv1.CodeOutcomeUnknown, Detail: fmt.Sprintf("The account was created at index %d, but can't be read.", o.Index), Cause: err}
+	}
+	a, refused := v.Account(d.serial, name)
+	if refused != nil {
+		return nil, &Error{Refusal: refused}
+	}
+	return a, nil
+}
+
+// rename gives an account a new name. After a refusal, and in a dry run, it returns the account unchanged.
+func (d *directory) rename(a *fsm.Account, name string) (*fsm.Account, error) {
+	if name == "" || name == a.Name {
+		return a, nil
+	}
+	o, err := d.decideStep("name", &fsmpb.Body{Kind: &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
+		Serial: a.Serial, Name: a.Name, NewName: name, KeepId: true,
+	}}})
+	if err != nil || d.DryRun {
+		return a, err
+	}
+	return accountOf(o, a.Profile), nil
+}
+
+// putProfile is the last step of a change. The steps before it are done, so its failure must not fail the request: the answer
+// then shows the old profile.
+func (d *directory) putProfile(a *fsm.Account, p *fsmpb.Profile) *fsm.Account {
+	p = trimProfile(p)
+	if sameProfile(a.Profile, p) {
+		return a
+	}
+	if d.DryRun {
+		return edited(a, func(a *fsm.Account) { a.Profile = p })
+	}
+	o, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{Serial: a.Serial, Name: a.Name, Profile: p}}})
+	if err != nil {
+		d.Log.Warn("what a directory says of a person is not kept", "instance", a.Serial, "area", a.Area, "error", err)
+		return a
+	}
+	return accountOf(o, p)
+}
+
+// setActive blocks or unblocks an account. Nil leaves it as it is.
+func (d *directory) setActive(a *fsm.Account, active *bool) (*fsm.Account, error) {
+	switch {
+	case active == nil, *active && a.Active(), !*active && a.Reason() == "admin":
+		d.activateWaitingAfter(0)
+		return a, nil
+	case *active:
+		return d.unblock(a)
+	}
+	return d.block(a)
+}
+
+// unblock makes an account active. If no seat is free, the account stays blocked and there is no error: providers take errors
+// for a broken connection, and then provision nobody (rule A3).
+func (d *directory) unblock(a *fsm.Account) (*fsm.Account, error) {
+	if err := d.activateWaiting(); err != nil {
+		return nil, err
+	}
+	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: a.Serial, Name: a.Name}}})
+	switch {
+	case seatLimitReached(err):
+		return a, nil
+	case err != nil:
+		return nil, err
+	}
+	return accountOf(o, a.Profile), nil
+}
+
+// block blocks an account. If it waited for a seat, it waits no longer.
+func (d *directory) block(a *fsm.Account) (*fsm.Account, error) {
+	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name}}})
+	if err != nil {
+		return nil, err
+	}
+	d.activateWaitingAfter(o.Index)
+	return accountOf(o, a.Profile), nil
+}
+
+// activateWaiting gives free seats to the accounts that have waited longest for one. A sync would do that, but these directories
+// never send one, so each of their changes does it (rule A3).
+func (d *directory) activateWaiting() error {
+	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum)
+	if d.DryRun || free == 0 || d.totals.Blocked == 0 {
+		return nil
+	}
+	var list []*fsmpb.ListedAccount
+	for a := range d.view.FindAccounts(d.serial, fsm.WaitingIn, d.area, 0) {
+		if list = append(list, &fsmpb.ListedAccount{Name: a.Name, Area: a.Area}); uint64(len(list)) == min(free, maxActivated) {
+			break
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	o, err := d.Cluster.DecideExtra(ulid.Make().String(), d.syncCommand(list))
+	for i, result := range o.GetSynced().GetResults() {
+		if err == nil && created(result) {
+			// It was deleted after this node looked, and must not come back.
+			_, err = d.Cluster.DecideExtra(ulid.Make().String(), d.deleteCommand(list[i].Name))
+		}
+	}
+	return err
+}
+
+// activateWaitingAfter calls activateWaiting after the change at an index, which may have freed a seat. That change is done, so a
+// failure must not fail the request. The next change makes up for it.
+func (d *directory) activateWaitingAfter(index uint64) {
+	if d.DryRun {
+		return
+	}
+	v, err := d.Cluster.ViewAt(index)
+	if err == nil {
+		var after *directory
+		if after, err = d.directoryIn(v, d.serial, d.area); err == nil {
+			err = after.activateWaiting()
+		}
+	}
+	if err != nil {
+		d.Log.Warn("whoever waits for a seat waits for the directory's next change", "instance", d.serial, "area", d.area, "error", err)
+	}
+}
+
+// decideStep proposes a further command of the request. If the request is repeated, the step has the same request id again (rule E1).
+func (d *directory) decideStep(step string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	sum := sha256.Sum256([]byte(step + " " + d.ID))
+	return d.Cluster.DecideExtra(hex.EncodeToString(sum[:16]), body)
+}
+
+func (d *directory) syncCommand(list []*fsmpb.ListedAccount) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: &fsmpb.SyncAccounts{Serial: d.serial, Accounts: list}}}
+}
+
+func (d *directory) deleteCommand(name string) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: &fsmpb.DeleteAccount{Serial: d.serial, Name: name}}}
+}
+
+// created reports whether a sync created the account.
+func created(result byte) bool {
+	r := fsmpb.SyncResult(result)
+	return r == fsmpb.SyncResult_SYNC_RESULT_CREATED_ACTIVE || r == fsmpb.SyncResult_SYNC_RESULT_CREATED_BLOCKED
+}
+
+// accountOf returns the account in an outcome, with a profile: outcomes have none.
+func accountOf(o *fsmpb.Outcome, p *fsmpb.Profile) *fsm.Account {
+	return edited(fsm.AccountFromProto(o.GetAccount().GetAccount()), func(a *fsm.Account) { a.Profile = p })
+}
+
+// edited returns a changed copy, because accounts are shared with the state.
+func edited(a *fsm.Account, edit func(*fsm.Account)) *fsm.Account {
+	next := *a
+	edit(&next)
+	return &next
+}

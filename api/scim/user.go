@@ -1,0 +1,98 @@
+package scim
+
+import (
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+func location(a *fsm.Account) string {
+	return baseURL(strconv.FormatUint(a.Serial, 10), a.Area) + "/Users/" + a.DirectoryID()
+}
+
+// selection says which attributes an answer has besides schemas and id (RFC 7644, section 3.9): the named ones, or with
+// exclude all others.
+type selection struct {
+	named   map[string]bool
+	exclude bool
+}
+
+func (x selection) has(name string) bool { return x.named[name] != x.exclude }
+
+func selectionOf(query url.Values) selection {
+	list := query.Get("attributes")
+	x := selection{named: map[string]bool{}, exclude: list == ""}
+	if x.exclude {
+		list = query.Get("excludedAttributes")
+	}
+	for text := range strings.SplitSeq(list, ",") {
+		at, ok := parseAttribute(strings.TrimSpace(text))
+		root, _, dotted := strings.Cut(at.name, ".")
+		// The answer has the whole attribute if a sub-attribute is named, whether to include or to exclude it.
+		if ok && at.inUserSchema() && !(dotted && x.exclude) {
+			x.named[root] = true
+		}
+	}
+	return x
+}
+
+// users shows accounts with the attributes that the request selects.
+func (d *directory) users(accounts ...*fsm.Account) []apiv1.ScimUser {
+	selected, users := selectionOf(d.Query), make([]apiv1.ScimUser, len(accounts))
+	for i, a := range accounts {
+		users[i] = selected.show(a, d.Cluster.Login(d.view, a))
+	}
+	return users
+}
+
+func (d *directory) user(a *fsm.Account) apiv1.ScimUser { return d.users(a)[0] }
+
+func (x selection) show(a *fsm.Account, login *apiv1.Login) apiv1.ScimUser {
+	u := apiv1.ScimUser{Schemas: []string{userSchema}, ID: a.DirectoryID()}
+	if x.has("username") {
+		u.UserName = a.Name
+	}
+	if x.has("active") {
+		active := a.Active()
+		u.Active = &active
+	}
+	if x.exclude {
+		// This is separate from active: providers would take the end of a contract for a sign that everybody has left.
+		u.Schemas, u.Login = append(u.Schemas, loginSchema), login
+	}
+	if x.has("meta") {
+		u.Meta = &apiv1.ScimMeta{
+			ResourceType: "User", Created: time.UnixMilli(a.CreatedMs).UTC(), LastModified: time.UnixMilli(a.ChangedMs).UTC(), Location: location(a),
+		}
+	}
+	x.showProfile(&u, a.Profile)
+	return u
+}
+
+// showProfile adds the selected attributes of a profile to a user.
+func (x selection) showProfile(u *apiv1.ScimUser, p *fsmpb.Profile) {
+	if x.has("externalid") {
+		u.ExternalID = p.GetExternalId()
+	}
+	if x.has("displayname") {
+		u.DisplayName = p.GetDisplayName()
+	}
+	name := apiv1.ScimName{
+		Formatted: p.GetFormattedName(), FamilyName: p.GetFamilyName(), GivenName: p.GetGivenName(), MiddleName: p.GetMiddleName(),
+		HonorificPrefix: p.GetHonorificPrefix(), HonorificSuffix: p.GetHonorificSuffix(),
+	}
+	if x.has("name") && name != (apiv1.ScimName{}) {
+		u.Name = &name
+	}
+	if !x.has("emails") {
+		return
+	}
+	for _, e := range p.GetEmails() {
+		u.Emails = append(u.Emails, apiv1.ScimEmail{Value: e.Value, Type: e.Type, Primary: e.Primary, Display: e.Display})
+	}
+}
