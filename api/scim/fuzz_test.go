@@ -3,9 +3,11 @@ package scim
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/names"
@@ -20,13 +22,13 @@ var sampleAccounts = []*fsm.Account{
 	{Name: "Zoë"},
 }
 
-func ownError(t *testing.T, err error) *Error {
+// wantMalformed asserts a short error with one of SCIM's keywords.
+func wantMalformed(t *testing.T, input string, err error, scimTypes ...string) {
 	t.Helper()
 	var own *Error
-	if !errors.As(err, &own) {
-		t.Fatalf("%v is no Error", err)
+	if !errors.As(err, &own) || own.Code != apiv1.CodeBadRequest || !slices.Contains(scimTypes, own.Type) || len(own.Detail) > 1000 {
+		t.Errorf("%.100s: got %#v, want %v", input, err, scimTypes)
 	}
-	return own
 }
 
 func decode(body string) (o object, err error) {
@@ -48,9 +50,7 @@ func FuzzFilter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed, err := parseFilter(text)
 		if err != nil {
-			if e := ownError(t, err); e.Type != "invalidFilter" || len(e.Detail) > 1000 {
-				t.Fatalf("%s, %s", e.Type, e.Detail)
-			}
+			wantMalformed(t, text, err, "invalidFilter")
 			return
 		}
 		not, err := parseFilter("not (" + text + ")")
@@ -85,9 +85,7 @@ func FuzzBodies(f *testing.F) {
 			asked, err := read(o, sampleAccounts[0].Profile)
 			switch {
 			case err != nil:
-				if e := ownError(t, err); e.Type == "" || len(e.Detail) > 1000 {
-					t.Errorf("%q, %s", e.Type, e.Detail)
-				}
+				wantMalformed(t, string(body), err, "invalidPath", "invalidSyntax", "invalidValue", "mutability", "noTarget")
 			case asked.name != "":
 				if err := fsm.CheckAccountName("userName", asked.name); err != nil {
 					t.Error(err)
