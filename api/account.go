@@ -193,12 +193,3 @@ func totalsOf(list []fsm.Totals, refused *fsmpb.Refusal) (*answer, error) {
 	}
 	return ok(out), nil
 }
-
-// contractID reads the contract in the path.
-func contractID(c *call) (string, error) {
-	id := c.PathValue("id")
-	if err := signed.CheckName("id", id); err != nil {
-		return "", malformed([]fault{{"id", clipped(err)}})
-	}
-	return id, nil
-}

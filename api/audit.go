@@ -271,9 +271,9 @@ func checkRequestID(field, text string) error {
 }
 
 func (s *service) getAuditRow(c *call) (*answer, error) {
-	seq, err := parseWhole(c.PathValue("seq"), 1, maxSerial)
+	seq, err := pathID(c, "seq")
 	if err != nil {
-		return nil, malformed([]fault{{"seq", "seq: " + err.Error()}})
+		return nil, err
 	}
 	v, err := s.view(c)
 	if err != nil {

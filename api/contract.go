@@ -30,18 +30,36 @@ func (s *service) listContracts(c *call) (*answer, error) {
 	return ok(page), nil
 }
 
-func (s *service) getContract(c *call) (*answer, error) {
+// contractID reads the contract's id in the path.
+func contractID(c *call) (string, error) {
 	id := c.PathValue("id")
 	if err := signed.CheckName("id", id); err != nil {
-		return nil, malformed([]fault{{"id", err.Error()}})
+		return "", malformed([]fault{{"id", clipped(err)}})
+	}
+	return id, nil
+}
+
+// contract reads the contract that the path names.
+func (s *service) contract(c *call) (*fsm.View, fsm.ContractStatus, error) {
+	id, err := contractID(c)
+	if err != nil {
+		return nil, fsm.ContractStatus{}, err
 	}
 	v, err := s.view(c)
 	if err != nil {
-		return nil, err
+		return nil, fsm.ContractStatus{}, err
 	}
 	x, found := v.Contract(id)
 	if !found {
-		return nil, noContract(id)
+		return nil, x, noContract(id)
+	}
+	return v, x, nil
+}
+
+func (s *service) getContract(c *call) (*answer, error) {
+	v, x, err := s.contract(c)
+	if err != nil {
+		return nil, err
 	}
 	return ok(contractOf(v, x, true)), nil
 }

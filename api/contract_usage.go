@@ -15,25 +15,17 @@ const monthLayout = "2006-01"
 // getContractUsage tells what was in use of a contract in a month, and signs that for whoever sends a bill.
 func (s *service) getContractUsage(c *call) (*answer, error) {
 	from, until := s.countedMonth(c)
-	id := c.PathValue("id")
-	if err := signed.CheckName("id", id); err != nil {
-		return nil, malformed([]fault{{"id", err.Error()}})
-	}
-	v, err := s.view(c)
+	v, x, err := s.contract(c)
 	if err != nil {
 		return nil, err
 	}
-	x, found := v.Contract(id)
-	if !found {
-		return nil, refusal(&fsmpb.Refusal{Code: string(fsm.ContractNotFound), Facts: []*fsmpb.Fact{{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}}})
-	}
 	page := usagePage(v, x.Contract, from, until)
-	out := apiv1.ContractUsage{Contract: id, From: page.From, Until: page.Until, SetBack: page.SetBack, Products: map[string]apiv1.PeakUsage{}}
+	out := apiv1.ContractUsage{Contract: x.Doc.ID, From: page.From, Until: page.Until, SetBack: page.SetBack, Products: map[string]apiv1.PeakUsage{}}
 	for name, used := range page.Products {
 		out.Products[name] = apiv1.PeakUsage{Peak: used.Peak, Overdraft: used.Overdraft}
 	}
 	if out.Document, err = s.Node.Sign(v, page.Sign); err == nil {
-		out.Proof, err = s.prove(v, id, "", []byte(out.Document))
+		out.Proof, err = s.prove(v, x.Doc.ID, "", []byte(out.Document))
 	}
 	return ok(out), err
 }

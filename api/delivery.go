@@ -49,9 +49,9 @@ func deliveryOf(x *fsm.Delivery, v *fsm.View) apiv1.Delivery {
 }
 
 func (s *service) resendDelivery(c *call) (*answer, error) {
-	id, err := parseWhole(c.PathValue("delivery"), 1, maxSerial)
+	id, err := pathID(c, "delivery")
 	if err != nil {
-		return nil, malformed([]fault{{"delivery", "delivery: " + err.Error()}})
+		return nil, err
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: &fsmpb.ResendDelivery{Delivery: id}}})
 	if err != nil {

@@ -41,17 +41,8 @@ func (c *call) readsRequests(v *fsm.View, contract string) error {
 	return c.reached(v)
 }
 
-// licenseRequestID reads the request in the path.
-func licenseRequestID(c *call) (uint64, error) {
-	n, err := parseWhole(c.PathValue("request"), 1, maxSerial)
-	if err != nil {
-		return 0, malformed([]fault{{"request", "request: " + err.Error()}})
-	}
-	return n, nil
-}
-
 func (s *service) getRequest(c *call) (*answer, error) {
-	id, err := licenseRequestID(c)
+	id, err := pathID(c, "request")
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +92,7 @@ func (s *service) openRequest(c *call) (*answer, error) {
 }
 
 func (s *service) closeRequest(c *call) (*answer, error) {
-	id, err := licenseRequestID(c)
+	id, err := pathID(c, "request")
 	if err != nil {
 		return nil, err
 	}

@@ -10,20 +10,13 @@ import (
 )
 
 func (s *service) listShares(c *call) (*answer, error) {
-	id, err := contractID(c)
+	v, contract, err := s.contract(c)
 	if err != nil {
 		return nil, err
-	}
-	v, err := s.view(c)
-	if err != nil {
-		return nil, err
-	}
-	if _, found := v.Contract(id); !found {
-		return nil, noContract(id)
 	}
 	list := apiv1.ShareList{Shares: []apiv1.Share{}}
-	for _, x := range v.Shares(id) {
-		if v.Covers(c.principal, x.Site, id) {
+	for _, x := range v.Shares(contract.Doc.ID) {
+		if v.Covers(c.principal, x.Site, contract.Doc.ID) {
 			list.Shares = append(list.Shares, shareOf(v, x))
 		}
 	}
