@@ -17,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// updateDocs has TestRolesDocument and TestCodesDocument write what they compare.
+// updateDocs makes TestRolesDocument write what it compares.
 var updateDocs = flag.Bool("update", false, "write the table of docs/roles.md")
 
 // letters stand for roles in the table below, and for the scopes that change what a role may do.
