@@ -100,7 +100,7 @@ var rules = map[string]rule{
 		why: "the port carries Raft and RPC without knowing either",
 	},
 	"api": {
-		ours: []string{"accounts", "fsm/...", "api/apiv1", "api/scim", "pace", "report", "trail", "names", "text"}, others: []string{
+		ours: []string{"accounts", "fsm/...", "api/apiv1", "api/scim", "noun", "pace", "report", "trail", "names", "text"}, others: []string{
 			"github.com/go-json-experiment/json/jsontext", "github.com/hashicorp/go-hclog", "github.com/hashicorp/golang-lru/v2/simplelru", "github.com/oklog/ulid/v2", "golang.org/x/time/rate", "google.golang.org/protobuf/...",
 			otel + "/attribute", otel + "/codes", otel + "/propagation", otel + "/trace",
 		},
@@ -140,11 +140,11 @@ var rules = map[string]rule{
 		why: "the command line and the console read a cluster for reports in the same way, through its API",
 	},
 	"noun": {
-		ours: []string{"api/apiv1", "fsm/...", "report", "text", "trail"}, others: nothing,
+		ours: []string{"api/apiv1", "fsm/...", "names", "report", "text", "trail"}, others: nothing,
 		why: "the API, the command line and the console follow from it, so it knows none of them",
 	},
 	"chart": {
-		ours: []string{"api/apiv1", "fsm/...", "noun", "report", "text", "trail"}, others: []string{"github.com/go-analyze/charts/chartdraw/..."},
+		ours: []string{"api/apiv1", "fsm/...", "names", "noun", "report", "text", "trail"}, others: []string{"github.com/go-analyze/charts/chartdraw/..."},
 		why: "the command line and the console draw the same charts",
 	},
 	"sheet": {
@@ -168,12 +168,16 @@ var rules = map[string]rule{
 		why: "files are read the same way by nodes, the command line and clients",
 	},
 	"node": {
-		ours: []string{"accounts", "api/...", "backup", "cluster/...", "fsm/...", "metrics", "pace", "report", "names", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "cluster/...", "fsm/...", "metrics", "noun", "pace", "report", "names", "text", "trail", "transport"},
 		why:  "the interface and the cluster know nothing of each other; this is where they meet",
 	},
 	"cmd/licet": {
-		ours: []string{"accounts", "api/...", "backup", "chart", "client", "cluster/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "noun", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
+		ours: []string{"accounts", "api/...", "backup", "chart", "client", "cluster/...", "cmd/licet/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "noun", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
 		why:  "the program wires the packages together, and no test of theirs",
+	},
+	"cmd/licet/yamlfile": {
+		ours: []string{"api/apiv1", "fsm/...", "names", "noun", "report", "text", "trail"}, others: []string{"github.com/goccy/go-yaml/..."},
+		why: "every file that people write is read in the same way, from bytes alone",
 	},
 	"examples": example, "examples/intranet": example, "examples/dashboard": example,
 	"e2e": {

@@ -67,7 +67,7 @@ func plainCharset(params map[string]string) bool {
 }
 
 // object is a JSON object.
-type object map[string]any
+type object = map[string]any
 
 // decodeBody reads a body that is one JSON object. It is stricter than
 // encoding/json: field names are taken as they are, repeated ones are refused, so

@@ -118,6 +118,15 @@ func (f *form) number(name string, least, most uint64) uint64 {
 	return f.whole(name, name, value, least, most)
 }
 
+// must reads a whole number above 0 that has to be there.
+func (f *form) must(name string, most uint64) uint64 {
+	if !f.has(name) {
+		f.fault(name, "%s: it is missing", name)
+		return 0
+	}
+	return f.number(name, 1, most)
+}
+
 // given is number where 0 has a meaning; nil if it is not there.
 func (f *form) given(name string, least, most uint64) *uint64 {
 	if !f.has(name) {

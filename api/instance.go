@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func (s *service) listInstances(c *call) (*answer, error) {
@@ -26,19 +27,6 @@ func (s *service) listInstances(c *call) (*answer, error) {
 	var page apiv1.InstanceList
 	page.Instances, page.Next = pageOf(found, limit, instanceOf, func(x apiv1.Instance) uint64 { return x.Serial })
 	return ok(page), nil
-}
-
-// change reads the new text of something that an empty one removes; nil if it stays.
-func (f *form) change(name string, check func(field, text string) error) *string {
-	value, ok := f.take(name)
-	if !ok {
-		return nil
-	}
-	text := ""
-	if value != "" {
-		text = f.checked(name, check)
-	}
-	return &text
 }
 
 // serial reads the serial number in the path.
@@ -93,13 +81,8 @@ func (s *service) getInstanceKey(c *call) (*answer, error) {
 }
 
 func (s *service) createInstance(c *call) (*answer, error) {
-	command := &fsmpb.CreateInstance{
-		Contract:   c.form.checked("contract", signed.CheckName),
-		Name:       c.form.checked("name", signed.CheckName),
-		Allocation: c.form.quantities("allocation", 1),
-		Site:       c.form.optional("site", signed.CheckName),
-		Note:       c.form.optional("note", fsm.CheckNote),
-	}
+	command := new(fsmpb.CreateInstance)
+	c.form.fill(noun.InstanceCreationFields, command)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -119,9 +102,9 @@ func (s *service) resizeInstance(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.ResizeInstance{Serial: n, Site: c.form.change("site", signed.CheckName), Note: c.form.change("note", fsm.CheckNote)}
-	if command.Site == nil && command.Note == nil || c.form.has("allocation") {
-		command.Allocation = c.form.quantities("allocation", 1)
+	command := &fsmpb.ResizeInstance{Serial: n}
+	if c.form.fill(noun.InstanceChangeFields, command); len(c.form.asked) == 0 {
+		c.form.fault("allocation", "allocation: it is missing")
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

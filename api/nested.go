@@ -133,8 +133,5 @@ func (f *form) texts(name string, most int, check func(field, text string) error
 	return list
 }
 
-// Bounds of the lists in a pool's definition.
-const (
-	maxEntries = 1000
-	maxGroups  = 64
-)
+// maxGroups is how many groups a checkout may name.
+const maxGroups = 64

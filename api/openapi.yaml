@@ -7360,8 +7360,8 @@ components:
             - {$ref: "#/components/schemas/SomeQuantities"}
           x-go-type: Quantities
           x-go-type-skip-optional-pointer: true
-        site: {type: string, minLength: 0, maxLength: 64, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators."}
-        note: {type: string, minLength: 0, maxLength: 500, description: "The new note; empty: none."}
+        site: {type: string, maxLength: 64, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators."}
+        note: {type: string, maxLength: 500, minLength: 0, description: "The new note; empty: none."}
       example:
         allocation: {primary: 10}
     InstanceState:
@@ -7969,11 +7969,11 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         contract: {$ref: "#/components/schemas/Name"}
-        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
-        note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: How many seats of all products can be in use at once.}
         shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
         products:
           type: object
           minProperties: 1
@@ -7981,15 +7981,15 @@ components:
           additionalProperties: {$ref: "#/components/schemas/PoolProduct"}
           description: By name; at most 256.
         restriction: {$ref: "#/components/schemas/Restriction"}
-        ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The shortest TTL of a lease; default 30., x-go-type-skip-optional-pointer: true}
-        ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The longest TTL of a lease; default 86400., x-go-type-skip-optional-pointer: true}
-        ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds.", x-go-type-skip-optional-pointer: true}
-        linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in., x-go-type-skip-optional-pointer: true}
         queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.", x-go-type-skip-optional-pointer: true}
         queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).", x-go-type-skip-optional-pointer: true}
         offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60., x-go-type-skip-optional-pointer: true}
         ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120., x-go-type-skip-optional-pointer: true}
         mail_offers: {type: boolean, default: false, description: "licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600.", x-go-type-skip-optional-pointer: true}
+        ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds.", x-go-type-skip-optional-pointer: true}
+        ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The shortest TTL of a lease; default 30., x-go-type-skip-optional-pointer: true}
+        ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The longest TTL of a lease; default 86400., x-go-type-skip-optional-pointer: true}
+        linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in., x-go-type-skip-optional-pointer: true}
       example:
         name: design
         contract: acme-2026
@@ -8317,17 +8317,17 @@ components:
       additionalProperties: false
       required: [request_ttl_seconds, request_limit, request_bytes, usage_hours, usage_limit, warn_percent, alarm_percent]
       properties:
+        operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.", x-go-type-skip-optional-pointer: true}
+        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
+        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7)., x-go-type-skip-optional-pointer: true}
+        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3)., x-go-type-skip-optional-pointer: true}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-go-type-skip-optional-pointer: true}
+        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
-        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
-        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
-        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
-        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
-        operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.", x-go-type-skip-optional-pointer: true}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7)., x-go-type-skip-optional-pointer: true}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3)., x-go-type-skip-optional-pointer: true}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-go-type-skip-optional-pointer: true}
       example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
     SettingsChange:
       type: object
@@ -8335,17 +8335,17 @@ components:
       description: Settings that you leave out stay as they are.
       minProperties: 1
       properties:
-        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800}
-        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000}
-        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184}
-        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840}
-        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000}
-        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100}
-        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100}
         operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices."}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500}
+        warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
+        alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7).}
+        usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3).}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-omitempty: true}
+        usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
+        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
+        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
+        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
       example: {request_ttl_seconds: 7200}
     AccessRole:
       description: The role of a token, certificate or user.

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func (s *service) listPools(c *call) (*answer, error) {
@@ -79,7 +80,8 @@ func hidePeople(d *apiv1.PoolDefinition) {
 }
 
 func (s *service) createPool(c *call) (*answer, error) {
-	command := &fsmpb.PutPool{Pool: c.form.pool(), Create: true}
+	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
+	c.form.fill(noun.PoolDefinitionFields, command.Pool)
 	if err := c.form.done(); err != nil {
 		return nil, err
 	}
@@ -97,7 +99,8 @@ func (s *service) replacePool(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.PutPool{Pool: c.form.pool(), Expected: c.expected}
+	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expected}
+	c.form.fill(noun.PoolDefinitionFields, command.Pool)
 	if len(c.form.faults) == 0 && command.Pool.Name != name {
 		c.form.fault("name", "name: %s is not the path's %s", command.Pool.Name, name)
 	}
@@ -158,9 +161,10 @@ func poolStatusOf(x fsm.PoolStatus) apiv1.Pool {
 // poolOf shows a pool as a change of it left it.
 func poolOf(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	out := apiv1.Pool{
-		Definition: definitionOf(x.GetPool()), Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
+		Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
 		Use: apiv1.PoolUse{Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting(), Products: make(map[string]apiv1.ProductUse)},
 	}
+	show(noun.PoolDefinitionFields, x.GetPool().ProtoReflect(), &out.Definition)
 	for _, p := range use.GetProducts() {
 		out.Use.Products[p.Name] = apiv1.ProductUse{Used: p.Used, Offered: p.Offered, Borrowed: p.Borrowed, Waiting: p.Waiting}
 	}
@@ -173,35 +177,4 @@ func poolOf(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 		out.State = apiv1.PoolStateActive
 	}
 	return out
-}
-
-// definitionOf is the reverse of form.pool, defaults filled in.
-func definitionOf(x *fsmpb.Pool) apiv1.PoolDefinition {
-	out := apiv1.PoolDefinition{
-		Name: x.GetName(), Contract: x.GetContract(), Site: x.GetSite(), Size: x.GetSize(), Shared: x.GetShared(), Restriction: restrictionOf(x.GetRestriction()),
-		TTLMin: x.GetTtlMin(), TTLMax: x.GetTtlMax(), TTLDefault: x.GetTtlDefault(), Linger: x.GetLinger(),
-		QueueLimit: x.GetQueueLimit(), QueueLimitEach: x.GetQueueLimitEach(), OfferTTL: x.GetOfferTtl(), TicketTTL: x.GetTicketTtl(), MailOffers: x.GetMailOffers(), Note: x.GetNote(),
-		Products: make(map[string]apiv1.PoolProduct, len(x.GetProducts())),
-	}
-	if until := x.GetValidUntilMs(); until != 0 {
-		at := time.UnixMilli(until).UTC()
-		out.ValidUntil = &at
-	}
-	for _, p := range x.GetProducts() {
-		product := apiv1.PoolProduct{Cap: p.Cap, MaxCheckoutDays: p.MaxCheckoutDays, LowWater: p.LowWater, Restriction: restrictionOf(p.Restriction)}
-		for _, r := range p.Reservations {
-			product.Reservations = append(product.Reservations, apiv1.Reservation{Name: r.Name, Seats: r.Seats, Users: r.Users, Domains: r.Domains, Groups: r.Groups})
-		}
-		out.Products[p.Name] = product
-	}
-	return out
-}
-
-func restrictionOf(r *fsmpb.Restriction) *apiv1.Restriction {
-	if r == nil {
-		return nil
-	}
-	return &apiv1.Restriction{
-		IncludeDomains: r.IncludeDomains, ExcludeDomains: r.ExcludeDomains, IncludeEmails: r.IncludeEmails, ExcludeEmails: r.ExcludeEmails,
-	}
 }

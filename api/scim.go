@@ -14,10 +14,9 @@ import (
 // scimHandler makes the handler of a route from one of package scim.
 func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*answer, error) {
 	return func(s *service, c *call) (*answer, error) {
-		body, _ := plainJSON(c.form.fields).(map[string]any)
 		response, err := handle(&scim.Request{
 			Cluster: scimCluster{s, c}, Context: c.ctx, Log: s.Log,
-			PathValue: c.PathValue, Query: c.query.values, Body: body, ID: c.requestKey, DryRun: c.dryRun,
+			PathValue: c.PathValue, Query: c.query.values, Body: c.form.fields, ID: c.requestKey, DryRun: c.dryRun,
 		})
 		if err != nil {
 			return nil, scimProblem(err)
@@ -27,25 +26,6 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*servi
 		}
 		return &answer{response.Status, response.Body}, nil
 	}
-}
-
-// plainJSON returns a decoded value with maps in place of this package's objects.
-func plainJSON(value any) any {
-	switch v := value.(type) {
-	case object:
-		plain := make(map[string]any, len(v))
-		for name, field := range v {
-			plain[name] = plainJSON(field)
-		}
-		return plain
-	case []any:
-		plain := make([]any, len(v))
-		for i, item := range v {
-			plain[i] = plainJSON(item)
-		}
-		return plain
-	}
-	return value
 }
 
 // scimProblem turns package scim's own errors into problems. Those of scimCluster come back unchanged.

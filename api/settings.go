@@ -4,7 +4,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 func (s *service) getSettings(c *call) (*answer, error) {
@@ -25,27 +25,8 @@ func settingsOf(x fsm.Settings) apiv1.Settings {
 }
 
 func (s *service) updateSettings(c *call) (*answer, error) {
-	// Zero, which the bounds exclude, leaves a setting as it is.
-	changes := &fsmpb.Settings{
-		RequestTtlSeconds: c.form.number("request_ttl_seconds", fsm.MinRequestTTL, fsm.MaxRequestTTL),
-		RequestLimit:      c.form.number("request_limit", fsm.MinRequestLimit, fsm.MaxRequestLimit),
-		RequestBytes:      c.form.number("request_bytes", fsm.MinRequestBytes, fsm.MaxRequestBytes),
-		UsageHours:        c.form.number("usage_hours", fsm.MinUsageHours, fsm.MaxUsageHours),
-		UsageLimit:        c.form.number("usage_limit", fsm.MinUsageLimit, fsm.MaxUsageLimit),
-		WarnPercent:       c.form.number("warn_percent", fsm.MinPercent, fsm.MaxPercent),
-		AlarmPercent:      c.form.number("alarm_percent", fsm.MinPercent, fsm.MaxPercent),
-		OfflineHours:      c.form.number("offline_hours", fsm.MinOfflineHours, fsm.MaxOfflineHours),
-		RetentionDays:     c.form.given("retention_days", 1, fsm.ForEver),
-		PseudonymDays:     c.form.given("pseudonym_days", 0, fsm.ForEver),
-	}
-	if address, ok := c.form.take("operator_address"); ok {
-		// An empty one takes it off.
-		changes.OperatorAddress = new(string)
-		if address != "" {
-			*changes.OperatorAddress = c.form.checked("operator_address", typed(signed.CheckEmail))
-		}
-	}
-	if len(c.form.fields) == 0 {
+	changes := new(fsmpb.Settings)
+	if c.form.fill(noun.SettingsChangeFields, changes); len(c.form.fields) == 0 {
 		c.form.fault("body", "no setting is named")
 	}
 	if err := c.form.done(); err != nil {

@@ -65,25 +65,22 @@ func changeSettings(v *visit) (*form, error) {
 	}
 	was, x := a.Value, &a.Value
 	f := &form{Title: "Change the settings", Verb: "Save", Back: "/cluster"}
-	f.line("operator_address", "Address for warnings about servers", &x.OperatorAddress)
-	number(f, "warn_percent", "First warning at this percentage of use", &x.WarnPercent).required()
-	number(f, "alarm_percent", "Second warning at this percentage of use", &x.AlarmPercent).required()
-	number(f, "offline_hours", "Hours for which applications work offline", &x.OfflineHours).required()
-	number(f, "usage_hours", "Hours for which usage is kept", &x.UsageHours).required()
-	number(f, "retention_days", "Days after which history is deleted", &x.RetentionDays).required().hint("36500 is never. What is older is deleted at once, for good.")
-	number(f, "pseudonym_days", "Days after which reports show pseudonyms", &x.PseudonymDays).hint("Empty or 0 is always; 36500 is never.")
-	number(f, "usage_limit", "Most rows of usage", &x.UsageLimit).required()
-	number(f, "request_ttl_seconds", "Seconds for which requests are remembered", &x.RequestTTLSeconds).required()
-	number(f, "request_limit", "Most requests that are remembered", &x.RequestLimit).required()
-	number(f, "request_bytes", "Most bytes of remembered requests", &x.RequestBytes).required()
-	f.do = func(ctx context.Context) (string, error) {
-		_, err := v.api.UpdateSettings(ctx, apiv1.SettingsChange{
-			OperatorAddress: &x.OperatorAddress, WarnPercent: &x.WarnPercent, AlarmPercent: &x.AlarmPercent, OfflineHours: &x.OfflineHours, UsageHours: &x.UsageHours,
-			UsageLimit: &x.UsageLimit, RequestTTLSeconds: &x.RequestTTLSeconds, RequestLimit: &x.RequestLimit, RequestBytes: &x.RequestBytes,
-			// Naming these ends the time in which an upgrade can be undone.
-			RetentionDays: either(x.RetentionDays != was.RetentionDays, &x.RetentionDays, nil),
-			PseudonymDays: either(x.PseudonymDays != was.PseudonymDays, &x.PseudonymDays, nil),
-		})
+	for _, of := range noun.SettingsChangeFields {
+		if input := v.input(f, &of, x); input != nil {
+			input.Required = of.Min > 0
+		}
+	}
+	f.do = func(ctx context.Context) (_ string, err error) {
+		// Naming a setting that older nodes lack would end the time in which an upgrade can be undone.
+		var change apiv1.SettingsChange
+		for _, of := range noun.SettingsChangeFields {
+			if of.Get(x) != of.Get(&was) {
+				of.Set(&change, of.Get(x))
+			}
+		}
+		if *x != was {
+			_, err = v.api.UpdateSettings(ctx, change)
+		}
 		return "The settings are saved.", err
 	}
 	return f, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/text"
 )
 
@@ -61,6 +62,45 @@ func (f *form) add(kind, name, label, value string, set func(string) string) *fi
 	x := &field{Kind: kind, Name: name, Label: label, Value: value, set: set}
 	f.Fields = append(f.Fields, x)
 	return x
+}
+
+// input adds a field of a noun, whose value is in a struct of package apiv1. It returns nil for one that this visitor can't fill in.
+func (v *visit) input(f *form, of *noun.Field, into any) (x *field) {
+	// Somebody who looks after one site can't choose another.
+	if of.Label == "" || of.Name == "site" && v.who.Site != "" {
+		return nil
+	}
+	if of.Heading != "" {
+		f.heading(of.Heading)
+	}
+	switch value := of.In(into).Addr().Interface().(type) {
+	case *string:
+		x = f.line(of.Name, of.Label, value)
+	case *[]string:
+		x = f.list(of.Name, of.Label, value)
+	case *bool:
+		x = f.tick(of.Name, of.Label, value)
+	case *uint32:
+		x = number(f, of.Name, of.Label, value)
+	case *uint64:
+		x = number(f, of.Name, of.Label, value)
+	case **time.Time:
+		x = f.lastDay(of.Name, of.Label, v.zone, value)
+	default:
+		return nil
+	}
+	x.Required, x.Hint, x.codes = of.Required, of.Hint, of.About
+	return x
+}
+
+// inputs adds all fields of a noun that this visitor can fill in, and returns those.
+func (v *visit) inputs(f *form, fields noun.Fields, into any) (shown noun.Fields) {
+	for _, of := range fields {
+		if v.input(f, &of, into) != nil {
+			shown = append(shown, of)
+		}
+	}
+	return shown
 }
 
 func (f *form) heading(words string) { f.add("heading", "", words, "", nil) }

@@ -11,8 +11,6 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-const siteHint = "Optional. The people who look after this site may then change it."
-
 func instancesPage(v *visit) (*page, error) {
 	contract := v.query.Get("contract")
 	a, err := v.api.Instances(v.ctx, client.InstancePage{Contract: contract, After: v.after("after"), Limit: pageRows}, local)
@@ -130,10 +128,7 @@ func createInstance(v *visit) (*form, error) {
 	f := &form{Title: "Create an instance", Lead: "It gets its users from contract " + c.ID + ".", Verb: "Create the instance", Back: "/instances"}
 	f.line("name", "Name", &x.Name).required().about(apiv1.CodeInstanceExists).hint(nameHint)
 	allocation := f.allocation(c, nil)
-	if v.who.Site == "" {
-		f.line("site", "Site", &x.Site).hint(siteHint)
-	}
-	f.line("note", "Note", &x.Note)
+	v.inputs(f, noun.InstanceCreationFields, &x)
 	f.do = func(ctx context.Context) (string, error) {
 		if x.Allocation = allocation(); len(x.Allocation) == 0 {
 			return "", wrong(either(len(c.Areas) > 0, f.Fields[1].Name, "area"), "An instance needs at least one user of the contract.")
@@ -158,22 +153,23 @@ func changeInstance(v *visit) (*form, error) {
 		return nil, err
 	}
 	f := &form{Title: "Change " + x.Name, Verb: "Save", Back: address("instances", x.Serial)}
-	allocation, change := f.allocation(c, x.Areas), apiv1.InstanceChange{Note: &x.Note}
-	if v.who.Site == "" {
-		change.Site = &x.Site
-		f.line("site", "Site", change.Site).hint(siteHint)
-	}
-	f.line("note", "Note", change.Note)
-	f.try = func(dry context.Context) ([]string, error) {
+	allocation, shown := f.allocation(c, x.Areas), v.inputs(f, noun.InstanceChangeFields, &x)
+	typed := func() (change apiv1.InstanceChange) {
+		for _, of := range shown {
+			of.Set(&change, of.Get(&x))
+		}
 		change.Allocation = allocation()
-		a, err := v.api.ChangeInstance(dry, x.Serial, change)
+		return change
+	}
+	f.try = func(dry context.Context) ([]string, error) {
+		a, err := v.api.ChangeInstance(dry, x.Serial, typed())
 		if err != nil {
 			return nil, err
 		}
 		return excess(a.Value), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
-		change.Allocation = allocation()
+		change := typed()
 		_, err := v.api.ChangeInstance(ctx, x.Serial, change)
 		return x.Name + " is changed." + either(len(change.Allocation) > 0, " It has a new license key.", ""), err
 	}

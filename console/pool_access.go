@@ -81,10 +81,7 @@ func changeAccess(v *visit) (*form, error) {
 	}
 	r := cmp.Or(*lists, new(apiv1.Restriction))
 	f := &form{Title: "Who may use " + noun.Joined(" of ", name, "pool "+d.Name), Lead: accessRule + " Write one on each line.", Back: address("pools", d.Name, "access")}
-	f.list("include_domains", "Allowed domains", &r.IncludeDomains)
-	f.list("exclude_domains", "Domains that are kept out", &r.ExcludeDomains)
-	f.list("include_emails", "Allowed addresses", &r.IncludeEmails)
-	f.list("exclude_emails", "Addresses that are kept out", &r.ExcludeEmails)
+	v.inputs(f, noun.RestrictionFields, r)
 	return v.replacing(f, x, func() error {
 		if *lists = r; has {
 			d.Products[name] = product
@@ -109,9 +106,7 @@ func reserve(v *visit) (*form, error) {
 	}
 	f.line("name", "Name of the reservation", &r.Name).required().hint(nameHint)
 	number(f, "seats", "Seats", &r.Seats).required().hint(either(i >= 0, "0 ends the reservation.", ""))
-	f.list("users", "For these people", &r.Users).hint("One on each line.")
-	f.list("domains", "For these domains", &r.Domains)
-	f.list("groups", "For these groups", &r.Groups)
+	v.inputs(f, noun.ReservationFields, &r)
 	return v.replacing(f, x, func() error {
 		product := d.Products[name]
 		switch {

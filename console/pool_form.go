@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 const nameHint = "Letters from A to Z, digits, dots and dashes; no spaces."
@@ -69,25 +71,15 @@ func (v *visit) replacing(f *form, x *apiv1.Pool, collect func() error) *form {
 }
 
 func (v *visit) poolFields(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) (collect func() error) {
-	number(f, "size", "Seats", &d.Size).required().about(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached).hint("How many can be in use at once, of all products together.")
-	f.tick("shared", "Use only seats that other pools leave free", &d.Shared)
-	f.lastDay("valid_until", "Valid until", v.zone, &d.ValidUntil).hint("Optional. The pool ends with its contract at the latest.")
-	if v.who.Site == "" {
-		f.line("site", "Site", &d.Site).hint(siteHint)
+	for _, of := range noun.PoolDefinitionFields {
+		if v.input(f, &of, d); of.Name == "products" {
+			collect = v.products(f, c, d)
+		}
 	}
-	f.line("note", "Note", &d.Note)
-	collect = f.products(c, d)
-	f.heading("Queue")
-	number(f, "queue_limit", "People who may wait", &d.QueueLimit).hint("Empty: there is no queue.")
-	number(f, "offer_ttl", "Seconds to take a seat that is offered", &d.OfferTTL).hint("Empty: 60.")
-	f.tick("mail_offers", "Mail people when it is their turn", &d.MailOffers).hint("They need at least 600 seconds then.")
-	f.heading("When a program closes")
-	number(f, "ttl_default", "Seconds until a crashed program's seat is free", &d.TTLDefault).hint("Empty: 300.")
-	number(f, "linger", "Seconds for which a returned seat stays with its user", &d.Linger)
 	return collect
 }
 
-func (f *form) products(c *apiv1.Contract, d *apiv1.PoolDefinition) (collect func() error) {
+func (v *visit) products(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) (collect func() error) {
 	type product struct {
 		apiv1.PoolProduct
 		lent bool
@@ -105,8 +97,11 @@ func (f *form) products(c *apiv1.Contract, d *apiv1.PoolDefinition) (collect fun
 		if y, known := c.Products[name]; known {
 			lend.Hint = fmt.Sprintf("The contract has %d. Promised to pools: %d.", y.Quantity, y.Promised)
 		}
-		number(f, key+".cap", "Most seats of "+name, &x.Cap).hint("Empty: all seats of the pool.")
-		number(f, key+".max_checkout_days", "Days for which "+name+" may be borrowed", &x.MaxCheckoutDays).hint("Empty: nobody takes it offline.")
+		for _, of := range noun.PoolProductFields {
+			if input := v.input(f, &of, &x.PoolProduct); input != nil {
+				input.Name, input.Label = key+"."+of.Name, strings.ReplaceAll(of.Label, "PRODUCT", name)
+			}
+		}
 	}
 	// Who may not read the contract types the names.
 	var others []string

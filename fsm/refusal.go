@@ -147,8 +147,7 @@ type meaning struct {
 	detail, next string
 }
 
-// meanings has one row for each code. Add a new code here and to the constants, then run
-// `go test ./api -run CodesDocument -update` and `make generate`.
+// meanings has one row for each code. Add a new code here and to the constants, then run `make generate`.
 var meanings = map[Code]meaning{
 	NotInitialised:      {503, "The cluster has no identity yet.", "Wait until its nodes have found each other; `licet status` shows who is missing."},
 	AlreadyInitialised:  {409, "The cluster already is {cluster}.", "You need to do nothing."},

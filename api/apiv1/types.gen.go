@@ -2764,19 +2764,38 @@ type Settings struct {
 //
 // Example: {"request_ttl_seconds":7200}
 type SettingsChange struct {
+	// AlarmPercent The percentage at which it gets a second warning.
 	AlarmPercent *uint64 `json:"alarm_percent,omitempty"`
+
+	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
 	OfflineHours *uint64 `json:"offline_hours,omitempty"`
 
 	// OperatorAddress An e-mail address; empty: nobody gets these notices.
-	OperatorAddress   *string `json:"operator_address,omitempty"`
-	PseudonymDays     *uint64 `json:"pseudonym_days,omitempty"`
-	RequestBytes      *uint64 `json:"request_bytes,omitempty"`
-	RequestLimit      *uint64 `json:"request_limit,omitempty"`
+	OperatorAddress *string `json:"operator_address,omitempty"`
+
+	// PseudonymDays After how many days reports show pseudonyms; 0 is always (rule R5).
+	PseudonymDays *uint64 `json:"pseudonym_days,omitempty"`
+
+	// RequestBytes How many bytes of outcomes are remembered at most (rule E1).
+	RequestBytes *uint64 `json:"request_bytes,omitempty"`
+
+	// RequestLimit How many outcomes are remembered at most (rule E1).
+	RequestLimit *uint64 `json:"request_limit,omitempty"`
+
+	// RequestTTLSeconds How long the outcome of a request id is remembered (rule E1).
 	RequestTTLSeconds *uint64 `json:"request_ttl_seconds,omitempty"`
-	RetentionDays     *uint64 `json:"retention_days,omitempty"`
-	UsageHours        *uint64 `json:"usage_hours,omitempty"`
-	UsageLimit        *uint64 `json:"usage_limit,omitempty"`
-	WarnPercent       *uint64 `json:"warn_percent,omitempty"`
+
+	// RetentionDays After how many days history is deleted; 36500 is never (rule R3).
+	RetentionDays *uint64 `json:"retention_days,omitempty"`
+
+	// UsageHours For how many hours usage is kept.
+	UsageHours *uint64 `json:"usage_hours,omitempty"`
+
+	// UsageLimit How many rows of usage are kept at most, one for each pool, product and hour with a change.
+	UsageLimit *uint64 `json:"usage_limit,omitempty"`
+
+	// WarnPercent The use of an area or pool, in percent, at which the responsible address gets a warning.
+	WarnPercent *uint64 `json:"warn_percent,omitempty"`
 }
 
 // Share Example: {"contract":"acme","lines":[],"site":"lyon"}

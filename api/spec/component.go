@@ -84,6 +84,12 @@ func schema(short any) any {
 	if !ok {
 		return short
 	}
+	if name, ok := get(o, "is").(string); ok {
+		return reference("schemas", name)
+	}
+	for _, key := range append([]string{"noun"}, nounKeys...) {
+		take(&o, key)
+	}
 	var full object
 	if get(o, "properties") != nil && get(o, "type") == nil {
 		full = object{entry("type", "object"), entry("additionalProperties", false)}

@@ -81,21 +81,23 @@ parameters:
 
 schemas:
   InstanceCreation:
+    noun: true
     required: [contract, name, allocation]
     properties:
       contract: Name
       name: Name
       allocation: SomeQuantities
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators."}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line for people.}
+      site: {like: PoolDefinition}
+      note: {like: PoolDefinition}
     example: {contract: acme-2026, name: bordeaux, allocation: {primary: 15}}
 
   InstanceChange:
+    noun: true
     minProperties: 1
     properties:
       allocation: {allOf: [SomeQuantities], x-go-type: Quantities}
-      site: {type: string, minLength: 0, maxLength: 64, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators.", pointer: true}
-      note: {type: string, minLength: 0, maxLength: 500, description: "The new note; empty: none.", pointer: true}
+      site: {like: PoolDefinition, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators.", pointer: true}
+      note: {like: PoolDefinition, minLength: 0, description: "The new note; empty: none.", pointer: true}
     example: {allocation: {primary: 10}}
 
   InstanceState:
@@ -119,8 +121,8 @@ schemas:
       serial: {type: integer, format: uint64, minimum: 1}
       contract: Name
       name: Name
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators."}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line for people.}
+      site: {like: PoolDefinition}
+      note: {like: PoolDefinition}
       state: InstanceState
       areas: {type: object, additionalProperties: InstanceArea, description: "All areas that are allocated or reported, by name."}
       key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the license key in force (rule I4).}

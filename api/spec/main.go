@@ -1,4 +1,4 @@
-// Spec writes api/openapi.yaml from the YAML files in this directory. `make generate` runs it.
+// Spec writes api/openapi.yaml and noun/fields.gen.go from the YAML files in this directory. `make generate` runs it.
 //
 // document.yaml is the beginning of the document. Every other file can have the sections of [source].
 // Parameters, headers and schemas are written as in OpenAPI, with these short cuts:
@@ -9,9 +9,13 @@
 //     date-time. A property that refers to a schema leaves this to that schema.
 //   - The schema Code gets all codes as its enum.
 //   - A header says `name` only if its component is called differently.
+//   - A property that says `like: SCHEMA` takes what it leaves out from the property of its name there, except `pointer`.
+//   - A schema that says `noun: true` has its fields in package noun. The API's checks, YAML files, flags and the console's
+//     forms follow from them. Its properties can have the [nounKeys]; one that refers to a schema then says `is: SCHEMA`.
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"log"
@@ -34,17 +38,17 @@ type source struct {
 
 func main() {
 	log.SetFlags(0)
-	text, err := generate(os.DirFS("api/spec"))
-	if err == nil {
-		err = os.WriteFile("api/openapi.yaml", text, 0o600)
+	files, err := generate(os.DirFS("api/spec"))
+	for name, text := range files {
+		err = errors.Join(err, os.WriteFile(name, text, 0o600))
 	}
 	if err != nil {
 		log.Fatal("api/spec: ", err)
 	}
 }
 
-// generate returns the document that the files describe.
-func generate(files fs.FS) ([]byte, error) {
+// generate returns what the files describe, by its path in the repository.
+func generate(files fs.FS) (map[string][]byte, error) {
 	const first = "document.yaml"
 	var document object
 	if err := decode(files, first, &document); err != nil {
@@ -63,6 +67,13 @@ func generate(files fs.FS) ([]byte, error) {
 			return nil, err
 		}
 	}
+	if err := all.inherit(); err != nil {
+		return nil, err
+	}
+	nouns, err := all.nouns()
+	if err != nil {
+		return nil, err
+	}
 	paths, err := all.paths()
 	if err != nil {
 		return nil, err
@@ -70,7 +81,11 @@ func generate(files fs.FS) ([]byte, error) {
 	components := append(as[object](take(&document, "components")), all.components()...)
 	document = append(document, entry("paths", paths), entry("components", components))
 	text, err := yaml.MarshalWithOptions(compact(document), yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
-	return append([]byte("# Code generated from api/spec by `make generate`. DO NOT EDIT.\n"), text...), err
+	if err != nil {
+		return nil, err
+	}
+	text = append([]byte("# Code generated from api/spec by `make generate`. DO NOT EDIT.\n"), text...)
+	return map[string][]byte{"api/openapi.yaml": text, "noun/fields.gen.go": nouns}, nil
 }
 
 // read adds a file. Its name is the tag of its routes.

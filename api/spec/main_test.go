@@ -13,12 +13,10 @@ func TestDocumentIsUpToDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile("../openapi.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, want) {
-		t.Error("api/openapi.yaml is not what api/spec describes: change only api/spec, and run make generate")
+	for name, text := range want {
+		if got, err := os.ReadFile("../../" + name); err != nil || !bytes.Equal(got, text) {
+			t.Errorf("%s is not what api/spec describes (%v): change only api/spec, and run make generate", name, err)
+		}
 	}
 }
 
@@ -29,6 +27,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		"routes: [{route: GET /x, problems: [pool_not_found]}]": "problems.yaml has no refusal with the status 404",
 		"routes: [{route: GET /x, title: X.}]":                  `unknown field "title"`,
 		"schemas: {Name: {type: string}}":                       "pools.yaml: Name is already defined",
+		"schemas: {A: {properties: {x: {like: Name}}}}":         "A.x: the schema Name does not spell out such a property",
+		"schemas: {A: {noun: true, properties: {x: B}}, B: {}}": "A.x: its schema B must say `noun: true`, too",
 		"kinds: {read: {open: true}}":                           "pools.yaml: read is already defined",
 	} {
 		_, err := generate(fstest.MapFS{

@@ -142,14 +142,15 @@ headers:
 
 schemas:
   Restriction:
+    noun: true
     description: >-
       The users who may have seats (rule P5). An e-mail rule beats every domain rule; of the same kind, excluded beats included. With any include
       rule, users who match none are refused. Domains match whole labels; subdomains need `*.`.
     properties:
-      include_domains: Entries
-      exclude_domains: Entries
-      include_emails: Entries
-      exclude_emails: Entries
+      include_domains: {is: Entries, label: Allowed domains}
+      exclude_domains: {is: Entries, label: Domains that are kept out}
+      include_emails: {is: Entries, label: Allowed addresses}
+      exclude_emails: {is: Entries, label: Addresses that are kept out}
     example: {include_domains: [acme.example, "*.acme.example"], exclude_emails: [mallory@acme.example]}
 
   Entries:
@@ -161,45 +162,61 @@ schemas:
     x-go-type-skip-optional-pointer: true
 
   Reservation:
+    noun: true
     description: Seats kept for users, domains or groups, at least one of them (rule P7).
     required: [name, seats]
     properties:
       name: Name
       seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-      users: Entries
-      domains: Entries
-      groups: Entries
+      users: {is: Entries, label: For these people, hint: One on each line.}
+      domains: {is: Entries, label: For these domains}
+      groups: {is: Entries, kind: Name, label: For these groups}
 
   PoolProduct:
+    noun: true
     properties:
-      cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many seats of this product can be in use at once (rule P2); 0, the default: the pool's size."}
-      max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The longest borrow (rule P4); 0, the default: nobody can borrow it."}
+      cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many seats of this product can be in use at once (rule P2); 0, the default: the pool's size.",
+        label: Most seats of PRODUCT, hint: "Empty: all seats of the pool."}
+      max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The longest borrow (rule P4); 0, the default: nobody can borrow it.",
+        label: Days for which PRODUCT may be borrowed, hint: "Empty: nobody takes it offline."}
       low_water: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: Seats that nobody can borrow (rule K4).}
       restriction: Restriction
       reservations: {type: array, maxItems: 64, items: Reservation}
 
   PoolDefinition:
+    noun: true
     description: The definition of a pool (rules P1 to P7). Times are in seconds.
     required: [name, contract, size, products]
     properties:
-      name: Name
-      contract: Name
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators."}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line for people.}
-      size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: How many seats of all products can be in use at once.}
-      shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1)."}
-      valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35}
+      name: {is: Name, flag: "`NAME` of the pool"}
+      contract: {is: Name, flag: "`CONTRACT` of the pool"}
+      size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: How many seats of all products can be in use at once.,
+        flag: "`N` seats at a time", label: Seats, hint: "How many can be in use at once, of all products together.", about: [contract_exhausted, quantity_reached]}
+      shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).",
+        flag: "reserve no seats, but use those that the contract's other pools leave", label: Use only seats that other pools leave free}
+      valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35,
+        flag: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", label: Valid until, hint: Optional. The pool ends with its contract at the latest.}
+      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.",
+        flag: "`SITE` whose site-operators may change it; an empty SITE removes it", label: Site, hint: Optional. The people who look after this site may then change it.}
+      note: {type: string, minLength: 1, maxLength: 500, description: One line for people.,
+        flag: "one line of `TEXT` for people; an empty TEXT removes it", label: Note}
       products: {type: object, minProperties: 1, maxProperties: 256, additionalProperties: PoolProduct, description: By name; at most 256.}
       restriction: Restriction
+      queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.",
+        flag: "at most `N` may wait in the queue", heading: Queue, label: People who may wait, hint: "Empty: there is no queue."}
+      queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).",
+        flag: "at most `N` requests of one user may wait"}
+      offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60.,
+        label: Seconds to take a seat that is offered, hint: "Empty: 60."}
+      ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120.}
+      mail_offers: {type: boolean, default: false, description: "licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600.",
+        label: Mail people when it is their turn, hint: They need at least 600 seconds then.}
+      ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds.",
+        heading: When a program closes, label: Seconds until a crashed program's seat is free, hint: "Empty: 300."}
       ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The shortest TTL of a lease; default 30.}
       ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The longest TTL of a lease; default 86400.}
-      ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds."}
-      linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in.}
-      queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue."}
-      queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5)."}
-      offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60.}
-      ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120.}
-      mail_offers: {type: boolean, default: false, description: "licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600."}
+      linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in.,
+        label: Seconds for which a returned seat stays with its user}
     example:
       name: design
       contract: acme-2026

@@ -18,32 +18,44 @@ schemas:
   Settings:
     required: [request_ttl_seconds, request_limit, request_bytes, usage_hours, usage_limit, warn_percent, alarm_percent]
     properties:
-      request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
-      request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
-      request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
-      usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
-      usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
-      warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning."}
-      alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.}
-      operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them."}
-      offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7).}
-      retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "After how many days history is deleted; 36500 is never (rule R3)."}
-      pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "After how many days reports show pseudonyms; 0 is always (rule R5)."}
+      operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.",
+        flag: "address for notices that concern no contract, such as a lost node; empty: nobody", label: Address for warnings about servers}
+      warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning.",
+        flag: the cluster sends a notice when this share of an area or pool is in use, label: First warning at this percentage of use}
+      alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.,
+        flag: the cluster sends a second notice at this share, label: Second warning at this percentage of use}
+      offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7).,
+        flag: how long an application with accounts works without the cluster, label: Hours for which applications work offline}
+      usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.,
+        flag: how many hours of usage the cluster keeps, label: Hours for which usage is kept}
+      retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "After how many days history is deleted; 36500 is never (rule R3).",
+        flag: all nodes delete history after so many days; 36500 is never, label: Days after which history is deleted, hint: "36500 is never. What is older is deleted at once, for good."}
+      pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "After how many days reports show pseudonyms; 0 is always (rule R5).",
+        flag: "reports show pseudonyms after so many days; 0 is always, 36500 is never", label: Days after which reports show pseudonyms, hint: Empty or 0 is always; 36500 is never.}
+      usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change.",
+        flag: the most rows of usage that the cluster keeps, label: Most rows of usage}
+      request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).,
+        flag: how long the cluster remembers the outcome of a request, label: Seconds for which requests are remembered}
+      request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).,
+        flag: the most outcomes that the cluster remembers, label: Most requests that are remembered}
+      request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).,
+        flag: the most bytes of outcomes that the cluster remembers, label: Most bytes of remembered requests}
     example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
 
   SettingsChange:
+    noun: true
     description: Settings that you leave out stay as they are.
     minProperties: 1
     properties:
-      request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, pointer: true}
-      request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, pointer: true}
-      request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, pointer: true}
-      usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, pointer: true}
-      usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, pointer: true}
-      warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, pointer: true}
-      alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, pointer: true}
-      operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices.", pointer: true}
-      offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, pointer: true}
-      retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, pointer: true}
-      pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, pointer: true}
+      operator_address: {like: Settings, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices.", pointer: true}
+      warn_percent: {like: Settings, pointer: true}
+      alarm_percent: {like: Settings, pointer: true}
+      offline_hours: {like: Settings, pointer: true}
+      usage_hours: {like: Settings, pointer: true}
+      retention_days: {like: Settings, pointer: true}
+      pseudonym_days: {like: Settings, x-omitempty: true, pointer: true}
+      usage_limit: {like: Settings, pointer: true}
+      request_ttl_seconds: {like: Settings, pointer: true}
+      request_limit: {like: Settings, pointer: true}
+      request_bytes: {like: Settings, pointer: true}
     example: {request_ttl_seconds: 7200}

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/transport"
 )
 
@@ -45,7 +46,7 @@ func (s *session) access() (role fsm.Role, x fsm.Scope, err error) {
 	}
 	slices.Sort(x.Pools)
 	if s.IsSet("instance") {
-		if x.Instance, err = whole(s.String("instance"), 1, maxExact); err != nil {
+		if x.Instance, err = noun.Whole(s.String("instance"), 1, noun.MaxExact); err != nil {
 			return "", x, s.usagef("--instance: %v", err)
 		}
 	}

@@ -43,7 +43,7 @@ func accountSync(s *session) error {
 	}
 	missing := uint64(0)
 	if s.IsSet("block-missing") {
-		if missing, err = whole(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
+		if missing, err = noun.Whole(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
 			return s.usagef("--block-missing: %v", err)
 		}
 	}

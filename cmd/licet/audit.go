@@ -75,7 +75,7 @@ func (s *session) auditPage() (page client.AuditPage, err error) {
 		if flag == "after" {
 			least = 0
 		}
-		n, err := whole(s.String(flag), least, maxExact)
+		n, err := noun.Whole(s.String(flag), least, noun.MaxExact)
 		if err != nil {
 			return page, s.usagef("--%s: %v", flag, err)
 		}
@@ -130,7 +130,7 @@ func showAuditList(p *page, x apiv1.AuditList) {
 
 func auditShow(s *session) error {
 	a, err := read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditRow], error) {
-		if seq, err := whole(s.args[0], 1, maxExact); err == nil {
+		if seq, err := noun.Whole(s.args[0], 1, noun.MaxExact); err == nil {
 			return c.AuditRow(s.context(), seq, o...)
 		}
 		if err := client.CheckRequestID(s.args[0]); err != nil {

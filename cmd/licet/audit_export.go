@@ -136,7 +136,7 @@ func (e *export) tell(s *session) {
 func (s *session) newExport() (e *export, after uint64, err error) {
 	e = new(export)
 	if s.IsSet("after") {
-		if after, err = whole(s.String("after"), 0, maxExact-1); err != nil {
+		if after, err = noun.Whole(s.String("after"), 0, noun.MaxExact-1); err != nil {
 			return nil, 0, s.usagef("--after: %v", err)
 		}
 		e.lines.Next = after + 1

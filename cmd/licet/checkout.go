@@ -71,7 +71,7 @@ func (s *session) ask() (ask apiv1.Checkout, err error) {
 	for flag, most := range numbers {
 		numbers[flag] = 0
 		if s.IsSet(flag) {
-			if numbers[flag], err = whole(s.String(flag), 1, most); err != nil {
+			if numbers[flag], err = noun.Whole(s.String(flag), 1, most); err != nil {
 				return ask, s.usagef("--%s: %v", flag, err)
 			}
 		}

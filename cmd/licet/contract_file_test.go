@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -18,7 +19,7 @@ func TestContractFaults(t *testing.T) {
 		{"no YAML", contractYAML, "id: [x", "c.yaml:1: not YAML: "},
 		{"bytes", contractYAML, "id: \xff", "c.yaml: the file is not UTF-8 text; save it as UTF-8"},
 		{"two documents", "id: themis", "id: a\n---\nid: themis", "there are 2 documents"},
-		{"an unknown field", "revision: 2", "revison: 2", "c.yaml:2: revison: there is no such field\nc.yaml: revision: it must be at least 1"},
+		{"an unknown field", "revision: 2", "revison: 2", "c.yaml:2: revison: there is no such field\nc.yaml: revision: it is missing"},
 		{"a field twice", "revision: 2", "revision: 2\nrevision: 3", "c.yaml:3: revision: it is given twice, first in line 2"},
 		{"an area twice", "{primary: 30}", "{primary: 30, primary: 3}", "c.yaml:8: users.primary: it is given twice, first in line 8"},
 		{"a text for a number", "revision: 2", "revision: two", "c.yaml:2: revision: a text instead of a whole number"},
@@ -32,7 +33,7 @@ func TestContractFaults(t *testing.T) {
 		{"a comma between braces", "{primary: 30}", "{primary: 1,000}", "c.yaml:8: users: a number stands there with a comma, 1,000; write it without"},
 		{"a tab", "  editor:", "\teditor:", "c.yaml:10: not YAML: the line is indented with a tab; use spaces"},
 		{"a number beyond all", "primary: 30", "primary: 99999999999999999999", "c.yaml:8: users.primary: "},
-		{"grace beyond 32 bits", "grace_days: 14", "grace_days: 4294967297", "c.yaml:7: grace_days: 4294967295 is more than 3650"},
+		{"grace beyond 32 bits", "grace_days: 14", "grace_days: 4294967297", "c.yaml:7: grace_days: 4294967297 is too great"},
 		{"no customer", "customer: ACME SARL\n", "", "c.yaml: customer: it is missing"},
 		{"an empty customer", "customer: ACME SARL", "customer:", "c.yaml:3: customer: nothing instead of a text"},
 		{"a list for a text", "customer: ACME SARL", "customer: [ACME]", "c.yaml:3: customer: a list instead of a text"},
@@ -109,7 +110,7 @@ func TestLargestContract(t *testing.T) {
 		fmt.Fprintf(&text, "  product-%055d: {model: floating, quantity: 10, overdraft: 1}\n", i)
 	}
 	c, _, err := parseContract("c.yaml", []byte(text.String()))
-	if err != nil || text.Len() > maxContractFile || len(c.Products) != signed.MaxProducts || len(c.Users) != signed.MaxAreas {
+	if err != nil || text.Len() > yamlfile.MaxBytes || len(c.Products) != signed.MaxProducts || len(c.Users) != signed.MaxAreas {
 		t.Errorf("%d bytes: %v", text.Len(), err)
 	}
 }

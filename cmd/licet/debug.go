@@ -116,7 +116,7 @@ func debugData(s *session) error {
 	last := uint64(10)
 	if s.IsSet("last") {
 		var err error
-		if last, err = whole(s.String("last"), 0, 1000); err != nil {
+		if last, err = noun.Whole(s.String("last"), 0, 1000); err != nil {
 			return s.usagef("--last: %v", err)
 		}
 	}

@@ -26,7 +26,7 @@ func noticeDeliveries(s *session) error {
 	}
 	if s.IsSet("notice") {
 		var err error
-		if wanted.Notice, err = whole(s.String("notice"), 1, maxExact); err != nil {
+		if wanted.Notice, err = noun.Whole(s.String("notice"), 1, noun.MaxExact); err != nil {
 			return s.usagef("--notice: %v", err)
 		}
 	}
@@ -51,7 +51,7 @@ func noticeResend(s *session) error {
 		if dead {
 			break
 		}
-		id, err := whole(text, 1, maxExact)
+		id, err := noun.Whole(text, 1, noun.MaxExact)
 		if err != nil {
 			return s.usagef("DELIVERY: %v; dead stands alone, for all that were given up", err)
 		}

@@ -43,7 +43,7 @@ func showEvents(s *session) error {
 		if !s.IsSet(x.flag) {
 			continue
 		}
-		n, err := whole(s.String(x.flag), x.least, maxExact)
+		n, err := noun.Whole(s.String(x.flag), x.least, noun.MaxExact)
 		if err != nil {
 			return s.usagef("--%s: %v", x.flag, err)
 		}

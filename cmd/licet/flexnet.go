@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -105,8 +106,8 @@ func (f *flexnet) pool(name string, base *apiv1.PoolDefinition) ([]byte, error) 
 		return nil, err
 	}
 	text := f.write(name, meant)
-	read, err := parsePool("the pool's file", text)
-	if err != nil || len(text) > maxContractFile {
+	read, err := poolFile.Read("the pool's file", text)
+	if err != nil || len(text) > yamlfile.MaxBytes {
 		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}
 	if !reflect.DeepEqual(read, meant) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 )
 
 // flexnet is one reading of a FlexNet options file.
@@ -164,7 +165,7 @@ func (f *flexnet) takeShare(l flexnetLine) {
 	if limits {
 		least = 0
 	}
-	seats, err := whole(l.words[1], least, signed.MaxQuantity)
+	seats, err := noun.Whole(l.words[1], least, signed.MaxQuantity)
 	if err != nil {
 		f.fault(l.number, "%v", err)
 		return
@@ -207,7 +208,7 @@ func (f *flexnet) takeTimeout(l flexnetLine) {
 
 // takeNumber takes what is one number of a feature. The last one holds.
 func (f *flexnet) takeNumber(l flexnetLine) {
-	n, err := whole(l.words[2], 0, signed.MaxQuantity)
+	n, err := noun.Whole(l.words[2], 0, signed.MaxQuantity)
 	if err != nil {
 		f.fault(l.number, "%v", err)
 		return
@@ -221,4 +222,10 @@ func (f *flexnet) takeNumber(l flexnetLine) {
 		f.fault(number.line, "line %d sets the same option again, and that value counts", l.number)
 	}
 	*number = flexnetNumber{n, l.number}
+}
+
+// fileFault is a line that has no equivalent, and why.
+type fileFault struct {
+	line int
+	text string
 }

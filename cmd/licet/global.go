@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/text"
 )
 
@@ -179,7 +180,7 @@ func (s *session) readOptions() ([]client.ReadOption, error) {
 		options = append(options, client.Stale())
 	}
 	if s.IsSet("min-index") {
-		n, err := whole(s.String("min-index"), 0, maxExact)
+		n, err := noun.Whole(s.String("min-index"), 0, noun.MaxExact)
 		if err != nil {
 			return nil, s.usagef("--min-index: %v", err)
 		}

@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -21,21 +21,19 @@ func instanceCommand(streams Streams) *cli.Command {
 	allocate := func() cli.Flag {
 		return &cli.StringSliceFlag{Name: "allocate", Usage: "`AREA=NUMBER` of accounts; repeat the flag, or separate areas with commas"}
 	}
-	site := func() cli.Flag {
-		return &cli.StringFlag{Name: "site", Usage: "`SITE` whose site-operators may change it; an empty SITE removes it"}
-	}
-	note := func() cli.Flag {
-		return &cli.StringFlag{Name: "note", Usage: "one line of `TEXT` for people; an empty TEXT removes it"}
-	}
 	return group("instance", "installations that use a contract",
-		verb{name: "create", usage: "create an instance and its license key", args: []string{"CONTRACT", "NAME"}, flags: writeFlags(allocate(), site(), note(), out()), run: instanceCreate}.command(streams),
+		verb{
+			name: "create", usage: "create an instance and its license key", args: []string{"CONTRACT", "NAME"}, run: instanceCreate,
+			flags: writeFlags(fieldFlags(noun.InstanceCreationFields, allocate(), out())...),
+		}.command(streams),
 		verb{
 			name: "list", usage: "list the instances", run: instanceList,
 			flags: viewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
 		}.command(streams),
 		verb{name: "show", usage: "show an instance", args: []string{"SERIAL"}, flags: viewFlags(), run: instanceShow}.command(streams),
 		verb{
-			name: "resize", usage: "change an instance's allocation, site or note", args: []string{"SERIAL"}, flags: writeFlags(allocate(), site(), note(), out()), run: instanceResize,
+			name: "resize", usage: "change an instance's allocation, site or note", args: []string{"SERIAL"}, run: instanceResize,
+			flags: writeFlags(fieldFlags(noun.InstanceChangeFields, allocate(), out())...),
 			about: "Areas that you do not name stay as they are. You can always reduce an area.\n" +
 				"A new allocation makes a new license key, and the old key becomes stale.",
 		}.command(streams),
@@ -64,32 +62,11 @@ func activateVerb() verb {
 }
 
 func (s *session) serial() (uint64, error) {
-	n, err := whole(s.args[0], 1, maxExact)
+	n, err := noun.Whole(s.args[0], 1, noun.MaxExact)
 	if err != nil {
 		return 0, s.usagef("SERIAL: %v", err)
 	}
 	return n, nil
-}
-
-// checkLabels refuses a --site or --note that is none.
-func (s *session) checkLabels() error {
-	err := fsm.CheckNote("--note", s.String("note"))
-	if site := s.String("site"); err == nil && site != "" {
-		err = signed.CheckName("--site", site)
-	}
-	if err != nil {
-		return s.usagef("%v", err)
-	}
-	return nil
-}
-
-// changed is the text of a flag, nil if it is not set.
-func (s *session) changed(flag string) *string {
-	if !s.IsSet(flag) {
-		return nil
-	}
-	text := s.String(flag)
-	return &text
 }
 
 // quantities reads a flag of the form AREA=NUMBER.
@@ -107,7 +84,7 @@ func (s *session) quantities(flag string) (apiv1.Quantities, error) {
 		if err := signed.CheckName(what, area); err != nil {
 			return nil, s.usagef("--%s: %v", flag, err)
 		}
-		n, err := whole(count, 0, signed.MaxQuantity)
+		n, err := noun.Whole(count, 0, signed.MaxQuantity)
 		if err != nil {
 			return nil, s.usagef("--%s: %s: %v", flag, area, err)
 		}
@@ -129,14 +106,15 @@ func instanceCreate(s *session) error {
 		}
 	}
 	allocation, err := s.quantities("allocate")
+	wanted := apiv1.InstanceCreation{Contract: s.args[0], Name: s.args[1], Allocation: allocation}
 	if err == nil {
-		err = s.checkLabels()
+		err = s.readFields(noun.InstanceCreationFields, &wanted)
 	}
 	if err != nil {
 		return err
 	}
 	a, err := change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.CreateInstanceFor(ctx, apiv1.InstanceCreation{Contract: s.args[0], Name: s.args[1], Allocation: allocation, Site: s.String("site"), Note: s.String("note")})
+		return c.CreateInstanceFor(ctx, wanted)
 	})
 	return s.printInstance(a, err)
 }
@@ -146,11 +124,11 @@ func instanceResize(s *session) error {
 	if err != nil {
 		return err
 	}
-	wanted := apiv1.InstanceChange{Site: s.changed("site"), Note: s.changed("note")}
-	if err := s.checkLabels(); err != nil {
+	var wanted apiv1.InstanceChange
+	if err := s.readFields(noun.InstanceChangeFields, &wanted); err != nil {
 		return err
 	}
-	if wanted.Site == nil && wanted.Note == nil || s.IsSet("allocate") {
+	if reflect.ValueOf(wanted).IsZero() || s.IsSet("allocate") {
 		if wanted.Allocation, err = s.quantities("allocate"); err != nil {
 			return err
 		}

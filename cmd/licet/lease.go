@@ -68,7 +68,7 @@ func (s *session) handle() (string, error) {
 
 // id reads the number that the first argument is.
 func (s *session) id(what string) (uint64, error) {
-	n, err := whole(s.args[0], 1, maxExact)
+	n, err := noun.Whole(s.args[0], 1, noun.MaxExact)
 	if err != nil {
 		return 0, s.usagef("%s: %v", what, err)
 	}
@@ -128,7 +128,7 @@ func leaseRenew(s *session) error {
 	}
 	ttl := uint64(0)
 	if s.IsSet("ttl") {
-		if ttl, err = whole(s.String("ttl"), 1, 30*24*3600); err != nil {
+		if ttl, err = noun.Whole(s.String("ttl"), 1, 30*24*3600); err != nil {
 			return s.usagef("--ttl: %v", err)
 		}
 	}

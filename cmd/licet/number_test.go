@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/licet/licet/noun"
 )
 
 func TestWhole(t *testing.T) {
@@ -11,12 +13,12 @@ func TestWhole(t *testing.T) {
 		"0": 0, "7": 7, "1000": 1000, "1,000": 1000, "1.000": 1000, "1 000": 1000, "1'000": 1000, "1’000": 1000, "1\u00a0000": 1000, "1\u202f000": 1000,
 		"12,345": 12345, "1,000,000": 1000000, "1.000.000": 1000000,
 	} {
-		if n, err := whole(typed, 0, maxExact); err != nil || n != want {
+		if n, err := noun.Whole(typed, 0, noun.MaxExact); err != nil || n != want {
 			t.Errorf("%q: %d, %v", typed, n, err)
 		}
 	}
 	for _, typed := range []string{"", "-1", "+1", "01", "1.5", "1,00", "1000,000", "0,500", "1,000.000", "1,000.5", ",000", "1,,000", "1, 000", "1e3", "١٠٠"} {
-		if n, err := whole(typed, 0, maxExact); err == nil || !strings.Contains(err.Error(), typed) {
+		if n, err := noun.Whole(typed, 0, noun.MaxExact); err == nil || !strings.Contains(err.Error(), typed) {
 			t.Errorf("%q: %d, %v", typed, n, err)
 		}
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	_ "embed"
 	"maps"
 	"slices"
 	"strings"
@@ -12,9 +13,18 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
+
+// poolExample is what `licet pool example` prints.
+//
+//go:embed pool.yaml
+var poolExample string
+
+// poolFile is the file of a pool.
+var poolFile = yamlfile.Format[apiv1.PoolDefinition]{What: "a pool", Fields: noun.PoolDefinitionFields}
 
 func poolCommand(streams Streams) *cli.Command {
 	return group("pool", "pools of seats",
@@ -55,18 +65,8 @@ func poolCommand(streams Streams) *cli.Command {
 }
 
 func poolFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
-		&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
-		&cli.StringFlag{Name: "size", Usage: "`N` seats at a time"},
-		&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=CAP]` that the pool serves; repeat the flag, or separate products with commas. Replaces all products"},
-		&cli.StringFlag{Name: "queue-limit", Usage: "at most `N` may wait in the queue"},
-		&cli.StringFlag{Name: "queue-limit-each", Usage: "at most `N` requests of one user may wait"},
-		&cli.StringFlag{Name: "valid-until", Usage: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"},
-		&cli.StringFlag{Name: "site", Usage: "`SITE` whose site-operators may change it; an empty SITE removes it"},
-		&cli.StringFlag{Name: "note", Usage: "one line of `TEXT` for people; an empty TEXT removes it"},
-		&cli.BoolFlag{Name: "shared", Usage: "reserve no seats, but use those that the contract's other pools leave"},
-	}
+	return fieldFlags(noun.PoolDefinitionFields,
+		&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=CAP]` that the pool serves; repeat the flag, or separate products with commas. Replaces all products"})
 }
 
 // poolName is the pool that the first argument names.
@@ -85,74 +85,28 @@ func (s *session) filePool() (*apiv1.PoolDefinition, error) {
 	if s.args[0] == "" {
 		return nil, s.usagef("FILE is missing")
 	}
-	text, err := s.readFile("FILE", s.args[0], maxContractFile)
+	text, err := s.readFile("FILE", s.args[0], yamlfile.MaxBytes)
 	if err != nil {
 		return nil, err
 	}
-	d, err := parsePool(s.args[0], text)
+	// What a flag replaces may be anything in the file.
+	format := poolFile
+	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool {
+		return s.IsSet(flagOf(&f)) || f.Name == "products" && s.IsSet("product")
+	})
+	d, err := format.Read(s.args[0], text)
 	if err != nil {
 		return nil, usagef("`licet pool example` prints a pool's file.", "%v", err)
 	}
 	return d, nil
 }
 
-// flagQueue puts what flags say of the queue into a definition.
-func (s *session) flagQueue(d *apiv1.PoolDefinition) error {
-	for flag, field := range map[string]*uint32{"queue-limit": &d.QueueLimit, "queue-limit-each": &d.QueueLimitEach} {
-		if !s.IsSet(flag) {
-			continue
-		}
-		limit, err := whole(s.String(flag), 0, 10_000)
-		if err != nil {
-			return s.usagef("--%s: %v", flag, err)
-		}
-		*field = uint32(limit) //nolint:gosec // G115: it was held to its bounds when it was read
-	}
-	return nil
-}
-
 // flagPool puts what flags say into a definition.
 func (s *session) flagPool(d *apiv1.PoolDefinition) error {
-	for flag, field := range map[string]*string{"name": &d.Name, "contract": &d.Contract} {
-		if !s.IsSet(flag) {
-			continue
-		}
-		if *field = s.String(flag); signed.CheckName("--"+flag, *field) != nil {
-			return s.usagef("%v", signed.CheckName("--"+flag, *field))
-		}
-	}
-	var err error
-	if s.IsSet("size") {
-		if d.Size, err = whole(s.String("size"), 1, signed.MaxQuantity); err != nil {
-			return s.usagef("--size: %v", err)
-		}
-	}
-	if err := s.flagQueue(d); err != nil {
+	if err := s.readFields(noun.PoolDefinitionFields, d); err != nil || !s.IsSet("product") {
 		return err
 	}
-	if err := s.checkLabels(); err != nil {
-		return err
-	}
-	if s.IsSet("site") {
-		d.Site = s.String("site")
-	}
-	if s.IsSet("note") {
-		d.Note = s.String("note")
-	}
-	if s.IsSet("shared") {
-		d.Shared = s.Bool("shared")
-	}
-	if s.IsSet("valid-until") {
-		until, err := s.timeOf("valid-until", true)
-		if err != nil {
-			return err
-		}
-		d.ValidUntil = &until
-	}
-	if s.IsSet("product") {
-		return s.flagProducts(d)
-	}
-	return nil
+	return s.flagProducts(d)
 }
 
 func (s *session) flagProducts(d *apiv1.PoolDefinition) error {
@@ -165,10 +119,10 @@ func (s *session) flagProducts(d *apiv1.PoolDefinition) error {
 		}
 		if capped {
 			if one, rest, two := strings.Cut(most, ","); two {
-				return s.usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product", name, most, ungrouped(most), one, rest)
+				return s.usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product", name, most, noun.Ungrouped(most), one, rest)
 			}
 			var err error
-			if x.Cap, err = whole(most, 0, signed.MaxQuantity); err != nil {
+			if x.Cap, err = noun.Whole(most, 0, signed.MaxQuantity); err != nil {
 				return s.usagef("--product: %s: %v", name, err)
 			}
 		}
@@ -178,22 +132,6 @@ func (s *session) flagProducts(d *apiv1.PoolDefinition) error {
 		d.Products[name] = x
 	}
 	return nil
-}
-
-// timeOf reads a flag that is a time; a plain date that ends something means the end of the day.
-func (s *session) timeOf(flag string, end bool) (time.Time, error) {
-	text := s.String(flag)
-	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		if end {
-			day = day.AddDate(0, 0, 1)
-		}
-		return day, nil
-	}
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return at, s.usagef("--%s: %.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", flag, text)
-	}
-	return at.UTC(), nil
 }
 
 func poolCreate(s *session) error {
@@ -226,7 +164,7 @@ func poolChange(s *session) error {
 	}
 	revision := uint64(0)
 	if s.IsSet("if-revision") {
-		if revision, err = whole(s.String("if-revision"), 1, maxExact); err != nil {
+		if revision, err = noun.Whole(s.String("if-revision"), 1, noun.MaxExact); err != nil {
 			return s.usagef("--if-revision: %v", err)
 		}
 	}

@@ -48,7 +48,7 @@ func projectConvert(s *session) error {
 	if err := signed.CheckName("PRODUCT", s.args[2]); err != nil {
 		return s.usagef("%v", err)
 	}
-	lease, err := whole(s.String("lease"), 1, maxExact)
+	lease, err := noun.Whole(s.String("lease"), 1, noun.MaxExact)
 	if err != nil {
 		return s.usagef("--lease: %v", err)
 	}

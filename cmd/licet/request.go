@@ -46,7 +46,7 @@ func requestOpen(s *session) error {
 	case err != nil:
 		return s.usagef("%v", err)
 	}
-	seats, err := whole(s.String("seats"), 1, signed.MaxQuantity)
+	seats, err := noun.Whole(s.String("seats"), 1, signed.MaxQuantity)
 	if err != nil {
 		return s.usagef("--seats: %v", err)
 	}
@@ -63,7 +63,7 @@ func requestOpen(s *session) error {
 
 // requestID reads the number of a request.
 func (s *session) requestID() (uint64, error) {
-	n, err := whole(s.args[0], 1, maxExact)
+	n, err := noun.Whole(s.args[0], 1, noun.MaxExact)
 	if err != nil {
 		return 0, s.usagef("REQUEST: %v", err)
 	}

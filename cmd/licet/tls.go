@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/noun"
 	"github.com/licet/licet/transport"
 )
 
@@ -205,7 +206,7 @@ func (s *session) validity() (transport.Validity, error) {
 	days := uint64(825)
 	if s.IsSet("days") {
 		var err error
-		if days, err = whole(s.String("days"), 1, 36500); err != nil {
+		if days, err = noun.Whole(s.String("days"), 1, 36500); err != nil {
 			return transport.Validity{}, s.usagef("--days: %v", err)
 		}
 	}

@@ -228,7 +228,7 @@ func (s *session) tokenNumber() (uint64, error) {
 	if strings.HasPrefix(s.args[0], "licet_") {
 		return 0, s.usagef("TOKEN must be the number of a token, not the token itself. Other users of this machine can see it now: revoke it")
 	}
-	n, err := whole(s.args[0], 1, maxExact)
+	n, err := noun.Whole(s.args[0], 1, noun.MaxExact)
 	if err != nil {
 		return 0, s.usagef("TOKEN: %v", err)
 	}
@@ -245,7 +245,7 @@ func tokenLimit(s *session) error {
 	var limits apiv1.TokenLimits
 	for flag, limit := range map[string]**uint64{"max-leases": &limits.MaxLeases, "max-tickets": &limits.MaxTickets} {
 		if s.IsSet(flag) {
-			n, err := whole(s.String(flag), 0, fsm.MaxTokenLimit)
+			n, err := noun.Whole(s.String(flag), 0, fsm.MaxTokenLimit)
 			if err != nil {
 				return s.usagef("--%s: %v", flag, err)
 			}

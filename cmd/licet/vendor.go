@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -141,7 +142,7 @@ func vendorSign(s *session) error {
 	if s.String("key") == "" {
 		return s.usagef("--key is missing")
 	}
-	text, err := s.readFile("CONTRACT.yaml", s.args[0], maxContractFile)
+	text, err := s.readFile("CONTRACT.yaml", s.args[0], yamlfile.MaxBytes)
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/goccy/go-yaml/ast"
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -62,34 +62,13 @@ const limitsHelp = `A reseller's key can have limits. It then signs contracts wi
 
 // limitsOf reads what an added key can sign.
 func (s *session) limitsOf(name string) (*signed.Limits, error) {
-	text, err := s.readFile("--limits", name, maxContractFile)
+	text, err := s.readFile("--limits", name, yamlfile.MaxBytes)
 	if err != nil {
 		return nil, err
 	}
-	f, l := newStrictFile(name, "limits"), new(signed.Limits)
-	quantities := func(path string, value ast.Node) map[string]uint64 {
-		q := map[string]uint64{}
-		f.mapping(path, value, func(path, name string, value ast.Node) { q[name] = f.number(path, value) })
-		return q
-	}
-	if root := f.parse(text); root != nil {
-		f.fields(root, "", func(path, _ string, value ast.Node) {
-			switch path {
-			case "customers":
-				l.Customers = f.texts(path, value)
-			case "users":
-				l.Users = quantities(path, value)
-			case "products":
-				l.Products = quantities(path, value)
-			case "until":
-				l.Until = f.time(path, value, true)
-			default:
-				f.fault(f.lines[path], "%.80s: there is no such field; limits have customers, users, products, until", path)
-			}
-		})
-	}
-	if len(f.faults) > 0 {
-		return nil, &failure{code: exitUsage, word: "usage", detail: f.error().Error(), next: "Correct the limits; `licet help vendor endorse` shows their form."}
+	l, err := yamlfile.Format[signed.Limits]{What: "a key"}.Read(name, text)
+	if err != nil {
+		return nil, &failure{code: exitUsage, word: "usage", detail: err.Error(), next: "Correct the limits; `licet help vendor endorse` shows their form."}
 	}
 	return l, nil
 }

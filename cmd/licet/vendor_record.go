@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -225,7 +226,7 @@ func (s *session) readRecord(dir string) (map[string]recorded, error) {
 	}
 	record := map[string]recorded{}
 	for _, name := range names {
-		text, err := s.readFile("--dir", name, maxContractFile)
+		text, err := s.readFile("--dir", name, yamlfile.MaxBytes)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
 )
 
 // verb is a command that does something, with a fixed number of arguments.
@@ -58,7 +59,7 @@ func (v verb) check(s *session) error {
 	}
 	if !open && len(s.args) > len(v.args) {
 		extra := s.args[len(v.args)]
-		if len(extra) == 3 && isDigits(extra) {
+		if len(extra) == 3 && noun.IsDigits(extra) {
 			return s.usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}
 		return s.usagef("%.60q is one argument too many", extra)

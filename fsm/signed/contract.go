@@ -42,11 +42,11 @@ type Contract struct {
 	// Email is the address of the one responsible person.
 	Email string `json:"email"`
 	// Start is when the contract begins, UTC, whole seconds.
-	Start time.Time `json:"start"`
+	Start time.Time `json:"start" yaml:"start,begins"`
 	// Expiry is when it expires, UTC, whole seconds.
-	Expiry time.Time `json:"expiry"`
+	Expiry time.Time `json:"expiry" yaml:"expiry,never"`
 	// GraceDays is how many days of 24 hours everything still works after Expiry (C5).
-	GraceDays uint32 `json:"grace_days"`
+	GraceDays uint32 `json:"grace_days" yaml:"grace_days,omitempty"`
 	// Users maps an area to the most accounts that may be active in it.
 	Users map[string]uint64 `json:"users,omitempty"`
 	// Products maps a product's name to what is granted of it.
@@ -57,11 +57,11 @@ type Contract struct {
 	// Only a full contract says what follows.
 
 	// TrialDays is for how many days of 24 hours the contract is in force once a cluster has it, up to Expiry; 0: it is no trial.
-	TrialDays uint32 `json:"-"`
+	TrialDays uint32 `json:"-" yaml:"trial_days,omitempty"`
 	// Extra are more seats of products for a time, in any order.
-	Extra []Extra `json:"-"`
+	Extra []Extra `json:"-" yaml:"extra,omitempty"`
 	// Updates maps a product to the day until which its releases are covered (C7). Of others all are.
-	Updates map[string]time.Time `json:"-"`
+	Updates map[string]time.Time `json:"-" yaml:"updates,omitempty"`
 }
 
 // Extra is more of a product for a time.
@@ -69,7 +69,7 @@ type Extra struct {
 	Product  string `json:"product"`
 	Quantity uint64 `json:"quantity"`
 	// Start and Expiry are UTC, whole seconds.
-	Start  time.Time `json:"start"`
+	Start  time.Time `json:"start" yaml:"start,begins"`
 	Expiry time.Time `json:"expiry"`
 }
 

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"go/format"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+)
+
+// nounKeys are what a property says for package noun alone. [github.com/licet/licet/noun.Field] explains them.
+var nounKeys = []string{"flag", "label", "hint", "heading", "about", "kind"}
+
+// inherit has each property that says `like` take what it leaves out from the property of its name in that schema.
+func (s *source) inherit() error {
+	for _, schema := range s.Schemas {
+		properties := as[object](get(as[object](schema.Value), "properties"))
+		for i, p := range properties {
+			own := as[object](p.Value)
+			like := take(&own, "like")
+			if like == nil {
+				continue
+			}
+			model := as[object](get(as[object](get(as[object](get(s.Schemas, like)), "properties")), p.Key))
+			if model == nil || get(model, "like") != nil {
+				return fmt.Errorf("%s.%s: the schema %s does not spell out such a property", schema.Key, p.Key, like)
+			}
+			take(&model, "pointer")
+			model = slices.DeleteFunc(model, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
+			properties[i].Value = append(model, own...)
+		}
+	}
+	return nil
+}
+
+// nouns returns the Go source that has the fields of each schema that says `noun: true`.
+func (s *source) nouns() ([]byte, error) {
+	text := "// Code generated from api/spec by `make generate`. DO NOT EDIT.\n\npackage noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
+	for _, e := range s.Schemas {
+		schema := as[object](e.Value)
+		if !as[bool](get(schema, "noun")) {
+			continue
+		}
+		text += fmt.Sprintf("\n// %[1]sFields are the fields of [apiv1.%[1]s].\nvar %[1]sFields = Fields{\n", e.Key)
+		for _, p := range as[object](get(schema, "properties")) {
+			value, err := s.value(p.Value, as[string](get(as[object](p.Value), "kind")))
+			if err != nil {
+				return nil, fmt.Errorf("%s.%s: %w", e.Key, p.Key, err)
+			}
+			text += fmt.Sprintf("{Name: %q, %s%s},\n", p.Key, value, forPeople(as[object](p.Value), slices.Contains(as[[]any](get(schema, "required")), p.Key)))
+		}
+		text += "}\n"
+	}
+	return format.Source([]byte(text))
+}
+
+func forPeople(p object, required bool) (text string) {
+	if required {
+		text = ", Required: true"
+	}
+	for _, key := range []string{"Flag", "Label", "Hint", "Heading"} {
+		if words := get(p, strings.ToLower(key)); words != nil {
+			text += fmt.Sprintf(", %s: %q", key, words)
+		}
+	}
+	if codes := as[[]any](get(p, "about")); codes != nil {
+		text += ", About: []apiv1.Code{"
+		for _, code := range codes {
+			text += fmt.Sprintf("%q, ", code)
+		}
+		text += "}"
+	}
+	return text
+}
+
+// follow goes on from a schema that only refers to another one. The name is that of the last one.
+func (s *source) follow(short any) (name string, schema object) {
+	schema = as[object](short)
+	next := cmp.Or(as[string](short), as[string](get(schema, "is")))
+	if all := as[[]any](get(schema, "allOf")); len(all) == 1 {
+		next = as[string](all[0])
+	}
+	if next == "" {
+		return "", schema
+	}
+	return next, as[object](get(s.Schemas, next))
+}
+
+// value is the kind and the limits of a schema, as Go source. A kind that is given is that of its texts.
+func (s *source) value(short any, kind string) (string, error) {
+	name, o := s.follow(short)
+	bounded := func(kind, least, most string) string {
+		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d", kind, as[uint64](get(o, least)), as[uint64](get(o, most)))
+	}
+	switch get(o, "type") {
+	case "boolean":
+		return "Kind: KindBool", nil
+	case "integer":
+		return bounded("Number", "minimum", "maximum"), nil
+	case "string":
+		return bounded(cmp.Or(kind, kindOfText(name, o)), "minLength", "maxLength"), nil
+	case "array":
+		of, err := s.value(get(o, "items"), kind)
+		return bounded("List", "minItems", "maxItems") + ", Of: &Field{" + of + "}", err
+	case "object":
+		of, err := s.value(get(o, "additionalProperties"), kind)
+		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + of + "}", err
+	}
+	if !as[bool](get(o, "noun")) {
+		return "", fmt.Errorf("its schema %s must say `noun: true`, too", name)
+	}
+	return "Kind: KindObject, Fields: " + name + "Fields", nil
+}
+
+func kindOfText(name string, o object) string {
+	switch pattern := as[string](get(o, "pattern")); {
+	case name == "Line":
+		return "Line"
+	case get(o, "format") == "date-time":
+		return "Time"
+	case strings.Contains(pattern, "@"):
+		return "Address"
+	case pattern != "":
+		return "Name"
+	}
+	return "Note"
+}
