@@ -194,7 +194,7 @@ var rules = map[string]rule{
 	},
 	"e2e/rules": {
 		ours: []string{"fsm/signed"},
-		why:  "what scripts say is read without knowing who plays them; the tests that play them may import anything",
+		why:  "arguments of scripts are read without knowing what they are played on; the tests that play them may import anything",
 	},
 	"e2e/sim": {
 		ours: nothing, others: nothing,

@@ -132,6 +132,9 @@ func TestMalformedRequests(t *testing.T) {
 		"counts, no report":    {activateBody("", false, primary(1)), "does not report"},
 		"settings out of line": {settingsBody(1, 0), "request_ttl_seconds: 1"},
 		"limit out of line":    {settingsBody(0, 10_000_001), "request_limit: 10000001"},
+		"blank after a name":   {accountBody(1, "x ", "primary"), "name: "},
+		"too many seats":       {checkoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u", Client: "h", Count: 1_000_000_001}), "count: 1000000001 is not in 1 to 1000000000"},
+		"no client":            {checkoutBody(&fsmpb.Checkout{Pool: "p", Product: "a", User: "u"}), "client: it is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := themis(t)
@@ -148,6 +151,23 @@ func TestMalformedRequests(t *testing.T) {
 				t.Errorf("r4 was another request, but this came to %v", again)
 			}
 		})
+	}
+}
+
+// The API lets none of these through, so that no script can show them.
+func TestWhatTheAPIRefusesFirst(t *testing.T) {
+	r := themis(t)
+	r.refused(InstanceNotFound, removeBody(0))
+	r.refused(LeaseNotFound, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Holder: holder(1)}}})
+	before := r.s.Digest()
+	for _, caller := range [][2]string{{"not a name", "id"}, {testActor, "not an id"}} {
+		c, err := NewCommand(caller[0], caller[1], removeBody(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if o := r.s.Step(c, removeBody(1)); o.Refusal.GetCode() != string(Invalid) || r.s.Digest() != before {
+			t.Errorf("%q came to %v, or changed the state", caller, o)
+		}
 	}
 }
 

@@ -17,66 +17,53 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-var accountWrites = writes{
-	"account": (*player).sendAccount, "import": (*player).importFile, "stage": (*player).stage, "sync": (*player).sync,
-	"sync-staged": (*player).syncStaged, "import-staged": (*player).importStaged,
-	"license-request": (*player).sendLicenseRequest, "responsible": (*player).setResponsible, "add": (*player).addReported, "forget-report": (*player).forgetReport,
-}
-
-var accountWords = words{
-	"accounts": (*player).cmdAccounts, "totals": (*player).cmdTotals, "account-state": (*player).cmdAccountState,
-	"results": (*player).cmdResults, "rejected": (*player).cmdRejected, "notices": (*player).cmdNotices, "notice": (*player).cmdNotice, "tell": (*player).cmdTell,
-	"license-request-state": (*player).cmdLicenseRequestState, "notified": (*player).cmdNotified, "login": (*player).cmdLogin,
-}
-
-func (p *player) sendAccount(ts *testscript.TestScript, args []string) send {
-	const usage = "account create INSTANCE NAME AREA [blocked] | move INSTANCE NAME AREA | rename INSTANCE NAME NEW [merge] | block|unblock|delete INSTANCE NAME"
-	rules.Need(ts, args, 3, usage)
-	serial, name := p.serialOf(ts, args[1]), args[2]
-	blocked, active := apiv1.AccountStateBlocked, apiv1.AccountStateActive
-	change := apiv1.AccountChange{}
-	switch args[0] {
-	case "create":
-		rules.Need(ts, args, 4, usage)
-		account := apiv1.AccountCreation{Name: name, Area: args[3]}
-		if len(args) > 4 {
-			account.State = &blocked
-		}
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.CreateAccount(ctx, serial, account))
-		}
-	case "delete":
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.DeleteAccount(ctx, serial, name))
-		}
-	case "move":
-		rules.Need(ts, args, 4, usage)
-		change.Area = &args[3]
-	case "rename":
-		rules.Need(ts, args, 4, usage)
-		change.Name, change.Merge = &args[3], len(args) > 4
-	case "block":
-		change.State = &blocked
-	case "unblock":
-		change.State = &active
-	default:
-		ts.Fatalf("usage: %s", usage)
+func (p *player) createAccount(ts *testscript.TestScript, args []string) send {
+	serial, account := p.serialOf(ts, args[0]), apiv1.AccountCreation{Name: args[1], Area: args[2]}
+	if len(args) > 3 {
+		account.State = new(apiv1.AccountStateBlocked)
 	}
 	return func(ctx context.Context, c *client.Client) (reply, error) {
-		return replied(c.ChangeAccount(ctx, serial, name, change))
+		return replied(c.CreateAccount(ctx, serial, account))
 	}
 }
 
-// cmdAccounts creates many, each of which must succeed: accounts INSTANCE AREA PREFIX FIRST LAST.
+func (p *player) deleteAccount(ts *testscript.TestScript, args []string) send {
+	serial := p.serialOf(ts, args[0])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.DeleteAccount(ctx, serial, args[1]))
+	}
+}
+
+func (p *player) blockAccount(ts *testscript.TestScript, args []string) send {
+	return p.changeAccount(ts, args, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)})
+}
+
+func (p *player) unblockAccount(ts *testscript.TestScript, args []string) send {
+	return p.changeAccount(ts, args, apiv1.AccountChange{State: new(apiv1.AccountStateActive)})
+}
+
+func (p *player) moveAccount(ts *testscript.TestScript, args []string) send {
+	return p.changeAccount(ts, args, apiv1.AccountChange{Area: &args[2]})
+}
+
+func (p *player) renameAccount(ts *testscript.TestScript, args []string) send {
+	return p.changeAccount(ts, args, apiv1.AccountChange{Name: &args[2], Merge: len(args) > 3})
+}
+
+func (p *player) changeAccount(ts *testscript.TestScript, args []string, change apiv1.AccountChange) send {
+	serial := p.serialOf(ts, args[0])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.ChangeAccount(ctx, serial, args[1], change))
+	}
+}
+
 func (p *player) cmdAccounts(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 5, "accounts INSTANCE AREA PREFIX FIRST LAST")
 	for n := rules.Number(ts, args[3]); n <= rules.Number(ts, args[4]); n++ {
-		p.write(ts, false, p.sendAccount(ts, []string{"create", args[0], fmt.Sprint(args[2], n), args[1]}))
+		p.write(ts, false, p.createAccount(ts, []string{args[0], fmt.Sprint(args[2], n), args[1]}))
 	}
 }
 
 func (p *player) importFile(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 2, "import INSTANCE FILE")
 	serial, file := p.serialOf(ts, args[0]), []byte(ts.ReadFile(args[1]))
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.ImportAccounts(ctx, serial, file))
@@ -84,7 +71,6 @@ func (p *player) importFile(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) stage(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 4, "stage INSTANCE STAGING PART FILE")
 	serial, part := p.serialOf(ts, args[0]), int(rules.Number(ts, args[2]))
 	var list []apiv1.StagedAccount
 	for _, row := range rules.Rows(ts, args[3]) {
@@ -102,7 +88,6 @@ func (p *player) stage(ts *testscript.TestScript, args []string) send {
 
 // staged names what INSTANCE STAGING PARTS FILE... says was staged.
 func (p *player) staged(ts *testscript.TestScript, args []string) (serial uint64, list apiv1.StagedList) {
-	rules.Need(ts, args, 4, "sync-staged|import-staged INSTANCE STAGING PARTS FILE...")
 	var rows []*fsmpb.ListedAccount
 	for _, file := range args[3:] {
 		for _, row := range rules.Rows(ts, file) {
@@ -115,7 +100,6 @@ func (p *player) staged(ts *testscript.TestScript, args []string) (serial uint64
 
 // sync lists accounts in one area, first to last: u1..u12 stands for twelve.
 func (p *player) sync(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 3, "sync INSTANCE AREA [missing=N] NAME...")
 	serial, list := p.serialOf(ts, args[0]), []apiv1.ListedAccount{}
 	most, names := rules.Missing(ts, args[2:])
 	for _, name := range names {
@@ -141,17 +125,18 @@ func (p *player) importStaged(ts *testscript.TestScript, args []string) send {
 	}
 }
 
-func (p *player) sendLicenseRequest(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 2, "license-request open CONTRACT AREA=N [from=AREA] | reject|withdraw ID")
-	if args[0] != "open" {
-		id := rules.Number(ts, args[1])
-		closing := apiv1.LicenseRequestClosing{As: map[string]string{"reject": "rejected", "withdraw": "withdrawn"}[args[0]]}
+func closeLicenseRequest(as string) writer {
+	return func(_ *player, ts *testscript.TestScript, args []string) send {
+		id := rules.Number(ts, args[0])
 		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.CloseRequest(ctx, id, closing))
+			return replied(c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: as}))
 		}
 	}
-	opening := apiv1.LicenseRequestOpening{Contract: args[1]}
-	for name, value := range rules.Pairs(ts, args[2:]) {
+}
+
+func (p *player) openLicenseRequest(ts *testscript.TestScript, args []string) send {
+	opening := apiv1.LicenseRequestOpening{Contract: args[0]}
+	for name, value := range rules.Pairs(ts, args[1:]) {
 		if name == "from" {
 			opening.From = value
 			continue
@@ -164,7 +149,6 @@ func (p *player) sendLicenseRequest(ts *testscript.TestScript, args []string) se
 }
 
 func (p *player) setResponsible(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 2, "responsible CONTRACT ADDRESS|-")
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		if args[1] == "-" {
 			return replied(c.ResetResponsible(ctx, args[0]))
@@ -173,9 +157,7 @@ func (p *player) setResponsible(ts *testscript.TestScript, args []string) send {
 	}
 }
 
-// cmdTotals: totals INSTANCE|contract:ID AREA=MAXIMUM/ACTIVE/BLOCKED... (A5).
 func (p *player) cmdTotals(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "totals INSTANCE|contract:ID AREA=MAXIMUM/ACTIVE/BLOCKED...")
 	var a *client.Answer[apiv1.Totals]
 	var err error
 	if id, ok := strings.CutPrefix(args[0], "contract:"); ok {
@@ -192,9 +174,7 @@ func (p *player) cmdTotals(ts *testscript.TestScript, args []string) {
 	rules.Expect(ts, "totals of "+args[0], strings.Join(got, " "), strings.Join(slices.Sorted(slices.Values(args[1:])), " "))
 }
 
-// cmdAccountState: account-state INSTANCE NAME active|admin|limit|directory|gone [AREA].
 func (p *player) cmdAccountState(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 3, "account-state INSTANCE NAME active|admin|limit|directory|gone [AREA]")
 	a, err := p.reader(ts).Account(p.ctx, p.serialOf(ts, args[0]), args[1])
 	if client.CodeOf(err) == apiv1.CodeAccountNotFound {
 		rules.Expect(ts, args[1], "gone", args[2])
@@ -220,7 +200,6 @@ func (p *player) cmdResults(ts *testscript.TestScript, args []string) {
 	rules.Expect(ts, "results", strings.Join(x.Results, " "), strings.Join(rules.Repeated(args), " "))
 }
 
-// cmdRejected: rejected LINE=CODE..., of the last import.
 func (p *player) cmdRejected(ts *testscript.TestScript, args []string) {
 	if p.last.refusal == nil {
 		ts.Fatalf("the last answer is no refusal: %+v", p.last)
@@ -240,25 +219,19 @@ func (p *player) notices(ts *testscript.TestScript, page client.NumberPage) []ap
 }
 
 func (p *player) cmdNotices(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "notices N")
 	rules.Expect(ts, "notices", uint64(len(p.notices(ts, client.NumberPage{Limit: 1000}))), rules.Number(ts, args[0]))
 }
 
-// cmdTell waits until the leader has had people told what there is to tell.
-func (p *player) cmdTell(ts *testscript.TestScript, _ []string) {
-	p.serves(ts)
-	p.eventually("people are told", func() error {
-		view := p.leader().node.Status().View
-		if found := new(fsm.Search).Next(view, max(p.clock.now().UnixMilli(), view.Clock().WallMs)); found != nil || view.Unposted() {
-			return fmt.Errorf("the leader has still to tell of %v", found)
-		}
-		return nil
-	})
+// storedRows looks into the state, for what no interface tells.
+func storedRows(name string) action {
+	return func(p *player, ts *testscript.TestScript, args []string) {
+		counts := p.view(ts).Counts()
+		at := slices.IndexFunc(counts, func(c fsm.Count) bool { return c.Name == name })
+		rules.Expect(ts, name, uint64(counts[at].N), rules.Number(ts, args[0]))
+	}
 }
 
-// cmdNotice: notice ID to=ADDRESS area= active= allocation= blocked= instance= kind= contract= pool= product= used= size= percent= days= request= state=.
 func (p *player) cmdNotice(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "notice ID NAME=VALUE...")
 	id := rules.Number(ts, args[0])
 	list := p.notices(ts, client.NumberPage{After: id - 1, Limit: 1})
 	if len(list) != 1 || list[0].ID != id {
@@ -277,15 +250,12 @@ func (p *player) cmdNotice(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdNotified(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "notified CONTRACT ADDRESS")
 	a, err := p.reader(ts).Responsible(p.ctx, args[0])
 	ts.Check(err)
 	rules.Expect(ts, "responsible address", a.Value.Address, args[1])
 }
 
-// cmdLicenseRequestState: license-request-state ID STATE [REVISION].
 func (p *player) cmdLicenseRequestState(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "license-request-state ID STATE [REVISION]")
 	a, err := p.reader(ts).LicenseRequest(p.ctx, rules.Number(ts, args[0]))
 	ts.Check(err)
 	rules.Expect(ts, "request "+args[0], a.Value.State, args[1])
@@ -295,7 +265,6 @@ func (p *player) cmdLicenseRequestState(ts *testscript.TestScript, args []string
 }
 
 func (p *player) addReported(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 2, "add INSTANCE AREA")
 	serial := p.serialOf(ts, args[0])
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.AddReported(ctx, serial, args[1]))
@@ -303,7 +272,6 @@ func (p *player) addReported(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) forgetReport(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 1, "forget-report INSTANCE")
 	serial := p.serialOf(ts, args[0])
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.ForgetReport(ctx, serial))
@@ -311,7 +279,6 @@ func (p *player) forgetReport(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) cmdLogin(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 3, "login INSTANCE NAME allowed|REASON")
 	a, err := p.client(ts, "operator").LogIn(p.ctx, p.serialOf(ts, args[0]), args[1])
 	ts.Check(err)
 	rules.Expect(ts, args[1], cmp.Or(a.Value.Reason, "allowed"), args[2])

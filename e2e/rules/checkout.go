@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -16,13 +15,11 @@ type Ask struct {
 	Count                                uint64
 	TTL, Days                            uint32
 	Queue                                bool
-	// As names another handle than the seat's own; empty means that one.
-	As string
 }
 
 // Checkout reads WHO POOL PRODUCT [NAME=VALUE...]. WHO is the user, too.
 func Checkout(ts *testscript.TestScript, args []string) Ask {
-	Need(ts, args, 3, "checkout WHO POOL PRODUCT [NAME=VALUE...]")
+	need(ts, args, 3, "checkout WHO POOL PRODUCT [NAME=VALUE...]")
 	ask := Ask{Who: args[0], Pool: args[1], Product: args[2], User: args[0], Client: "host"}
 	for name, value := range Pairs(ts, args[3:]) {
 		switch name {
@@ -42,8 +39,6 @@ func Checkout(ts *testscript.TestScript, args []string) Ask {
 			ask.Days = uint32(Number(ts, value))
 		case "queue":
 			ask.Queue = value == "yes"
-		case "as":
-			ask.As = value
 		default:
 			ts.Fatalf("a checkout has no %s", name)
 		}
@@ -52,12 +47,4 @@ func Checkout(ts *testscript.TestScript, args []string) Ask {
 		ask.User += "@example.org"
 	}
 	return ask
-}
-
-// Connect reads a checkout whose project stands without a name before it.
-func Connect(ts *testscript.TestScript, args []string) Ask {
-	Need(ts, args, 4, "connect WHO POOL PRODUCT PROJECT [NAME=VALUE...]")
-	rest := slices.Clone(args)
-	rest[3] = "project=" + args[3]
-	return Checkout(ts, rest)
 }

@@ -13,7 +13,6 @@ import (
 
 // Document signs what a script spells out: contract ID revision=N area=N … [expiry=] [grace=] [signed-by=] [altered=yes].
 func Document(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
-	Need(ts, args, 2, "contract ID revision=N AREA=N ...")
 	c := &signed.Contract{
 		ID: args[0], Revision: 1, Customer: "ProMyze customer", Email: "it@example.com",
 		Start: Epoch, Expiry: Epoch.AddDate(1, 0, 0), Users: map[string]uint64{},
@@ -50,7 +49,6 @@ func KeyOf(name string, keys map[string]ed25519.PrivateKey) ed25519.PrivateKey {
 
 // Statement signs what a script says of vendor keys: vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes].
 func Statement(ts *testscript.TestScript, args []string, keys map[string]ed25519.PrivateKey) string {
-	Need(ts, args, 1, "vendor-key [adds=NAME] [revokes=NAME] [signed-by=NAME] [expiry=TIME] [altered=yes]")
 	s := &signed.Statement{Issued: Epoch, Expiry: Epoch.AddDate(0, 6, 0)}
 	signer, altered := "vendor", false
 	for name, value := range Pairs(ts, args) {
@@ -108,7 +106,7 @@ func describeContract(ts *testscript.TestScript, c *signed.Contract, name, value
 
 func addProduct(ts *testscript.TestScript, c *signed.Contract, name, value string) {
 	parts := strings.Split(value, ":")
-	Need(ts, parts, 2, "product.NAME=MODEL:QUANTITY[:OVERDRAFT]")
+	need(ts, parts, 2, "product.NAME=MODEL:QUANTITY[:OVERDRAFT]")
 	p := signed.Product{Model: signed.Model(parts[0]), Quantity: Number(ts, parts[1])}
 	if len(parts) == 3 {
 		p.Overdraft = Number(ts, parts[2])

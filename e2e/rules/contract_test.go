@@ -15,15 +15,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-var contractWrites = writes{
-	"contract": (*player).putContract, "vendor-key": (*player).changeVendorKeys, "instance": (*player).sendInstance, "activate": (*player).activate, "settings": (*player).changeSettings,
-}
-
-var contractWords = words{
-	"must-remove": (*player).cmdMustRemove, "key": (*player).cmdKey, "serial": (*player).cmdSerial, "free": (*player).cmdFree,
-	"allocated": (*player).cmdAllocated, "over": (*player).cmdOver, "state": (*player).cmdState, "product": (*player).cmdProduct,
-}
-
 func (p *player) putContract(ts *testscript.TestScript, args []string) send {
 	document := rules.Document(ts, args, p.signers())
 	return func(ctx context.Context, c *client.Client) (reply, error) {
@@ -43,45 +34,37 @@ func (p *player) changeVendorKeys(ts *testscript.TestScript, args []string) send
 	}
 }
 
-// keyState is what became of a vendor's key.
-func (p *player) keyState(ts *testscript.TestScript, name string) string {
+func (p *player) cmdVendorKeyState(ts *testscript.TestScript, args []string) {
 	a, err := p.reader(ts).VendorKeys(p.ctx)
 	ts.Check(err)
+	got := "unknown"
 	for _, k := range a.Value.VendorKeys {
-		if k.ID == signed.KeyID(rules.KeyOf(name, p.signers()).Public().(ed25519.PublicKey)) {
-			return map[bool]string{true: "revoked", false: "in-force"}[k.Revoked != nil]
+		if k.ID == signed.KeyID(rules.KeyOf(args[0], p.signers()).Public().(ed25519.PublicKey)) {
+			got = map[bool]string{true: "revoked", false: "in-force"}[k.Revoked != nil]
 		}
 	}
-	return "unknown"
+	rules.Expect(ts, "key "+args[0], got, args[1])
 }
 
-func (p *player) sendInstance(ts *testscript.TestScript, args []string) send {
-	const usage = "instance create CONTRACT NAME AREA=N... | resize NAME AREA=N... | remove NAME"
-	rules.Need(ts, args, 2, usage)
-	switch args[0] {
-	case "create":
-		rules.Need(ts, args, 3, usage)
-		areas := quantities(ts, args[3:])
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.CreateInstance(ctx, args[1], args[2], areas))
-		}
-	case "resize":
-		serial, areas := p.serialOf(ts, args[1]), quantities(ts, args[2:])
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.ResizeInstance(ctx, serial, areas))
-		}
-	case "remove":
-		serial := p.serialOf(ts, args[1])
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.RemoveInstance(ctx, serial))
-		}
+func (p *player) createInstance(ts *testscript.TestScript, args []string) send {
+	areas := rules.Quantities(ts, args[2:])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.CreateInstance(ctx, args[0], args[1], areas))
 	}
-	ts.Fatalf("usage: %s", usage)
-	return nil
 }
 
-func quantities(ts *testscript.TestScript, args []string) apiv1.Quantities {
-	return rules.Quantities(ts, args)
+func (p *player) resizeInstance(ts *testscript.TestScript, args []string) send {
+	serial, areas := p.serialOf(ts, args[0]), rules.Quantities(ts, args[1:])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.ResizeInstance(ctx, serial, areas))
+	}
+}
+
+func (p *player) removeInstance(ts *testscript.TestScript, args []string) send {
+	serial := p.serialOf(ts, args[0])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.RemoveInstance(ctx, serial))
+	}
 }
 
 // serialOf takes an instance's name, or serial:N.
@@ -108,7 +91,6 @@ func (p *player) noteInstance() {
 
 // activate presents the key in force, or the one of key=N; areas given are a report.
 func (p *player) activate(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 1, "activate NAME [key=N|forged] [AREA=N...]")
 	name, rest := args[0], args[1:]
 	var key string
 	if len(rest) > 0 && strings.HasPrefix(rest[0], "key=") {
@@ -119,7 +101,7 @@ func (p *player) activate(ts *testscript.TestScript, args []string) send {
 	}
 	var active apiv1.Quantities
 	if len(rest) > 0 {
-		active = quantities(ts, rest)
+		active = rules.Quantities(ts, rest)
 	}
 	return func(ctx context.Context, c *client.Client) (reply, error) {
 		return replied(c.Activate(ctx, key, active))
@@ -149,7 +131,7 @@ func (p *player) keyNamed(ts *testscript.TestScript, name, which string) string 
 
 // verified is the key in force, verified offline with the cluster's public keys alone.
 func (p *player) verified(ts *testscript.TestScript, name string) *signed.LicenseKey {
-	k, err := client.VerifyLicenseKey(p.keyOf(ts, name), p.publicKeys(ts), p.clock.now())
+	k, err := client.VerifyLicenseKey(p.keyOf(ts, name), p.publicKeys(ts), p.now())
 	if !errors.Is(err, client.ErrLicenseEnded) {
 		ts.Check(err)
 	}
@@ -177,7 +159,6 @@ func (p *player) changeSettings(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) cmdMustRemove(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "must-remove nothing|AREA=N...")
 	x, ok := p.last.value.(apiv1.Instance)
 	if !ok {
 		ts.Fatalf("the last answer has no instance: %+v", p.last.value)
@@ -207,7 +188,6 @@ func expectQuantities(ts *testscript.TestScript, what string, got map[string]uin
 
 // cmdKey looks into the key in force (I4).
 func (p *player) cmdKey(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "key NAME revision=N [AREA=N...] [expiry=] [grace=]")
 	x, k := p.instance(ts, args[0]), p.verified(ts, args[0])
 	rules.Expect(ts, "serial in the key", k.Serial, x.Serial)
 	rules.Expect(ts, "contract in the key", k.Contract, x.Contract)
@@ -238,12 +218,10 @@ func (p *player) contract(ts *testscript.TestScript, id string) apiv1.Contract {
 }
 
 func (p *player) cmdSerial(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "serial NAME N")
 	rules.Expect(ts, "serial of "+args[0], p.instance(ts, args[0]).Serial, rules.Number(ts, args[1]))
 }
 
 func (p *player) cmdFree(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "free CONTRACT AREA=N...")
 	areas := p.contract(ts, args[0]).Areas
 	for name, want := range rules.Quantities(ts, args[1:]) {
 		rules.Expect(ts, "free in "+name, areas[name].Free, want)
@@ -251,7 +229,6 @@ func (p *player) cmdFree(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdAllocated(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "allocated CONTRACT nothing|AREA=N...")
 	got := map[string]uint64{}
 	for name, area := range p.contract(ts, args[0]).Areas {
 		got[name] = area.Allocated
@@ -260,7 +237,6 @@ func (p *player) cmdAllocated(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdOver(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "over CONTRACT nothing|AREA=N...")
 	got := map[string]uint64{}
 	for name, area := range p.contract(ts, args[0]).Areas {
 		got[name] = area.Over
@@ -268,22 +244,16 @@ func (p *player) cmdOver(ts *testscript.TestScript, args []string) {
 	expectQuantities(ts, "over-allocated", got, args[1:])
 }
 
-func (p *player) cmdState(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 3, rules.StateUsage)
-	var got string
-	switch args[0] {
-	case "pool":
-		got = p.poolState(ts, args[1])
-	case "contract":
-		got = map[bool]string{true: "ended", false: "in-force"}[p.contract(ts, args[1]).Ended]
-	case "signer-of":
-		got = map[bool]string{true: "revoked", false: "in-force"}[p.contract(ts, args[1]).VendorKeyRevoked]
-	case "vendor-key":
-		got = p.keyState(ts, args[1])
-	default:
-		got = p.instanceState(ts, args[1])
-	}
-	rules.Expect(ts, args[1], got, args[2])
+func (p *player) cmdContractState(ts *testscript.TestScript, args []string) {
+	rules.Expect(ts, "contract "+args[0], map[bool]string{true: "ended", false: "in-force"}[p.contract(ts, args[0]).Ended], args[1])
+}
+
+func (p *player) cmdSignerState(ts *testscript.TestScript, args []string) {
+	rules.Expect(ts, "signer of "+args[0], map[bool]string{true: "revoked", false: "in-force"}[p.contract(ts, args[0]).VendorKeyRevoked], args[1])
+}
+
+func (p *player) cmdInstanceState(ts *testscript.TestScript, args []string) {
+	rules.Expect(ts, "instance "+args[0], p.instanceState(ts, args[0]), args[1])
 }
 
 func (p *player) instanceState(ts *testscript.TestScript, name string) string {
@@ -299,9 +269,7 @@ func (p *player) instanceState(ts *testscript.TestScript, name string) string {
 	return "works"
 }
 
-// cmdProduct: product CONTRACT/NAME [quantity=N] [promised=N] [used=N] [over=N] [overdrawn=N].
 func (p *player) cmdProduct(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "product CONTRACT/NAME NAME=N...")
 	contract, product, _ := strings.Cut(args[0], "/")
 	x, ok := p.contract(ts, contract).Products[product]
 	if !ok {

@@ -1,4 +1,3 @@
-// Package rules reads what the lines of the rule scripts say, which are in
-// e2e/testdata/rules; README.md there explains them. Package fsm plays them on one
-// state machine, this package's test on a cluster of three nodes.
+// Package rules reads the arguments of the rule scripts in e2e/testdata/rules. Its tests play each script twice with
+// the words of vocabulary_test.go: on one state machine, and on a cluster of three nodes.
 package rules

@@ -3,13 +3,8 @@ package rules_test
 import (
 	"bytes"
 	"context"
+	"crypto/ed25519"
 	"errors"
-	"hash/fnv"
-	"maps"
-	"math/rand/v2"
-	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,19 +15,15 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/rules"
+	"github.com/licet/licet/fsm"
 )
 
-type (
-	words map[string]func(*player, *testscript.TestScript, []string)
-	// send has a request sent, by whichever client it is given.
-	send func(context.Context, *client.Client) (reply, error)
-	// writes are the words that send a write.
-	writes map[string]func(*player, *testscript.TestScript, []string) send
-)
+// send has a request sent, by whichever client it is given.
+type send func(context.Context, *client.Client) (reply, error)
 
 // reply is what a request came to.
 type reply struct {
-	// value is one of apiv1's types, nil if the request was refused.
+	// value is one of apiv1's types or an *end, nil if the request was refused.
 	value   any
 	meta    client.Meta
 	refusal *client.Error
@@ -44,7 +35,7 @@ func replied[T any](a *client.Answer[T], err error) (reply, error) {
 	switch {
 	case err == nil:
 		return reply{value: a.Value, meta: a.Meta}, nil
-	case errors.As(err, &e) && (e.Status >= 400 && e.Status < 500 || e.Code == apiv1.CodeBadRequest):
+	case errors.As(err, &e) && (e.Status >= 400 && e.Status < 500 || e.Code == apiv1.CodeBadRequest || e.Code == apiv1.CodeSuperseded):
 		return reply{refusal: e, meta: e.Meta}, nil
 	}
 	return reply{}, err
@@ -52,13 +43,37 @@ func replied[T any](a *client.Answer[T], err error) (reply, error) {
 
 type playerKey struct{}
 
-// player plays a script on a cluster.
+// target is what a script is played on: the machine, or nodes. Words reach both through a client; the other methods
+// are what no client can do.
+type target interface {
+	client(ts *testscript.TestScript, actor string) *client.Client
+	now() time.Time
+	signingKey() ed25519.PrivateKey
+	// view has all writes that were acknowledged.
+	view(ts *testscript.TestScript) *fsm.View
+	// setClock moves the clocks, and writes nothing.
+	setClock(ts *testscript.TestScript, to time.Time)
+	// advance moves the clocks, for the last part without a leader, and has an entry written.
+	advance(ts *testscript.TestScript, to time.Time, outage time.Duration)
+	elect(ts *testscript.TestScript, term uint64, afterOutage bool)
+	restart(ts *testscript.TestScript)
+	restore(ts *testscript.TestScript, backup []byte)
+	expire(ts *testscript.TestScript, dry bool) (reply, error)
+	postNotices(ts *testscript.TestScript)
+	// verify fails the test unless all replicas have the same state.
+	verify()
+}
+
+var errStateOnly = errors.New("no client can ask this of a cluster: begin the line with [state]")
+
+// nowhere is an instance that there never is.
+const nowhere = 1 << 40
+
+// player plays a script on a target.
 type player struct {
-	*sites
-	ctx context.Context
-	// random says which node is asked; it is the same each time that the script is played.
-	random *rand.Rand
-	http   *http.Client
+	target
+	ctx   context.Context
+	words []word
 
 	actor string
 	// request is the id of the next write, if a script gives one.
@@ -66,9 +81,6 @@ type player struct {
 	dry     bool
 	// outage is how long the time that passes next has no leader.
 	outage time.Duration
-	// paused is how long there was none so far, noted the state's clock when it was last looked at.
-	paused time.Duration
-	noted  time.Time
 	last   reply
 	// backup is the one that was taken last.
 	backup bytes.Buffer
@@ -79,36 +91,31 @@ type player struct {
 	seats map[string]*seat
 	asked *seat
 
-	// audited is the last row of the audit trail that was looked at, expired what the leader has ended since the last
-	// expire, ended what the last one, or a change of a pool, told.
-	audited uint64
-	expired []*end
-	ended   *end
+	// ended is what the last write ended, if it was an expiry or the change of a pool.
+	ended *end
 }
 
-func newPlayer(t testing.TB, script string) *player {
-	name := fnv.New64a()
-	_, _ = name.Write([]byte(script))
-	text, err := os.ReadFile(filepath.Join(scripts, strings.TrimPrefix(script, "script-")+".txtar"))
-	check(t, err)
-	carrier := &http.Transport{MaxIdleConnsPerHost: 64}
-	t.Cleanup(carrier.CloseIdleConnections)
+func newPlayer(t testing.TB, on target) *player {
 	return &player{
-		sites: startSites(t, bytes.Contains(text, []byte("\ntell\n"))), ctx: t.Context(), random: rand.New(rand.NewPCG(name.Sum64(), 0)), http: &http.Client{Transport: carrier},
-		actor: "operator", noted: rules.Epoch, serials: map[string]uint64{}, keys: map[string]string{}, seats: map[string]*seat{},
+		target: on, ctx: t.Context(), words: vocabulary(),
+		actor: "operator", serials: map[string]uint64{}, keys: map[string]string{}, seats: map[string]*seat{},
 	}
 }
 
-// client asks another node each time, and those after it if that one does not answer.
-func (p *player) client(ts *testscript.TestScript, actor string) *client.Client {
-	first := p.random.IntN(len(p.list))
-	o := client.Options{Token: tokenOf(actor), Timeout: patience, Attempt: patience / 4, HTTPClient: p.http}
-	for i := range p.list {
-		o.Endpoints = append(o.Endpoints, p.list[(first+i)%len(p.list)].url())
+// play plays one line.
+func (p *player) play(ts *testscript.TestScript, neg bool, line []string) {
+	if n, ok := p.target.(*nodes); ok {
+		// So that a wait that fails shows its line.
+		n.fatalf = ts.Fatalf
 	}
-	c, err := client.New(o)
-	ts.Check(err)
-	return c
+	switch w, args := lookUp(ts, p.words, line); {
+	case w.write != nil:
+		p.write(ts, neg, w.write(p, ts, args))
+	case neg:
+		ts.Fatalf("! is for what sends a write")
+	default:
+		w.run(p, ts, args)
+	}
 }
 
 // reader is a client for reads.
@@ -144,50 +151,7 @@ func (p *player) write(ts *testscript.TestScript, neg bool, s send) {
 	p.asked = nil
 }
 
-// play returns what testscript knows as the commands.
-func play() map[string]func(*testscript.TestScript, bool, []string) {
-	cmds := map[string]func(*testscript.TestScript, bool, []string){}
-	for _, group := range []words{commonWords, timeWords, contractWords, seatWords, accountWords} {
-		for word, run := range group {
-			cmds[word] = func(ts *testscript.TestScript, neg bool, args []string) {
-				if neg {
-					ts.Fatalf("! is for what sends a write")
-				}
-				run(playerOf(ts), ts, args)
-			}
-		}
-	}
-	for word, sender := range allWrites() {
-		cmds[word] = func(ts *testscript.TestScript, neg bool, args []string) {
-			p := playerOf(ts)
-			p.write(ts, neg, sender(p, ts, args))
-		}
-	}
-	return cmds
-}
-
-func playerOf(ts *testscript.TestScript) *player {
-	p := ts.Value(playerKey{}).(*player)
-	p.fatalf = ts.Fatalf
-	return p
-}
-
-func allWrites() writes {
-	all := writes{}
-	for _, group := range []writes{contractWrites, seatWrites, accountWrites} {
-		maps.Copy(all, group)
-	}
-	return all
-}
-
-var commonWords = words{
-	"actor": (*player).cmdActor, "request": (*player).cmdRequest, "dry-run": (*player).cmdDryRun, "requests": (*player).cmdRequests,
-	"refused": (*player).cmdRefused, "says": (*player).cmdSays, "repeated": (*player).cmdRepeated, "remembered": (*player).cmdRemembered,
-	"audit": (*player).cmdAudit,
-}
-
 func (p *player) cmdActor(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "actor NAME")
 	if !slices.Contains(actors, args[0]) {
 		ts.Fatalf("the nodes have no token of %s", args[0])
 	}
@@ -195,24 +159,21 @@ func (p *player) cmdActor(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdRequest(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "request ID")
 	p.request = args[0]
 }
 
-// cmdDryRun tells instead of doing: dry-run WRITE...; a refusal is then expected by "refused".
+// cmdDryRun takes no "!": a refusal is expected by "refused" alone.
 func (p *player) cmdDryRun(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "dry-run WRITE...")
-	sender, ok := allWrites()[args[0]]
-	if !ok {
-		ts.Fatalf("%q is no write", args[0])
+	w, args := lookUp(ts, p.words, args)
+	if w.write == nil {
+		ts.Fatalf("%s is no write", w.usage)
 	}
 	p.dry = true
-	p.write(ts, false, sender(p, ts, args[1:]))
+	p.write(ts, false, w.write(p, ts, args))
 }
 
-// cmdRequests sends N harmless requests under new ids, to all nodes at once.
+// cmdRequests sends many at a time, so that a cluster puts them into few entries.
 func (p *player) cmdRequests(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "requests N")
 	rest := int(rules.Number(ts, args[0]))
 	for rest > 0 {
 		n := min(rest, 64)
@@ -238,7 +199,6 @@ func (p *player) cmdRequests(ts *testscript.TestScript, args []string) {
 var malformed = []apiv1.Code{apiv1.CodeInvalid, apiv1.CodeBadRequest}
 
 func (p *player) cmdRefused(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "refused CODE [FACT=VALUE...]")
 	e := p.last.refusal
 	if e == nil {
 		ts.Fatalf("the last answer is no refusal: %+v", p.last.value)
@@ -262,7 +222,6 @@ func (p *player) cmdSays(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdRepeated(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "repeated yes|no")
 	if p.last.meta.Repeated && p.last.meta.Attempts > 1 {
 		return // The client itself had to repeat it.
 	}
@@ -284,13 +243,11 @@ func (p *player) status(ts *testscript.TestScript) apiv1.StateSummary {
 }
 
 func (p *player) cmdRemembered(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "remembered N")
 	rules.Expect(ts, "remembered requests", p.status(ts).Requests, rules.Number(ts, args[0]))
 }
 
 // cmdAudit holds the last row of the audit trail against what happened.
 func (p *player) cmdAudit(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "audit KIND [refused=CODE] [actor=NAME]")
 	list, err := p.reader(ts).Audit(p.ctx, client.AuditPage{Limit: 1})
 	ts.Check(err)
 	row := list.Value.Rows[0]

@@ -1,7 +1,6 @@
 package rules_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -16,34 +15,34 @@ import (
 
 const rfc3339 = time.RFC3339
 
-func (p *player) sendPool(ts *testscript.TestScript, args []string) send {
-	const usage = "pool create NAME CONTRACT NAME=VALUE... | change NAME [if-revision=N] NAME=VALUE... | activate NAME | deactivate NAME | delete NAME [force]"
-	rules.Need(ts, args, 2, usage)
-	name := args[1]
-	switch args[0] {
-	case "create":
-		rules.Need(ts, args, 3, usage)
-		d := apiv1.PoolDefinition{Name: name, Contract: args[2], Products: map[string]apiv1.PoolProduct{}}
-		describePool(ts, &d, args[3:])
-		return func(ctx context.Context, c *client.Client) (reply, error) { return replied(c.CreatePool(ctx, d)) }
-	case "change":
-		return p.changePool(ts, name, args[2:])
-	case "activate":
-		return func(ctx context.Context, c *client.Client) (reply, error) { return replied(c.ActivatePool(ctx, name)) }
-	case "deactivate":
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.DeactivatePool(ctx, name))
-		}
-	case "delete":
-		return func(ctx context.Context, c *client.Client) (reply, error) {
-			return replied(c.DeletePool(ctx, name, len(args) > 2))
-		}
+func (p *player) createPool(ts *testscript.TestScript, args []string) send {
+	d := apiv1.PoolDefinition{Name: args[0], Contract: args[1], Products: map[string]apiv1.PoolProduct{}}
+	describePool(ts, &d, args[2:])
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.CreatePool(ctx, d))
 	}
-	ts.Fatalf("usage: %s", usage)
-	return nil
 }
 
-func (p *player) changePool(ts *testscript.TestScript, name string, rest []string) send {
+func (p *player) activatePool(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.ActivatePool(ctx, args[0]))
+	}
+}
+
+func (p *player) deactivatePool(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.DeactivatePool(ctx, args[0]))
+	}
+}
+
+func (p *player) deletePool(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.DeletePool(ctx, args[0], len(args) > 1))
+	}
+}
+
+func (p *player) changePool(ts *testscript.TestScript, args []string) send {
+	name, rest := args[0], args[1:]
 	var expected uint64
 	if len(rest) > 0 && strings.HasPrefix(rest[0], "if-revision=") {
 		expected, rest = rules.Number(ts, strings.TrimPrefix(rest[0], "if-revision=")), rest[1:]
@@ -57,7 +56,6 @@ func (p *player) changePool(ts *testscript.TestScript, name string, rest []strin
 
 // cmdRevision has later lines name the revision of a pool.
 func (p *player) cmdRevision(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "revision POOL VARIABLE")
 	a, err := p.reader(ts).Pool(p.ctx, args[0])
 	ts.Check(err)
 	ts.Setenv(args[1], fmt.Sprint(a.Value.Revision))
@@ -186,6 +184,10 @@ func restrict(r **apiv1.Restriction, name, value string) bool {
 	return ok
 }
 
+func (p *player) cmdPoolState(ts *testscript.TestScript, args []string) {
+	rules.Expect(ts, "pool "+args[0], p.poolState(ts, args[0]), args[1])
+}
+
 func (p *player) poolState(ts *testscript.TestScript, name string) string {
 	a, err := p.reader(ts).Pool(p.ctx, name)
 	if client.CodeOf(err) == apiv1.CodePoolNotFound {
@@ -198,9 +200,7 @@ func (p *player) poolState(ts *testscript.TestScript, name string) string {
 	return string(a.Value.State)
 }
 
-// cmdSeats: seats POOL[/PRODUCT] [used=N] [offered=N] [waiting=N] [borrowed=N].
 func (p *player) cmdSeats(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "seats POOL[/PRODUCT] NAME=N...")
 	pool, product, of := strings.Cut(args[0], "/")
 	a, err := p.reader(ts).Pool(p.ctx, pool)
 	ts.Check(err)
@@ -219,9 +219,7 @@ func (p *player) cmdSeats(ts *testscript.TestScript, args []string) {
 	}
 }
 
-// cmdProject: project POOL/NAME closed, or PRODUCT connections=N.
 func (p *player) cmdProject(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "project POOL/NAME closed|PRODUCT [connections=N]")
 	pool, project, _ := strings.Cut(args[0], "/")
 	list, err := p.reader(ts).Projects(p.ctx, pool, "", 1000)
 	ts.Check(err)
@@ -240,7 +238,7 @@ func (p *player) cmdProject(ts *testscript.TestScript, args []string) {
 // usageOf is that of the present hour.
 func (p *player) usageOf(ts *testscript.TestScript, name string) apiv1.UsageHour {
 	pool, product, _ := strings.Cut(name, "/")
-	hour := p.clock.now().Truncate(time.Hour)
+	hour := p.now().Truncate(time.Hour)
 	a, err := p.reader(ts).Usage(p.ctx, client.UsageOf{Pool: pool, Product: product, From: hour, To: hour.Add(time.Hour)})
 	ts.Check(err)
 	if len(a.Value.Hours) != 1 {
@@ -250,57 +248,23 @@ func (p *player) usageOf(ts *testscript.TestScript, name string) apiv1.UsageHour
 }
 
 func (p *player) cmdHighWater(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "high-water POOL[/PRODUCT] N")
 	rules.Expect(ts, "high water of "+args[0], p.usageOf(ts, args[0]).HighWater, rules.Number(ts, args[1]))
 }
 
 func (p *player) cmdDenials(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "denials POOL/PRODUCT nothing|CODE=N...")
 	expectQuantities(ts, "denials of "+args[0], p.usageOf(ts, args[0]).Denials, args[1:])
 }
 
-// noteEnd keeps what a change of a pool ended.
+// noteEnd keeps what the last write ended.
 func (p *player) noteEnd() {
-	p.ended = nil
+	p.ended, _ = p.last.value.(*end)
 	if x, ok := p.last.value.(apiv1.PoolChange); ok {
 		p.ended = &end{leases: x.Leases, tickets: x.Tickets}
 	}
 }
 
-// cmdEnded holds the last expiry, or change of a pool, against what the script says that it ended.
-func (p *player) cmdEnded(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "ended nothing|[leases=WHO,...] [offers=WHO,...] [tickets=WHO,...] [pools=N] [more=yes]")
-	want := map[string]string{}
-	if args[0] != "nothing" {
-		want = rules.Pairs(ts, args)
-	}
-	if p.ended == nil {
-		ts.Fatalf("the last command ended nothing by its nature")
-	}
-	ticket := func(x *seat) uint64 { return x.ticket }
-	p.expectIDs(ts, "leases", p.ended.leases, strings.Split(want["leases"], ","), func(x *seat) uint64 { return x.lease })
-	p.expectIDs(ts, "offers", p.ended.offers, strings.Split(want["offers"], ","), ticket)
-	p.expectIDs(ts, "tickets", p.ended.tickets, strings.Split(want["tickets"], ","), ticket)
-	if pools, ok := want["pools"]; ok {
-		rules.Expect(ts, "pools ended", p.ended.pools, rules.Number(ts, pools))
-	}
-	rules.Expect(ts, "more is due", rules.YesNo(p.ended.more), cmp.Or(want["more"], "no"))
-}
-
-// cmdEndedMany counts what cmdEnded would have to name.
-func (p *player) cmdEndedMany(ts *testscript.TestScript, args []string) {
-	if p.ended == nil {
-		ts.Fatalf("the last command ended nothing by its nature")
-	}
-	for name, value := range rules.Pairs(ts, args) {
-		n := map[string]int{"leases": len(p.ended.leases), "offers": len(p.ended.offers), "tickets": len(p.ended.tickets)}[name]
-		rules.Expect(ts, name+" ended", uint64(n), rules.Number(ts, value))
-	}
-}
-
 // cmdAffected names the users who, as a dry run told, keep seats that they could not get any more.
 func (p *player) cmdAffected(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "affected nobody|WHO...")
 	users := []string{}
 	for _, name := range args {
 		if name != "nobody" {

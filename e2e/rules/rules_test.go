@@ -20,25 +20,49 @@ import (
 // scripts is where the rule scripts are.
 var scripts = filepath.Join("..", "testdata", "rules")
 
-// TestRulesOnClusters plays each rule script on a cluster of its own. -run 'TestRulesOnClusters/k2-leases' plays one.
+// TestRules plays each rule script on one state machine. -run TestRules/k2-leases plays one, here and on a cluster.
+func TestRules(t *testing.T) { playAll(t, "state", newMachine) }
+
+// TestRulesOnClusters plays each rule script on three nodes of its own.
 func TestRulesOnClusters(t *testing.T) {
 	t.Cleanup(func() { nothingRuns(t) })
+	playAll(t, "cluster", newNodes)
+}
+
+// playAll plays all scripts. A line that begins with [state] is played only where that is the kind of the target.
+func playAll(t *testing.T, kind string, start func(t testing.TB, script string) target) {
+	texts := scriptTexts(t)
 	testscript.Run(t, testscript.Params{
-		Dir: scripts, Cmds: play(),
-		Condition: func(name string) (bool, error) { return name == "cluster", nil },
+		Dir: scripts, Cmds: commands(),
+		Condition: func(name string) (bool, error) {
+			if name != "state" {
+				return false, fmt.Errorf("[%s] would be played nowhere", name)
+			}
+			return name == kind, nil
+		},
 		Setup: func(env *testscript.Env) error {
 			t := env.T().(testing.TB)
-			p := newPlayer(t, filepath.Base(env.WorkDir))
-			env.Values[playerKey{}] = p
-			// Before the cluster stops; after a script that failed there is nothing to add.
+			on := start(t, texts[strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")])
+			env.Values[playerKey{}] = newPlayer(t, on)
+			// Before a cluster stops; after a script that failed there is nothing to add.
 			t.Cleanup(func() {
-				if p.fatalf = t.Fatalf; !t.Failed() {
-					p.agree()
+				if !t.Failed() {
+					on.verify()
 				}
 			})
 			return nil
 		},
 	})
+}
+
+// TestEveryWordIsUsed: a word that no script needs goes.
+func TestEveryWordIsUsed(t *testing.T) {
+	all := strings.Join(slices.Collect(maps.Values(scriptTexts(t))), "")
+	for _, w := range vocabulary() {
+		if !regexp.MustCompile(`(?m)^(\[state\] )?(! |dry-run )?` + strings.Join(w.name, " ") + `( |$)`).MatchString(all) {
+			t.Errorf("no script says %s", w.usage)
+		}
+	}
 }
 
 // nothingRuns waits until nothing is left of the nodes.
@@ -56,11 +80,12 @@ func nothingRuns(t *testing.T) {
 	})
 }
 
-// stateOnly says how many lines of which script are marked [state], so that none is left out on clusters by
-// accident. README.md beside the scripts says why these are.
+// stateOnly says how many lines of which script are marked [state], so that none is left out on clusters by accident.
 var stateOnly = map[string]int{
-	"a1-accounts": 2, "a2-seat-limit": 5, "a3-sync": 2, "a4-block-delete": 3, "c2-signature": 2, "c5-pools": 3, "d2-clocks": 9, "e1-once": 3, "i3-removal": 2,
-	"k1-conditions": 2, "k7-dry-run": 4, "k7-explain": 5, "p3-valid-until": 1, "p6-deletion": 3, "seen-denial-without-trace": 1, "seen-missing-lease": 2, "seen-stale-expiry": 4,
+	// Only a leader can send it.
+	"c2-signature": 2, "d2-clocks": 9, "seen-stale-expiry": 4,
+	// It is so between an end and the leader's command, for which a real leader leaves no time.
+	"a4-block-delete": 2, "c5-pools": 3, "k7-dry-run": 4, "k7-explain": 5, "p3-valid-until": 1, "p6-deletion": 3,
 }
 
 // elsewhere are the rules and codes that no script can show, and what does.

@@ -28,21 +28,6 @@ type seat struct {
 // strangersHandle fits nothing.
 const strangersHandle = "c29tZWJvZHkgZWxzZSdzIGhhbmRsZSEh"
 
-var seatWrites = writes{
-	"pool": (*player).sendPool, "checkout": (*player).checkout, "connect": (*player).connect,
-	"renew": (*player).renew, "check-in": (*player).checkIn, "disconnect": (*player).checkIn,
-	"return": (*player).giveBack, "revoke": (*player).revoke, "convert": (*player).convert,
-	"claim": (*player).claim, "keep": (*player).keep, "leave": (*player).leave,
-}
-
-var seatWords = words{
-	"crowd": (*player).cmdCrowd, "lease": (*player).cmdLease, "ticket": (*player).cmdTicket, "position": (*player).cmdPosition, "estimate": (*player).cmdEstimate,
-	"offered-to": (*player).cmdOfferedTo, "ends": (*player).cmdEnds, "told": (*player).cmdTold, "already": (*player).cmdAlready,
-	"fences": (*player).cmdFences, "token": (*player).cmdToken, "explain": (*player).cmdExplain, "conditions": (*player).cmdConditions,
-	"seats": (*player).cmdSeats, "project": (*player).cmdProject, "high-water": (*player).cmdHighWater, "denials": (*player).cmdDenials,
-	"ended": (*player).cmdEnded, "ended-many": (*player).cmdEndedMany, "affected": (*player).cmdAffected, "revision": (*player).cmdRevision,
-}
-
 // seat takes the name of a seat, or id:7 for the lease or ticket of that number.
 func (p *player) seat(ts *testscript.TestScript, name string) *seat {
 	if n, ok := strings.CutPrefix(name, "id:"); ok {
@@ -88,20 +73,14 @@ func (p *player) ask(x rules.Ask) apiv1.Checkout {
 }
 
 func (p *player) checkout(ts *testscript.TestScript, args []string) send {
-	return sendCheckout(p.ask(rules.Checkout(ts, args)))
-}
-
-func (p *player) connect(ts *testscript.TestScript, args []string) send {
-	return sendCheckout(p.ask(rules.Connect(ts, args)))
-}
-
-func sendCheckout(ask apiv1.Checkout) send {
-	return func(ctx context.Context, c *client.Client) (reply, error) { return replied(c.Checkout(ctx, ask)) }
+	ask := p.ask(rules.Checkout(ts, args))
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.Checkout(ctx, ask))
+	}
 }
 
 // who reads WHO [as=NAME] [more...]: whose seat, the handle that is shown, and what else there is.
 func (p *player) who(ts *testscript.TestScript, args []string) (*seat, string, map[string]string) {
-	rules.Need(ts, args, 1, "WHO [as=NAME]")
 	x, more := p.seat(ts, args[0]), rules.Pairs(ts, args[1:])
 	as, ok := more["as"]
 	if !ok {
@@ -150,7 +129,7 @@ func (p *player) borrow(ts *testscript.TestScript, x *seat) (*signed.Borrow, err
 	keys, err := client.ParsePublicKeys(p.publicKeys(ts))
 	ts.Check(err)
 	b, err := signed.VerifyBorrow(x.token, keys)
-	if err == nil && !p.clock.now().Before(b.Expiry) {
+	if err == nil && !p.now().Before(b.Expiry) {
 		err = client.ErrBorrowEnded
 	}
 	return b, err
@@ -164,7 +143,6 @@ func (p *player) revoke(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) convert(ts *testscript.TestScript, args []string) send {
-	rules.Need(ts, args, 2, "convert WHO PRODUCT [pool=NAME] [project=NAME] [as=NAME]")
 	x, handle, more := p.who(ts, append([]string{args[0]}, args[2:]...))
 	to := apiv1.Conversion{Handle: handle, Lease: x.lease, Product: args[1], Project: cmp.Or(more["project"], x.ask.Project)}
 	return func(ctx context.Context, c *client.Client) (reply, error) {
@@ -194,9 +172,8 @@ func (p *player) leave(ts *testscript.TestScript, args []string) send {
 	}
 }
 
-// cmdCrowd has users NAME1 to NAMEn each ask the same, in one request: crowd NAME N POOL PRODUCT [NAME=VALUE...].
+// cmdCrowd sends all checkouts in one request.
 func (p *player) cmdCrowd(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 4, "crowd NAME N POOL PRODUCT [NAME=VALUE...]")
 	seats, items := []*seat{}, []apiv1.BulkItem{}
 	for i := range rules.Number(ts, args[1]) {
 		ask := p.ask(rules.Checkout(ts, append([]string{fmt.Sprint(args[0], i+1)}, args[2:]...)))
@@ -215,7 +192,6 @@ func (p *player) cmdCrowd(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdLease(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "lease WHO works|lingers|ended")
 	x, got := p.seat(ts, args[0]), "works"
 	_, err := p.reader(ts).Lease(p.ctx, x.lease)
 	if code := client.CodeOf(err); code == apiv1.CodeLeaseEnded || code == apiv1.CodeLeaseNotFound {
@@ -250,7 +226,6 @@ func (p *player) ticketOf(ts *testscript.TestScript, who string) *apiv1.Ticket {
 }
 
 func (p *player) cmdTicket(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "ticket WHO waits|offered|gone")
 	got := "gone"
 	if t := p.ticketOf(ts, args[0]); t != nil {
 		got = map[apiv1.TicketState]string{apiv1.TicketStateWaiting: "waits", apiv1.TicketStateOffered: "offered"}[t.State]
@@ -260,7 +235,6 @@ func (p *player) cmdTicket(ts *testscript.TestScript, args []string) {
 
 // cmdPosition: the head of the queue is at 1.
 func (p *player) cmdPosition(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "position WHO N")
 	t := p.ticketOf(ts, args[0])
 	if t == nil || t.State != apiv1.TicketStateWaiting {
 		ts.Fatalf("%s does not wait: %+v", args[0], t)
@@ -271,7 +245,6 @@ func (p *player) cmdPosition(ts *testscript.TestScript, args []string) {
 
 // cmdEstimate is in whole seconds, as the API tells them.
 func (p *player) cmdEstimate(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "estimate WHO DURATION|none")
 	want := uint64(0)
 	if args[1] != "none" {
 		d, err := time.ParseDuration(args[1])
@@ -287,7 +260,6 @@ func (p *player) cmdEstimate(ts *testscript.TestScript, args []string) {
 
 // cmdOfferedTo names all who have offers of a pool.
 func (p *player) cmdOfferedTo(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "offered-to POOL nobody|WHO...")
 	list, err := p.reader(ts).Tickets(p.ctx, args[0], 0, 1000)
 	ts.Check(err)
 	got := []uint64{}
@@ -312,7 +284,6 @@ func (p *player) expectIDs(ts *testscript.TestScript, what string, got []uint64,
 
 // cmdEnds says when a lease ends unless it is renewed, a ticket unless it is kept, an offer unless it is claimed.
 func (p *player) cmdEnds(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 2, "ends WHO TIME")
 	if x := p.seat(ts, args[0]); x.lease != 0 {
 		a, err := p.reader(ts).Lease(p.ctx, x.lease)
 		if err == nil {
@@ -329,7 +300,6 @@ func (p *player) cmdEnds(ts *testscript.TestScript, args []string) {
 
 // cmdTold says which end the last answer told its caller.
 func (p *player) cmdTold(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "told TIME")
 	want := rules.Moment(ts, args[0])
 	switch x := p.last.value.(type) {
 	case apiv1.CheckoutDone:
@@ -348,7 +318,6 @@ func (p *player) cmdTold(ts *testscript.TestScript, args []string) {
 }
 
 func (p *player) cmdAlready(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "already yes|no")
 	x, ok := p.last.value.(apiv1.LeaseEnded)
 	if !ok {
 		ts.Fatalf("the last answer ended no lease: %+v", p.last)
@@ -367,7 +336,6 @@ func (p *player) cmdFences(ts *testscript.TestScript, args []string) {
 
 // cmdToken looks into the token of a borrow (K4).
 func (p *player) cmdToken(ts *testscript.TestScript, args []string) {
-	rules.Need(ts, args, 1, "token WHO NAME=VALUE...")
 	b, err := p.borrow(ts, p.seat(ts, args[0]))
 	ts.Check(err)
 	for name, value := range rules.Pairs(ts, args[1:]) {
@@ -383,7 +351,7 @@ func (p *player) cmdToken(ts *testscript.TestScript, args []string) {
 func (p *player) cmdExplain(ts *testscript.TestScript, args []string) {
 	at := slices.Index(args, ":")
 	if at < 0 || at+1 == len(args) {
-		ts.Fatalf("usage: explain WHO POOL PRODUCT [NAME=VALUE...] : nothing|CONDITION=CODE|CONDITION=unchecked...")
+		ts.Fatalf("a colon stands between the checkout and its conditions")
 	}
 	got, want := map[string]string{}, map[string]string{}
 	for _, c := range p.conditions(ts, rules.Checkout(ts, args[:at])) {

@@ -12,12 +12,8 @@ import (
 // Epoch is when scripts begin.
 var Epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// StateUsage is what the word state takes.
-const StateUsage = "state contract ID in-force|ended; state signer-of ID in-force|revoked; state vendor-key NAME in-force|revoked|unknown; " +
-	"state instance NAME works|ended|removed; state pool NAME active|inactive|ended|gone"
-
-// Need wants n arguments at least.
-func Need(ts *testscript.TestScript, args []string, n int, usage string) {
+// need wants n arguments at least.
+func need(ts *testscript.TestScript, args []string, n int, usage string) {
 	if len(args) < n {
 		ts.Fatalf("usage: %s", usage)
 	}
@@ -136,7 +132,7 @@ type Row struct {
 func Rows(ts *testscript.TestScript, file string) (list []Row) {
 	for n, line := range strings.Split(strings.TrimSpace(ts.ReadFile(file)), "\n") {
 		fields := strings.Split(line, ",")
-		Need(ts, fields, 2, "name,area[,Yes|No]")
+		need(ts, fields, 2, "name,area[,Yes|No]")
 		if n > 0 {
 			list = append(list, Row{Name: fields[0], Area: fields[1], Blocked: len(fields) > 2 && fields[2] == "No", Line: uint32(n + 1)})
 		}
