@@ -99,20 +99,6 @@ func listedIn(area string, names ...string) []*fsmpb.ListedAccount {
 	return list
 }
 
-func countAccountRows(d *digest, s *State) {
-	s.accounts.rows.Scan(func(_ string, a *Account) bool { d.add(a); return true })
-	s.stages.rows.Scan(func(_ string, x *Stage) bool { d.add(x); return true })
-	s.requests.rows.Scan(func(_ uint64, r *LicenseRequest) bool { d.add(r); return true })
-	s.responsibles.rows.Scan(func(_ string, r *Responsible) bool { d.add(r); return true })
-	s.episodes.rows.Scan(func(_ string, e *Episode) bool { d.add(e); return true })
-	s.notices.rows.Scan(func(_ uint64, n *Notice) bool { d.add(n); return true })
-	s.tokens.rows.Scan(func(_ uint64, x *Token) bool { d.add(edit(x)); return true })
-	s.webhooks.rows.Scan(func(_ string, x *Webhook) bool { d.add(edit(x)); return true })
-	s.deliveries.rows.Scan(func(_ uint64, x *Delivery) bool { d.add(edit(x)); return true })
-	s.told.rows.Scan(func(_ string, x *Told) bool { d.add(edit(x)); return true })
-	s.restoration.rows.Scan(func(_ uint32, x *restorationPart) bool { d.add(edit(x)); return true })
-}
-
 // checkAccounts counts all accounts anew, and all else that is derived from their tables.
 func checkAccounts(t tb, s *State) {
 	t.Helper()

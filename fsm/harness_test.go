@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"fmt"
 	"math"
 	"reflect"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/proto"
 
@@ -226,7 +228,7 @@ func mustRestore(t tb, snapshot []byte) *State {
 // checkState holds what is derived against what it derives from: the digest, the indexes, the totals.
 func checkState(t tb, s *State) {
 	t.Helper()
-	if got, want := s.digest.lanes, recomputedDigest(s).lanes; got != want {
+	if got, want := s.digest.lanes, recomputedDigest(&s.tables, func(row) bool { return true }); got != want {
 		t.Fatalf("the running digest %x is not that of the rows, %x", got, want)
 	}
 	fresh := recomputedIndexes(s)
@@ -250,31 +252,41 @@ func equal[T any](t tb, what string, got, want T) {
 		// Much faster than cmp, which explains.
 		return
 	}
-	opts := cmp.AllowUnexported(deadline{}, contractInstance{}, hashed{}, leaseDeadline{}, contractPool{}, leaseKey{}, lingerer{}, projectLease{}, ticketKey{}, userTicket{}, waiter{}, usageAge{})
+	opts := cmp.Options{cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.EquateEmpty()}
 	if diff := cmp.Diff(want, got, opts); diff != "" {
 		t.Fatalf("%s (-want +got):\n%s", what, diff)
 	}
 }
 
-func recomputedDigest(s *State) *digest {
-	d := new(digest)
-	d.add(s.meta)
-	s.contracts.rows.Scan(func(_ string, c *Contract) bool { d.add(c); return true })
-	s.instances.rows.Scan(func(_ uint64, i *Instance) bool { d.add(i); return true })
-	s.pools.rows.Scan(func(_ string, p *Pool) bool { d.add(p); return true })
-	s.leases.rows.Scan(func(_ uint64, l *Lease) bool { d.add(l); return true })
-	s.projects.rows.Scan(func(_ string, x *Project) bool { d.add(x); return true })
-	s.tickets.rows.Scan(func(_ uint64, x *Ticket) bool { d.add(x); return true })
-	s.usage.rows.Scan(func(_ string, u *Usage) bool { d.add(u); return true })
-	s.meters.rows.Scan(func(_ string, m *Meter) bool { d.add(m); return true })
-	s.paces.rows.Scan(func(_ uint64, x *Pace) bool { d.add(x); return true })
-	s.writes.rows.Scan(func(_ uint64, w *Write) bool { d.count(w); return true })
-	countAccountRows(d, s)
-	s.shares.rows.Scan(func(_ string, x *Share) bool { d.add(x); return true })
-	s.revoked.rows.Scan(func(_ uint64, x *Token) bool { d.add(x); return true })
-	s.backups.rows.Scan(func(_ uint64, x *takenBackup) bool { d.add(x); return true })
-	s.forgotten.rows.Scan(func(_ uint64, x *forgotten) bool { d.add(x); return true })
-	return d
+// all are the rows of a table.
+func (x rowsOf[K, R]) all() (list []row) {
+	for _, r := range x.rows.Values() {
+		list = append(list, r)
+	}
+	return list
+}
+
+// recomputedDigest hashes the rows that count anew. The hash of a write is its chain, which checkChain follows.
+func recomputedDigest(t *tables, counts func(row) bool) (sum lanes) {
+	list := []row{t.meta}
+	for _, table := range t.stored() {
+		list = append(list, table.(interface{ all() []row }).all()...)
+	}
+	var e encoder
+	for _, r := range list {
+		if !counts(r) {
+			continue
+		}
+		hashed := r.sum()
+		if _, isWrite := r.(*Write); !isWrite {
+			hash := sha256.Sum256(e.record(r))
+			hashed = lanesOf(&hash)
+		}
+		for i, lane := range hashed {
+			sum[i] += lane
+		}
+	}
+	return sum
 }
 
 // recomputedIndexes builds each index anew, not by the code under test.
@@ -346,13 +358,16 @@ func checkRestored(t tb, s *State) *State {
 
 // licensing is the digest of everything but the audit trail, the count of denials and what
 // A6 notes of them: a refusal leaves it as it was.
-func licensing(s *State) lanes {
-	d := recomputedDigest(s)
-	s.writes.rows.Scan(func(_ uint64, w *Write) bool { d.remove(w); return true })
-	s.usage.rows.Scan(func(_ string, u *Usage) bool { d.remove(u); return true })
-	s.episodes.rows.Scan(func(_ string, e *Episode) bool { d.remove(e); return true })
-	s.notices.rows.Scan(func(_ uint64, n *Notice) bool { d.remove(n); return true })
-	return d.lanes
+func licensing(s *State) lanes { return licensingOf(&s.tables) }
+
+func licensingOf(t *tables) lanes {
+	return recomputedDigest(t, func(r row) bool {
+		switch r.(type) {
+		case *Write, *Usage, *Episode, *Notice:
+			return false
+		}
+		return true
+	})
 }
 
 var placeholder = regexp.MustCompile(`\{[a-z_]*\}`)
@@ -385,27 +400,31 @@ func publicKeysOf(keys ...ed25519.PrivateKey) []ed25519.PublicKey {
 	return list
 }
 
-// checkDerived sees that what a state keeps beside its tables is what a restored state computes anew.
+// checkDerived sees that every index of a state is what a restored state builds anew.
 func checkDerived(t tb, got, want *State) {
 	t.Helper()
-	equal(t, "terms of leases", got.leaseTerms.keys.Items(), want.leaseTerms.keys.Items())
-	equal(t, "terms of accounts", got.accountTerms.keys.Items(), want.accountTerms.keys.Items())
-	equal(t, "ends on the wall clock", got.due.keys.Items(), want.due.keys.Items())
-	equal(t, "ends on the lease clock", got.leaseDue.keys.Items(), want.leaseDue.keys.Items())
-	equal(t, "pools that are ending", got.ending.Keys(), want.ending.Keys())
-	equal(t, "pools by contract", got.poolsOf.keys.Items(), want.poolsOf.keys.Items())
-	equal(t, "use", uses(got), uses(want))
-	equal(t, "draws", draws(got), draws(want))
-	equal(t, "leases by user", got.byUser.keys.Items(), want.byUser.keys.Items())
-	equal(t, "lingering leases", got.lingering.keys.Items(), want.lingering.keys.Items())
-	equal(t, "connections", got.byProject.keys.Items(), want.byProject.keys.Items())
-	equal(t, "tickets by pool", got.byPool.keys.Items(), want.byPool.keys.Items())
-	equal(t, "waiting tickets", got.waiting.keys.Items(), want.waiting.keys.Items())
-	equal(t, "tickets by user", got.ticketUsers.keys.Items(), want.ticketUsers.keys.Items())
-	equal(t, "lanes", got.waiters.keys.Items(), want.waiters.keys.Items())
-	equal(t, "pools with queues", got.queues.keys.Items(), want.queues.keys.Items())
-	equal(t, "usage by hour", got.usageAge.keys.Items(), want.usageAge.keys.Items())
+	var parts []part
+	want.each(func(p part) { parts = append(parts, p) })
+	got.each(func(p part) {
+		other := parts[0]
+		parts = parts[1:]
+		switch p := p.(type) {
+		case keysOf[drawRow]:
+			equal(t, "draws", draws(got), draws(want))
+		case valuesOf[uint64, *poolUse]:
+			equal(t, "use", uses(got), uses(want))
+		case derived:
+			equal(t, reflect.TypeOf(p).String(), p.contents(), other.(derived).contents())
+		}
+	})
 }
+
+// derived is a part that no snapshot holds.
+type derived interface{ contents() any }
+
+func (x keysOf[T]) contents() any { return x.keys.Items() }
+
+func (x valuesOf[K, V]) contents() any { return []any{(*x.of).Keys(), (*x.of).Values()} }
 
 func uses(s *State) (list []string) {
 	for _, u := range s.uses.Values() {

@@ -11,135 +11,221 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/signed"
 )
 
-// TestModel holds the state machine against a naive second one, over random histories
-// with repeated and mismatched requests, clock jumps, outages, stale leaders, dry
-// runs and restores (rules C1–C5, I1–I6, D2, D4, E1, K7).
-func TestModel(t *testing.T) {
-	t.Parallel()
-	signatures := map[string]string{}
-	rapid.Check(t, func(t *rapid.T) {
-		m := newModelRun(t, signatures)
-		t.Repeat(map[string]func(*rapid.T){
-			"entry":   m.entry,
-			"entry 2": m.entry,
-			"entry 3": m.entry,
-			"stale":   m.staleEntry,
-			"dry run": m.dryRun,
-			"restore": m.restore,
-			"backup":  m.backup,
-			"":        m.check,
-		})
-	})
+// workload is a kind of random history. Each keeps to a few nouns, so that its commands get in each other's way.
+type workload struct {
+	name string
+	// begin brings the state to where most histories would not get by chance.
+	begin func(*modelRun)
+	// draw makes up a command, without actor and request id.
+	draw   func(*modelRun, *rapid.T) op
+	actors []string
+	// The clock moves by one of the steps before each entry, at times by one of the jumps.
+	steps, jumps []time.Duration
+	// backups says whether backups are restored, of which the naive model knows only what they do to requests.
+	backups bool
+	// compare checks the state's nouns against the naive model's.
+	compare func(*modelRun, *View)
+	// milestones are what must happen in its histories, for them to be worth something.
+	milestones []string
 }
 
+var workloads = []*workload{&instanceWorkload, &accountWorkload, &seatWorkload}
+
+// TestModel checks the state machine against the naive model and the invariants, over random histories with repeated and
+// mismatched requests, clock jumps, outages, stale leaders, dry runs and restarts (rules A1–A6, C1–C5, D1, D2, D4, E1,
+// I1–I6, K1–K7, P1–P7, Q1–Q5, T1–T5).
+func TestModel(t *testing.T) {
+	t.Parallel()
+	for _, w := range workloads {
+		t.Run(w.name, func(t *testing.T) {
+			t.Parallel()
+			signatures := map[string]string{}
+			rapid.Check(t, func(t *rapid.T) {
+				m := newModelRun(t, w, rapid.SampledFrom([]uint64{30, 30, 12, 5, 2, 1}).Draw(t, "request limit"), signatures)
+				m.play(t)
+				m.play(t)
+				checkRestored(t, m.s)
+			})
+		})
+	}
+}
+
+// modelRun is one history.
 type modelRun struct {
-	tb         tb
-	s          *State
+	*workload
+	tb tb
+	// twin is a second replica, which never restarts.
+	s, twin    *State
 	n          *naive
 	signatures map[string]string
 	now        time.Time
 	term       uint64
 	sent       []op
-	before     bounds
+	ids        int
+	// ended are all leases that were ever told to have ended.
+	ended map[uint64]bool
+	// counts says how often each milestone was reached. A run that counts checks outcomes only, not states.
+	counts map[string]int
 }
 
-// bounds are what a step may only move one way.
-type bounds struct {
-	wall, lease int64
-	lastSerial  uint64
-	revisions   map[uint64]uint64
-	// over is the excess by contract and area, contracts their revisions.
-	over      map[string]Quantities
-	contracts map[string]uint64
-}
-
-func newModelRun(t *rapid.T, signatures map[string]string) *modelRun {
-	m := &modelRun{tb: t, s: New(), n: &naive{}, signatures: signatures, now: testEpoch, term: 1}
-	m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(m.tb, "", initialiseBody())}})
+// newModelRun takes a limit of remembered requests that is lower than commands can set, so that it is reached.
+func newModelRun(t tb, w *workload, limit uint64, signatures map[string]string) *modelRun {
+	m := &modelRun{workload: w, tb: t, s: New(), twin: New(), signatures: signatures, now: testEpoch, term: 1, ended: map[uint64]bool{}}
+	m.n = &naive{ttl: DefaultSettings.RequestTTL, limit: limit}
+	m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(t, "", initialiseBody())}})
 	m.n.tick(m.now.UnixMilli(), 0)
-	m.n.writes = []naiveWrite{{wall: m.n.wall, entry: m.n.entry}}
-	// A limit that commands can't set, so that it is reached.
-	limit := rapid.Uint64Range(1, 12).Draw(t, "request limit")
-	meta := edit(m.s.meta)
-	meta.Settings = DefaultSettings
-	meta.Settings.RequestLimit = limit
-	m.s.setMeta(meta)
-	m.n.ttl, m.n.limit = 3600, limit
-	// Something to begin with: most histories would not get so far by chance.
-	m.both([]op{
-		{kind: "contract", actor: "ann", id: "first", doc: testContract("c0", 1, map[string]uint64{"primary": 30, "extranet": 10})},
-		{kind: "create", actor: "ann", id: "second", contract: "c0", name: "n0", areas: map[string]uint64{"primary": 15, "extranet": 5}},
-		{kind: "create", actor: "ann", id: "third", contract: "c0", name: "n1", areas: map[string]uint64{"primary": 10}},
-	}, 0)
-	m.before = m.bounds()
+	m.n.write(naiveWrite{})
+	for _, s := range []*State{m.s, m.twin} {
+		meta := edit(s.meta)
+		meta.Settings = DefaultSettings
+		meta.Settings.RequestLimit = limit
+		s.setMeta(meta)
+	}
+	w.begin(m)
 	return m
 }
 
+// first applies the commands that a workload begins with.
+func (m *modelRun) first(ops ...op) {
+	for i := range ops {
+		ops[i].actor, ops[i].id = "ann", fmt.Sprintf("first%d", i)
+	}
+	m.entryOf(ops, 0)
+}
+
+func (m *modelRun) play(t *rapid.T) {
+	actions := map[string]func(*rapid.T){
+		"batch":   m.batch,
+		"stale":   m.staleEntry,
+		"dry run": m.dryRun,
+		"restore": func(*rapid.T) { m.s = checkRestored(m.tb, m.s) },
+	}
+	for i := range 6 {
+		actions[fmt.Sprint("command ", i)] = m.single
+	}
+	if m.backups {
+		actions["backup"] = m.restoreBackup
+	}
+	t.Repeat(actions)
+}
+
+func (m *modelRun) single(t *rapid.T) {
+	m.advance(t)
+	m.entryOf([]op{m.op(t)}, m.pause(t))
+}
+
+// batch draws its commands before the first is applied.
+func (m *modelRun) batch(t *rapid.T) {
+	m.advance(t)
+	var ops []op
+	for range rapid.IntRange(2, 5).Draw(t, "commands") {
+		ops = append(ops, m.op(t))
+	}
+	m.entryOf(ops, m.pause(t))
+}
+
+// advance moves the leader's clock: mostly on by little, at times back or far ahead.
+func (m *modelRun) advance(t *rapid.T) {
+	steps := m.steps
+	if oneIn(t, 12, "jump") {
+		steps = m.jumps
+	}
+	m.now = m.now.Add(rapid.SampledFrom(steps).Draw(t, "clock step"))
+	if m.now.Before(testEpoch) {
+		m.now = testEpoch
+	}
+}
+
+// op draws a command, at times one that was sent before, or its id with another command.
+func (m *modelRun) op(t *rapid.T) op {
+	if len(m.sent) > 0 && oneIn(t, 25, "again") {
+		again := rapid.SampledFrom(m.sent[max(0, len(m.sent)-20):]).Draw(t, "repeated op")
+		if !oneIn(t, 3, "another command") {
+			return again
+		}
+		o := m.draw(m, t)
+		o.actor, o.id = again.actor, again.id
+		return o
+	}
+	o := m.draw(m, t)
+	m.ids++
+	if o.actor = rapid.SampledFrom(m.actors).Draw(t, "actor"); o.actor != withoutID {
+		o.id = fmt.Sprintf("q%d", m.ids)
+	}
+	return o
+}
+
+// withoutID is an actor who gives requests no id.
+const withoutID = "careless"
+
+// oneIn is true about once in n times; rapid prefers small numbers and early samples.
+func oneIn(t *rapid.T, n int, what string) bool {
+	chances := make([]bool, n)
+	chances[n/2] = true
+	return rapid.SampledFrom(chances).Draw(t, what)
+}
+
+// entryOf applies a batch to both states and to the naive model, and checks what came of it.
+func (m *modelRun) entryOf(ops []op, pause int64) {
+	e := &fsmpb.Entry{Term: m.term, WallMs: m.now.UnixMilli(), PauseMs: pause}
+	for i := range ops {
+		e.Commands = append(e.Commands, m.command(&ops[i]))
+	}
+	was := m.s.View()
+	outcomes := m.apply(e)
+	m.n.tick(e.WallMs, pause)
+	for i, o := range ops {
+		m.same(o, outcomes[i], m.n.do(o))
+		m.sent = append(m.sent, o)
+	}
+	if m.counts != nil {
+		m.count(was, ops, outcomes)
+		return
+	}
+	v := m.s.View()
+	m.compareCommon(v)
+	m.compare(m, v)
+	m.checkInvariants(was, v, ops, outcomes)
+	checkState(m.tb, m.s)
+	if m.s.index%8 == 0 {
+		checkRestored(m.tb, m.s)
+	}
+}
+
+func (m *modelRun) pause(t *rapid.T) int64 {
+	return rapid.SampledFrom([]int64{0, 0, 0, 0, 0, 0, 5_000, 1 << 40, -7}).Draw(t, "pause")
+}
+
+// apply feeds an entry to a second replica, too (D1).
 func (m *modelRun) apply(e *fsmpb.Entry) []*fsmpb.Outcome {
 	data, err := EncodeEntry(e)
 	if err != nil {
 		m.tb.Fatal(err)
 	}
-	outcomes, err := m.s.Apply(m.s.index+1, m.term, data)
+	index := m.s.index + 1
+	outcomes, err := m.s.Apply(index, m.term, data)
 	if err != nil {
 		m.tb.Fatal(err)
+	}
+	if _, err = m.twin.Apply(index, m.term, data); err != nil {
+		m.tb.Fatal(err)
+	}
+	if a, b := m.s.Digest(), m.twin.Digest(); a != b {
+		m.tb.Fatalf("D1: two replicas come to digests %s and %s", a, b)
 	}
 	return outcomes
 }
 
-// maxOps is how many commands an entry has at most. Its own rows stay beyond the limit.
-const maxOps = 8
-
-// entry applies a batch to both.
-func (m *modelRun) entry(t *rapid.T) {
-	m.advance(t)
-	pause := rapid.SampledFrom([]int64{0, 0, 0, 5_000, 1 << 40, -7}).Draw(t, "pause")
-	ops := rapid.SliceOfN(rapid.Custom(m.op), 1, maxOps).Draw(t, "ops")
-	m.both(ops, pause)
-}
-
-func (m *modelRun) both(ops []op, pause int64) {
-	e := &fsmpb.Entry{Term: m.term, WallMs: m.now.UnixMilli(), PauseMs: pause}
-	for _, o := range ops {
-		e.Commands = append(e.Commands, m.command(o))
-	}
-	outcomes := m.apply(e)
-	m.n.tick(e.WallMs, pause)
-	for i, o := range ops {
-		want, repeated := m.n.do(o)
-		m.compare(o, outcomes[i], want, repeated)
-		m.sent = append(m.sent, o)
-	}
-}
-
-func (m *modelRun) compare(o op, got *fsmpb.Outcome, want string, repeated bool) {
-	m.tb.Helper()
-	checkRefusalText(m.tb, got.Refusal)
-	if text := outcomeText(got); text != want || got.Repeated != repeated {
-		m.tb.Fatalf("%+v came to\n%s (repeated: %t)\ninstead of\n%s (repeated: %t)", o, text, got.Repeated, want, repeated)
-	}
-}
-
-// advance moves the leader's clock: mostly on, at times back or far ahead.
-func (m *modelRun) advance(t *rapid.T) {
-	steps := []time.Duration{0, time.Second, time.Minute, 61 * time.Minute, 26 * time.Hour, -time.Hour, -30 * 24 * time.Hour, 12 * 24 * time.Hour}
-	m.now = m.now.Add(rapid.SampledFrom(steps).Draw(t, "clock step"))
-	if m.now.Year() < 2026 {
-		m.now = testEpoch
-	}
-}
-
-// staleEntry lands in a later term than it was stamped in: nothing of it counts.
+// staleEntry lands in a later term than it was stamped in: nothing of it counts (D2).
 func (m *modelRun) staleEntry(t *rapid.T) {
 	m.term++
 	o := m.op(t)
 	before := m.s.digest.lanes
-	outcomes := m.apply(&fsmpb.Entry{Term: m.term - 1, WallMs: m.now.Add(1000 * time.Hour).UnixMilli(), Commands: []*fsmpb.Command{m.command(o)}})
-	if code := outcomes[0].Refusal.GetCode(); code != string(Superseded) || m.s.digest.lanes != before {
-		t.Fatalf("a stale leader's entry came to %v", outcomes)
+	e := &fsmpb.Entry{Term: m.term - 1, WallMs: m.now.Add(1000 * time.Hour).UnixMilli(), Commands: []*fsmpb.Command{m.command(&o)}}
+	if code := m.apply(e)[0].Refusal.GetCode(); code != string(Superseded) || m.s.digest.lanes != before {
+		m.tb.Fatalf("D2: a stale leader's entry came to %s", code)
 	}
 }
 
@@ -149,236 +235,55 @@ func (m *modelRun) dryRun(t *rapid.T) {
 	o := m.op(t)
 	v, before := m.s.View(), m.s.Digest()
 	rows := snapshotBytes(m.tb, v)
-	told, err := v.DryRun(m.command(o), m.now.UnixMilli())
+	told, err := v.DryRun(m.command(&o), m.now.UnixMilli())
 	if err != nil {
-		t.Fatal(err)
+		m.tb.Fatal(err)
 	}
 	if m.s.Digest() != before || !bytes.Equal(snapshotBytes(m.tb, v), rows) {
-		t.Fatal("a dry run changed the state")
+		m.tb.Fatalf("K7: a dry run of %v changed the state", o.body)
 	}
-	done := m.apply(&fsmpb.Entry{Term: m.term, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{m.command(o)}})[0]
-	m.n.tick(m.now.UnixMilli(), 0)
-	want, repeated := m.n.do(o)
-	m.compare(o, told, want, repeated)
-	m.compare(o, done, want, repeated)
-	m.sent = append(m.sent, o)
+	dry := m.n.clone()
+	dry.dry = true
+	dry.tick(m.now.UnixMilli(), 0)
+	m.same(o, told, dry.do(o))
+	m.entryOf([]op{o}, 0)
 }
 
-// restore goes on with what a snapshot holds.
-func (m *modelRun) restore(*rapid.T) { m.s = checkRestored(m.tb, m.s) }
-
-// backup restores a backup of the present state: all stays, but for what was remembered of requests.
-func (m *modelRun) backup(t *rapid.T) {
+// restoreBackup restores a backup of the present state: all stays, but for what was remembered of requests.
+func (m *modelRun) restoreBackup(t *rapid.T) {
 	m.advance(t)
-	id := fmt.Sprintf("q%d", rapid.IntRange(0, 1000).Draw(t, "request id"))
-	if _, used := m.s.answers.Get(requestKey(testActor, id)); used {
-		return
-	}
-	m.apply(&fsmpb.Entry{Term: m.term, WallMs: m.now.UnixMilli()})
-	m.n.tick(m.now.UnixMilli(), 0)
+	m.entryOf(nil, 0)
+	m.ids++
+	id := fmt.Sprintf("q%d", m.ids)
 	for _, body := range restorationOf(m.tb, m.s) {
 		if o := m.apply(&fsmpb.Entry{Term: m.term, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(m.tb, id, body)}})[0]; o.Refusal != nil {
-			t.Fatal(Detail(o.Refusal))
+			m.tb.Fatal(Detail(o.Refusal))
 		}
 		m.n.tick(m.now.UnixMilli(), 0)
 	}
-	m.n.writes = []naiveWrite{{actor: testActor, id: id, content: "a restoration", wall: m.n.wall, entry: m.n.entry, answers: true}}
+	m.n.writes = nil
+	m.n.write(naiveWrite{caller: testActor + "/" + id, content: "a restoration", answers: true})
+	// Its id is taken like any other.
+	m.sent = append(m.sent, op{actor: testActor, id: id, body: removeBody(1)})
+	m.entryOf(nil, 0)
 }
 
-// check is what must hold after every step.
-func (m *modelRun) check(t *rapid.T) {
-	checkState(m.tb, m.s)
-	m.checkAgainstNaive(t)
-	now, before := m.bounds(), m.before
-	m.before = now
-	if now.wall < before.wall || now.lease < before.lease || now.lease-before.lease > now.wall-before.wall {
-		t.Fatalf("D2: the clocks moved from %d, %d to %d, %d", before.wall, before.lease, now.wall, now.lease)
+// command signs and encodes an op.
+func (m *modelRun) command(o *op) *fsmpb.Command {
+	switch {
+	case o.doc != nil:
+		o.body = contractBody(m.sign(fmt.Sprint(*o.doc), signer(o.bad, vendorKey), o.doc.Sign))
+	case o.key != nil:
+		o.body.GetActivateInstance().Key = m.sign(fmt.Sprint(*o.key), signer(o.bad, clusterKey), o.key.Sign)
+	case o.token != nil:
+		token := m.sign(fmt.Sprint(*o.token), signer(o.bad, clusterKey), o.token.Sign)
+		o.body = &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}}
 	}
-	if now.lastSerial < before.lastSerial {
-		t.Fatalf("I3: the last serial number went from %d to %d", before.lastSerial, now.lastSerial)
-	}
-	for serial, revision := range now.revisions {
-		if was, known := before.revisions[serial]; known && revision < was || !known && serial <= before.lastSerial {
-			t.Fatalf("I3, I4: instance %d came with key revision %d after %d", serial, revision, was)
-		}
-	}
-	for id, revision := range now.contracts {
-		if grown := now.over[id].above(before.over[id]); revision == before.contracts[id] && len(grown) > 0 {
-			t.Fatalf("I1, C4: without a new revision contract %s is over by %v more", id, grown)
-		}
-	}
-	if got, most := m.s.View().Writes(), max(m.s.meta.Settings.RequestLimit, maxOps); uint64(got) > most {
-		t.Fatalf("E1: %d writes are remembered, at most %d may be", got, most)
-	}
-}
-
-func (m *modelRun) checkAgainstNaive(t *rapid.T) {
-	v := m.s.View()
-	if v.Clock() != (Clock{m.n.wall, m.n.pause}) {
-		t.Fatalf("the clock is %v instead of %d, %d", v.Clock(), m.n.wall, m.n.pause)
-	}
-	var got, want []string
-	for _, x := range v.Instances("", 0, 1000) {
-		got = append(got, instanceText(x))
-	}
-	for _, i := range m.n.instances() {
-		want = append(want, m.n.show(i.serial))
-	}
-	equal(m.tb, "instances", got, want)
-	got, want = nil, nil
-	for _, c := range v.Contracts("", 1000) {
-		got = append(got, contractText(c.Doc.ID, c.Doc.Revision, c.Allocated, c.Ended)+" users="+short(c.Doc.Users))
-		want = append(want, m.n.showContract(c.Doc.ID)+" users="+short(m.n.current(c.Doc.ID).Users))
-	}
-	equal(m.tb, "contracts", got, want)
-	var due []string
-	for _, c := range v.Contracts("", 1000) {
-		if !c.Contract.Ended {
-			due = append(due, c.Doc.ID)
-		}
-	}
-	equal(m.tb, "contracts that will end", due, m.n.due())
-	if v.Writes() != len(m.n.writes) || v.Requests() != m.n.requests() {
-		t.Fatalf("%d writes and %d requests are remembered instead of %d and %d", v.Writes(), v.Requests(), len(m.n.writes), m.n.requests())
-	}
-}
-
-func (m *modelRun) bounds() bounds {
-	v := m.s.View()
-	b := bounds{
-		wall: v.Clock().WallMs, lease: v.Clock().LeaseMs(), lastSerial: m.s.counters.lastSerial,
-		revisions: map[uint64]uint64{}, over: map[string]Quantities{}, contracts: map[string]uint64{},
-	}
-	for _, x := range v.Instances("", 0, 1000) {
-		b.revisions[x.Serial] = x.KeyRevision
-	}
-	for _, c := range v.Contracts("", 1000) {
-		b.over[c.Doc.ID], b.contracts[c.Doc.ID] = c.Over, c.Doc.Revision
-	}
-	return b
-}
-
-// op draws a command, at times one that was sent before.
-func (m *modelRun) op(t *rapid.T) op {
-	if len(m.sent) > 0 && oneIn(t, 10, "again") {
-		return rapid.SampledFrom(m.sent).Draw(t, "repeated op")
-	}
-	o := op{
-		kind:  rapid.SampledFrom([]string{"contract", "create", "create", "resize", "resize", "remove", "activate", "activate", "expire", "settings"}).Draw(t, "kind"),
-		actor: rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "actor"),
-		id:    fmt.Sprintf("q%d", rapid.IntRange(0, 1000).Draw(t, "request id")),
-	}
-	if oneIn(t, 50, "no id") {
-		o.id = ""
-	}
-	m.fill(t, &o)
-	return o
-}
-
-func (m *modelRun) fill(t *rapid.T, o *op) {
-	contract := fmt.Sprintf("c%d", rapid.IntRange(0, 2).Draw(t, "contract"))
-	switch o.kind {
-	case "contract":
-		o.doc, o.badDoc = m.contract(t, contract), oneIn(t, 10, "bad signature")
-	case "create":
-		o.contract, o.name = contract, fmt.Sprintf("n%d", rapid.IntRange(0, 4).Draw(t, "name"))
-	case "settings":
-		o.ttl = rapid.SampledFrom([]uint64{0, 60, 3600, 59}).Draw(t, "ttl")
-		o.limit = rapid.SampledFrom([]uint64{0, 0, 0, 1000, 999}).Draw(t, "limit")
-	case "resize", "remove", "activate":
-		o.serial = m.serial(t)
-	}
-	switch o.kind {
-	case "create", "resize", "activate":
-		o.areas = m.areas(t)
-		o.malformed = oneIn(t, 30, "malformed")
-	}
-	if o.kind == "activate" {
-		o.reports = len(o.areas) > 0
-		o.badKey = oneIn(t, 20, "bad key")
-		o.serial = max(o.serial, 1)
-		o.revision = 1
-		if i := m.n.instance(o.serial); i != nil && !oneIn(t, 6, "first revision") {
-			o.revision = i.revision
-		}
-	}
-}
-
-// oneIn is true about once in n times; rapid prefers small numbers and early samples.
-func oneIn(t *rapid.T, n int, what string) bool {
-	chances := make([]bool, n)
-	chances[n/2] = true
-	return rapid.SampledFrom(chances).Draw(t, what)
-}
-
-// serial is mostly that of an instance, at times of a removed one or of none.
-func (m *modelRun) serial(t *rapid.T) uint64 {
-	var serials []uint64
-	for _, i := range m.n.instances() {
-		serials = append(serials, i.serial, i.serial)
-	}
-	last := m.n.serials()
-	return rapid.SampledFrom(append(serials, 0, 1+last/2, last, last+1)).Draw(t, "serial")
-}
-
-func (m *modelRun) areas(t *rapid.T) map[string]uint64 {
-	counts := rapid.SampledFrom([]uint64{1, 2, 4, 5, 8, 10, 12, 16, 20, 0})
-	areas := map[string]uint64{}
-	for _, area := range rapid.SampledFrom([][]string{{"primary"}, {"extranet"}, {"primary", "extranet"}, {}}).Draw(t, "areas") {
-		areas[area] = counts.Draw(t, area)
-	}
-	return areas
-}
-
-func (m *modelRun) contract(t *rapid.T, id string) *signed.Contract {
-	c := testContract(id, rapid.Uint64Range(1, 12).Draw(t, "revision"), map[string]uint64{"primary": rapid.SampledFrom([]uint64{30, 40, 20, 12, 60, 5, 0}).Draw(t, "users")})
-	if rapid.Bool().Draw(t, "second area") {
-		c.Users["extranet"] = 10
-	}
-	c.Start = testEpoch.AddDate(0, 0, rapid.SampledFrom([]int{0, 0, 0, 3}).Draw(t, "start"))
-	c.Expiry = testEpoch.AddDate(0, 0, rapid.SampledFrom([]int{400, 400, 60, 20, 5}).Draw(t, "expiry"))
-	c.GraceDays = rapid.SampledFrom([]uint32{0, 0, 2}).Draw(t, "grace")
-	return c
-}
-
-// command encodes and signs an op.
-func (m *modelRun) command(o op) *fsmpb.Command {
-	body := m.body(o)
-	c, err := NewCommand(o.actor, o.id, body)
+	c, err := NewCommand(o.actor, o.id, o.body)
 	if err != nil {
 		m.tb.Fatal(err)
 	}
 	return c
-}
-
-func (m *modelRun) body(o op) *fsmpb.Body {
-	q := areas(o.areas)
-	if o.malformed {
-		q = append(q, &fsmpb.Quantity{Name: "twice"}, &fsmpb.Quantity{Name: "twice"})
-	}
-	switch o.kind {
-	case "contract":
-		return contractBody(m.sign(fmt.Sprint(*o.doc), signer(o.badDoc, vendorKey), o.doc.Sign))
-	case "create":
-		return createBody(o.contract, o.name, q)
-	case "resize":
-		return resizeBody(o.serial, q)
-	case "remove":
-		return removeBody(o.serial)
-	case "activate":
-		return activateBody(m.key(o), o.reports, q)
-	case "settings":
-		return settingsBody(o.ttl, o.limit)
-	}
-	return expireBody()
-}
-
-func (m *modelRun) key(o op) string {
-	k := &signed.LicenseKey{
-		Cluster: testCluster, Serial: o.serial, Contract: "c", Revision: o.revision,
-		Expiry: testEpoch.AddDate(1, 0, 0), Allocation: map[string]uint64{"primary": 1},
-	}
-	return m.sign(fmt.Sprint(*k), signer(o.badKey, clusterKey), k.Sign)
 }
 
 func signer(stranger bool, key ed25519.PrivateKey) ed25519.PrivateKey {

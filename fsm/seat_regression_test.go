@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// What TestSeatModel found, each as the shortest story of it.
+// What TestModel found, each as the shortest story of it.
 
 func keepBody(ticket uint64, holder []byte) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: ticket, Holder: holder}}}

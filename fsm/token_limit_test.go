@@ -15,7 +15,7 @@ type limitRun struct {
 }
 
 func newLimitRun(t tb) *limitRun {
-	m := newSeatRun(t, map[string]string{})
+	m := newModelRun(t, &seatWorkload, 30, map[string]string{})
 	return &limitRun{t: t, s: m.s}
 }
 
@@ -111,9 +111,7 @@ func TestClaimsAreLimited(t *testing.T) {
 	if o := r.as("token-2", claim); o.GetLease().GetLease().GetApiToken() != 2 {
 		t.Errorf("%v", o)
 	}
-	if wrong := wrongHolds(r.s); wrong != "" {
-		t.Error(wrong)
-	}
+	checkRestored(t, r.s)
 }
 
 // A backup of another cluster names tokens that are not those of the same numbers here.
@@ -139,9 +137,6 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 		leases, _ := r.s.View().HeldBy(2)
 		if want := map[bool]uint64{false: 1, true: 0}[foreign]; leases != want {
 			t.Errorf("foreign %v: %d leases of token 2", foreign, leases)
-		}
-		if wrong := wrongHolds(r.s); wrong != "" {
-			t.Error(wrong)
 		}
 		checkRestored(t, r.s)
 	}

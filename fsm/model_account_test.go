@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// accountWorkload is the accounts of two small instances.
+var accountWorkload = workload{
+	name: "accounts",
+	begin: func(m *modelRun) {
+		seats := areas(map[string]uint64{"primary": 3, "extranet": 2})
+		m.first(
+			op{doc: testContract("claro", 1, map[string]uint64{"primary": 1000, "extranet": 1000})},
+			op{body: createBody("claro", "i1", seats)}, op{body: createBody("claro", "i2", seats)},
+		)
+	},
+	draw:    (*modelRun).drawAccountOp,
+	actors:  []string{"ann"},
+	steps:   []time.Duration{0, time.Second},
+	jumps:   []time.Duration{time.Hour, -time.Minute},
+	compare: (*modelRun).compareAccounts,
+	milestones: append(
+		bothWays("create_account", "block_account", "unblock_account", "move_account", "rename_account", "delete_account", "put_profile", "import_accounts", "sync_accounts"),
+		"remove_instance accepted", "seat_limit_reached", "account_exists", "account_twice", "area_not_found", "too_many_missing",
+	),
+}
+
+var accountNames = []string{"a", "b", "c", "d", "e", "f", "g", "h"}
+
+// drawAccountOp is mostly about the first instance, which is never removed.
+func (*modelRun) drawAccountOp(t *rapid.T) op {
+	serial, area := rapid.SampledFrom([]uint64{1, 1, 1, 2}).Draw(t, "serial"), drawArea(t)
+	name := rapid.SampledFrom(slices.Concat(accountNames, []string{"A", "D"})).Draw(t, "name")
+	body := blockBody(serial, name)
+	switch rapid.SampledFrom([]string{
+		"sync", "create", "create", "sync", "block", "unblock", "unblock", "move", "rename", "rename", "sync", "delete", "profile", "import", "resize", "remove", "sync", "expire",
+	}).Draw(t, "kind") {
+	case "create":
+		body = accountBody(serial, name, area)
+		body.GetCreateAccount().Blocked = oneIn(t, 5, "blocked")
+	case "unblock":
+		body = unblockBody(serial, name)
+	case "move":
+		body = moveBody(serial, name, area)
+	case "rename":
+		body = renameBody(serial, name, rapid.SampledFrom(slices.Concat(accountNames, []string{"A", "D", "i", "j"})).Draw(t, "new name"), oneIn(t, 2, "merge"))
+		body.GetRenameAccount().KeepId = true
+	case "delete":
+		body = deleteBody(serial, name)
+	case "profile":
+		body = profileBody(serial, name, &fsmpb.Profile{DisplayName: area})
+	case "import":
+		body = importBody(serial, drawList(t, true))
+	case "sync":
+		body = syncBody(serial, drawList(t, false))
+		body.GetSyncAccounts().BlockMissing = rapid.SampledFrom([]uint32{0, 0, 1, 3, 8}).Draw(t, "missing")
+	case "resize":
+		area = rapid.SampledFrom([]string{"primary", "extranet"}).Draw(t, "area to resize")
+		body = resizeBody(serial, areas(map[string]uint64{area: rapid.SampledFrom([]uint64{0, 1, 2, 3, 4, 5, 8}).Draw(t, "seats")}))
+	case "remove":
+		if oneIn(t, 6, "remove") {
+			body = removeBody(2)
+		}
+	case "expire":
+		body = expireBody()
+	}
+	return op{body: body}
+}
+
+func drawArea(t *rapid.T) string {
+	if oneIn(t, 30, "no such area") {
+		return "support"
+	}
+	return rapid.SampledFrom([]string{"primary", "primary", "extranet"}).Draw(t, "area")
+}
+
+func drawList(t *rapid.T, withBlocked bool) []*fsmpb.ListedAccount {
+	list := make([]*fsmpb.ListedAccount, rapid.IntRange(1, len(accountNames)).Draw(t, "rows"))
+	names := rapid.Permutation(accountNames).Draw(t, "names")
+	for at := range list {
+		list[at] = &fsmpb.ListedAccount{Name: names[at], Area: drawArea(t), Blocked: withBlocked && oneIn(t, 6, "blocked")}
+	}
+	if oneIn(t, 20, "twice") {
+		list[len(list)-1].Name = strings.ToUpper(list[0].Name)
+	}
+	return list
+}

@@ -1,0 +1,224 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// same checks an outcome against the naive model's.
+func (m *modelRun) same(o op, got, want *fsmpb.Outcome) {
+	m.tb.Helper()
+	checkRefusalText(m.tb, got.Refusal)
+	got, want = plainOutcome(got), plainOutcome(want)
+	if got.Refusal != nil && len(want.Refusal.GetFacts()) == 0 {
+		got.Refusal.Facts = nil
+	}
+	if !proto.Equal(got, want) {
+		m.tb.Fatalf("wall %d, lease clock %d: %s\ncame to\n%s\ninstead of\n%s", m.n.wall, m.n.now(), prototext.Format(o.body), prototext.Format(got), prototext.Format(want))
+	}
+}
+
+// plainOutcome leaves out what the naive model does not say, and sorts what has no order.
+func plainOutcome(o *fsmpb.Outcome) *fsmpb.Outcome {
+	o = clone(o)
+	o.Index, o.Term = 0, 0
+	if o.Refusal != nil {
+		o.Refusal.Hint = ""
+		slices.SortFunc(o.Refusal.Facts, func(a, b *fsmpb.Fact) int { return strings.Compare(a.Name, b.Name) })
+	}
+	switch r := o.Result.(type) {
+	case *fsmpb.Outcome_Settings:
+		r.Settings = &fsmpb.Settings{RequestTtlSeconds: r.Settings.RequestTtlSeconds, RequestLimit: r.Settings.RequestLimit}
+	case *fsmpb.Outcome_Instance:
+		r.Instance = plainInstance(InstanceStatusFromProto(r.Instance))
+	case *fsmpb.Outcome_Account:
+		a := r.Account.Account
+		r.Account.Account = &fsmpb.AccountRecord{Name: a.Name, Area: a.Area, Blocked: a.Blocked}
+	case *fsmpb.Outcome_Imported:
+		r.Imported = &fsmpb.ImportDone{Rejected: r.Imported.Rejected}
+	case *fsmpb.Outcome_Synced:
+		r.Synced = &fsmpb.SyncDone{Results: r.Synced.Results, Missing: r.Synced.Missing}
+	case *fsmpb.Outcome_Pool:
+		slices.Sort(r.Pool.Leases)
+		slices.Sort(r.Pool.Tickets)
+		slices.Sort(r.Pool.Users)
+	case *fsmpb.Outcome_Expired:
+		slices.Sort(r.Expired.Leases)
+		slices.Sort(r.Expired.Offers)
+		slices.Sort(r.Expired.Tickets)
+	case *fsmpb.Outcome_Bulk:
+		for i, item := range r.Bulk.Outcomes {
+			r.Bulk.Outcomes[i] = plainOutcome(item)
+		}
+	}
+	return o
+}
+
+func plainInstance(x InstanceStatus) *fsmpb.InstanceStatus {
+	return &fsmpb.InstanceStatus{
+		Instance: &fsmpb.InstanceRecord{
+			Serial: x.Serial, Contract: x.Contract, Name: x.Name, Allocation: nonZero(x.Allocation.Map()), Active: nonZero(x.Active.Map()), Reports: x.Reports,
+		},
+		KeyRevision: x.KeyRevision, ExpiryMs: x.Expiry.UnixMilli(), GraceDays: x.GraceDays, Ended: x.Ended,
+	}
+}
+
+// compareCommon checks what all workloads have: clocks, requests and contracts.
+func (m *modelRun) compareCommon(v *View) {
+	if v.Clock() != (Clock{m.n.wall, m.n.pause}) {
+		m.tb.Fatalf("D2: the clock is %v instead of %d, %d", v.Clock(), m.n.wall, m.n.pause)
+	}
+	// By how much something is overdue makes no difference.
+	due, isDue := v.NextDue()
+	if want := m.n.due(); isDue != (want != 0) || max(due, m.n.wall) != max(want, m.n.wall) {
+		m.tb.Fatalf("D4: the next end is due at %d instead of %d", due, want)
+	}
+	if v.Writes() != len(m.n.writes) || v.Requests() != m.n.requests() {
+		m.tb.Fatalf("E1: %d writes and %d requests are remembered instead of %d and %d", v.Writes(), v.Requests(), len(m.n.writes), m.n.requests())
+	}
+	equal(m.tb, "number of contracts", len(v.Contracts("", 100)), len(m.n.contracts))
+	for _, c := range m.n.contracts {
+		m.compareContract(v, c)
+	}
+}
+
+func (m *modelRun) compareContract(v *View, c *naiveContract) {
+	status, _ := v.Contract(c.doc.ID)
+	sameMessage(m.tb, "contract", status.Proto(), m.n.contractResult(c).Contract)
+	sameList(m.tb, "users of contract "+c.doc.ID, nonZero(status.Users.Map()), nonZero(c.doc.Users))
+	if status.Contract.Ended != c.ended {
+		m.tb.Fatalf("D4: the end of contract %s is applied: %t instead of %t", c.doc.ID, status.Contract.Ended, c.ended)
+	}
+	for _, x := range v.Products(status.Contract) {
+		promised, used := m.n.promised(c.doc.ID, x.Name), m.n.drawn(c.doc.ID, x.Name, false)
+		over, overdrawn := promised-min(promised, x.Quantity), used-min(used, x.Quantity)
+		if x.Promised != promised || x.Used != used || x.Over != over || x.Overdrawn != overdrawn {
+			m.tb.Fatalf("P1, C4: contract %s, product %s is %+v instead of %d, %d, %d, %d", c.doc.ID, x.Name, x, promised, used, over, overdrawn)
+		}
+	}
+}
+
+func (m *modelRun) compareInstances(v *View) {
+	list := v.Instances("", 0, 1000)
+	equal(m.tb, "number of instances", len(list), len(m.n.instances))
+	for at, i := range m.n.instances {
+		sameMessage(m.tb, "instance", plainInstance(list[at]), m.n.instanceResult(i).Instance)
+		sameList(m.tb, "I5: accounts that must go", list[at].Excess().proto(), nonZero(i.excess()))
+	}
+}
+
+func (m *modelRun) compareAccounts(v *View) {
+	m.compareInstances(v)
+	for serial := uint64(1); serial <= m.n.instancesEver; serial++ {
+		list, refusal := v.Accounts(serial, "", 1000)
+		i, gone := m.n.instance(serial)
+		if equal(m.tb, "I3: refusal of the list", refusal.GetCode(), gone.GetCode()); i == nil {
+			continue
+		}
+		var got []naiveAccount
+		for _, a := range list {
+			if known, _ := v.AccountByID(serial, a.DirectoryID()); known != a {
+				m.tb.Fatalf("id %s is that of %+v, and not only of %s", a.DirectoryID(), known, a.Name)
+			}
+			got = append(got, naiveAccount{a.Name, a.Area, a.Blocked, a.BlockedSeq, a.Profile.GetDisplayName()})
+		}
+		equal(m.tb, "accounts", got, slices.SortedFunc(slices.Values(i.accounts), func(a, b naiveAccount) int { return compareFolded(a.name, b.name) }))
+	}
+	var notices []string
+	for _, n := range v.Notices(0, 100_000) {
+		notices = append(notices, fmt.Sprintf("%d %s %d/%d/%d", n.Serial, n.Area, n.Active, n.Allocation, n.Blocked))
+	}
+	equal(m.tb, "A6: notices", notices, m.n.notices)
+}
+
+func (m *modelRun) compareSeats(v *View) {
+	var leases []*fsmpb.LeaseStatus
+	lingering, waiting := 0, 0
+	for _, l := range m.n.leases {
+		if leases = append(leases, m.n.status(l)); l.Lingering {
+			lingering++
+		}
+	}
+	sameList(m.tb, "leases", v.Leases(LeaseFilter{Limit: 1000}), leases)
+	for _, l := range m.n.leases {
+		if got, _ := v.leases.get(l.Id); !bytes.Equal(got.Holder[:], l.Holder) {
+			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.Holder, l.Holder)
+		}
+	}
+	equal(m.tb, "number of pools", len(v.Pools("", "", 100)), len(m.n.pools))
+	for _, p := range m.n.pools {
+		m.comparePool(v, p)
+		waiting += len(m.n.waiting(p.Name, ""))
+	}
+	equal(m.tb, "numbers of leases, waiting tickets and projects",
+		[]int{v.LeaseCount(), v.WaitingCount(), v.ProjectCount()}, []int{len(leases) - lingering, waiting, len(m.n.projects)})
+	m.compareUsage()
+}
+
+func (m *modelRun) comparePool(v *View, p *naivePool) {
+	got, _ := v.Pool(p.Name)
+	sameMessage(m.tb, "pool "+p.Name, got.Pool.proto(), m.n.poolRecord(p))
+	sameMessage(m.tb, "use of pool "+p.Name, got.Use, m.n.poolUse(p))
+	if got.Ends.UnixMilli() != m.n.ends(p) || got.Over != m.n.over(p) {
+		m.tb.Fatalf("P3, C5: pool %s ends at %d (over: %t) instead of %d", p.Name, got.Ends.UnixMilli(), got.Over, m.n.ends(p))
+	}
+	var tickets []*fsmpb.TicketStatus
+	for _, t := range m.n.tickets {
+		if t.Ask.Pool == p.Name {
+			tickets = append(tickets, m.n.ticketStatus(t))
+		}
+	}
+	sameList(m.tb, "tickets of pool "+p.Name, v.Tickets(p.Name, 0, 1000), tickets)
+	var open, projects []*fsmpb.ProjectRecord
+	for _, x := range v.Projects(p.Name, "", 100) {
+		open = append(open, x.Proto())
+	}
+	slices.SortFunc(m.n.projects, func(a, b *fsmpb.ProjectRecord) int { return bytes.Compare([]byte(a.Project), []byte(b.Project)) })
+	for _, x := range m.n.projects {
+		if x.Pool == p.Name {
+			projects = append(projects, m.n.showProject(x))
+		}
+	}
+	sameList(m.tb, "projects of pool "+p.Name, open, projects)
+}
+
+// compareUsage sees that each hour in which something happened has its row. A row without a change is no fault, if it
+// says nothing else.
+func (m *modelRun) compareUsage() {
+	rows := m.n.usage()
+	oldest := m.n.wall/hourMs - int64(DefaultSettings.UsageHours)
+	for _, got := range m.s.usage.rows.Values() {
+		want := rows[got.key()]
+		delete(rows, got.key())
+		if want == nil && got.HighWater == got.Open && len(got.Denials) == 0 || got.Hour <= oldest {
+			continue
+		}
+		if want == nil {
+			m.tb.Fatalf("an hour of usage without a change: %v", got.Proto())
+		}
+		sameMessage(m.tb, "usage", got.Proto(), want)
+	}
+	for _, row := range rows {
+		if row.Hour > oldest {
+			m.tb.Fatalf("an hour of usage is missing: %v", row)
+		}
+	}
+}
+
+func sameList[M proto.Message](t tb, what string, got, want []M) {
+	t.Helper()
+	same := len(got) == len(want)
+	for i := 0; same && i < len(got); i++ {
+		same = proto.Equal(got[i], want[i])
+	}
+	if !same {
+		t.Fatalf("%s are\n%v\ninstead of\n%v", what, got, want)
+	}
+}

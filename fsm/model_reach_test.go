@@ -1,0 +1,114 @@
+package fsm
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// TestModelReaches sees that the histories of TestModel are worth something: every kind of command is accepted and
+// refused in them, and what the queue is for happens.
+func TestModelReaches(t *testing.T) {
+	t.Parallel()
+	for _, w := range workloads {
+		t.Run(w.name, func(t *testing.T) {
+			t.Parallel()
+			signatures, counts := map[string]string{}, map[string]int{}
+			rare := slices.Clone(w.milestones)
+			for seed := 0; seed < 100 && len(rare) > 0; seed++ {
+				rapid.Custom(func(r *rapid.T) int {
+					m := newModelRun(t, w, 30, signatures)
+					m.counts = counts
+					for range 4 {
+						m.play(r)
+					}
+					return 0
+				}).Example(seed)
+				rare = slices.DeleteFunc(rare, func(name string) bool { return counts[name] >= 4 })
+			}
+			for _, name := range rare {
+				t.Errorf("only %d times: %s", counts[name], name)
+			}
+		})
+	}
+}
+
+// bothWays are the milestones that commands of these kinds are accepted, and refused.
+func bothWays(kinds ...string) (list []string) {
+	for _, kind := range kinds {
+		list = append(list, kind+" accepted", kind+" refused")
+	}
+	return list
+}
+
+func kindOf(body *fsmpb.Body) string {
+	r := body.ProtoReflect()
+	return string(r.WhichOneof(r.Descriptor().Oneofs().Get(0)).Name())
+}
+
+func (m *modelRun) reached(milestone string, is bool) {
+	if is {
+		m.counts[milestone]++
+	}
+}
+
+// count notes the milestones of an entry.
+func (m *modelRun) count(was *View, ops []op, outcomes []*fsmpb.Outcome) {
+	for i, out := range outcomes {
+		switch kind := kindOf(ops[i].body); {
+		case out.Repeated:
+			m.counts["repeated"]++
+		case out.Refusal != nil:
+			m.counts[out.Refusal.Code]++
+			m.reached(kind+" refused", out.Refusal.Code != string(IdempotencyMismatch))
+		default:
+			m.counts[kind+" accepted"]++
+			m.countAccepted(was, ops[i].body, out)
+		}
+	}
+	for _, now := range m.n.tickets {
+		if before, ok := was.tickets.get(now.Id); ok {
+			m.reached("offer passed on", !before.Offered && now.Offered)
+			m.reached("offer of many seats", !before.Offered && now.Offered && now.Ask.Count > 1)
+			m.reached("offer withdrawn", before.Offered && !now.Offered)
+		}
+	}
+	for _, p := range m.n.pools {
+		m.reached("more out than the pool has", m.n.used(p.Name, "") > p.Size)
+	}
+	for _, c := range m.n.contracts {
+		for product := range c.doc.Products {
+			line := c.line(product)
+			m.reached("promises above the quantity", m.n.promised(c.doc.ID, product) > line.Quantity)
+			m.reached("overdraft used", line.Overdraft > 0 && m.n.drawn(c.doc.ID, product, false) > line.Quantity)
+		}
+	}
+	for _, x := range m.n.projects {
+		m.reached("team shared", m.n.connections(x.Pool, x.Project) > 1)
+	}
+}
+
+func (m *modelRun) countAccepted(was *View, body *fsmpb.Body, out *fsmpb.Outcome) {
+	if put := body.GetPutPool(); put != nil {
+		before, ok := was.pools.get(put.Pool.Name)
+		m.reached("pool moved", ok && before.Contract != put.Pool.Contract)
+		m.reached("pool replaced at its revision", put.Expected != 0)
+	}
+	ask, lease, ticket, done := body.GetCheckout(), out.GetLease().GetLease(), out.GetTicket().GetTicket(), out.GetExpired()
+	m.reached("borrow", lease.GetBorrow())
+	m.reached("reserved seat taken", lease.GetReserved() > 0)
+	m.reached("ticket for many seats", ask != nil && !ticket.GetOffered() && ticket.GetAsk().GetCount() > 1)
+	m.reached("offer timed out", len(done.GetOffers()) > 0)
+	m.reached("ticket timed out", len(done.GetTickets()) > 0)
+	m.reached("lease timed out", len(done.GetLeases()) > 0)
+	m.reached("line began or ended", len(done.GetLines()) > 0)
+	m.reached("pool ended", done.GetPools() > 0)
+	m.reached("contract ended", done.GetContracts() > 0)
+	for _, l := range was.leases.rows.Values() {
+		m.reached("borrow timed out", l.Borrow && slices.Contains(done.GetLeases(), l.ID))
+		m.reached("lingering seat taken again", lease != nil && l.Lingering && l.User == ask.GetUser() && l.Pool == ask.GetPool() && m.n.leaseWith(l.ID) == nil)
+	}
+}

@@ -1,0 +1,464 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// seatWorkload is pools, checkouts, borrowing, projects and the queue.
+var seatWorkload = workload{
+	name: "seats",
+	begin: func(m *modelRun) {
+		m.limitTokens()
+		m.first(seatBeginning()...)
+	},
+	draw: (*modelRun).drawSeatOp,
+	// Some have limits; nothing of token-4 is counted.
+	actors:     []string{"ann", "ann", "ann", "ann", "token-1", "token-2", "token-3", "token-4"},
+	steps:      []time.Duration{time.Second, 0, 3 * time.Second, 5 * time.Second, 9 * time.Second, 12 * time.Second, 25 * time.Second},
+	jumps:      []time.Duration{61 * time.Second, 61 * time.Minute, 26 * time.Hour, 96 * time.Hour, -time.Minute, -48 * time.Hour},
+	compare:    (*modelRun).compareSeats,
+	milestones: seatMilestones,
+}
+
+var seatMilestones = slices.Concat(
+	bothWays(
+		"checkout", "renew", "check_in", "return_borrow", "revoke", "convert_project", "keep_ticket", "claim_offer", "leave_queue",
+		"put_pool", "activate_pool", "delete_pool", "put_contract",
+	),
+	[]string{
+		"expire accepted", "bulk accepted", "offer timed out", "ticket timed out", "lease timed out", "borrow", "borrow timed out", "ticket for many seats",
+		"offer of many seats", "offer passed on", "team shared", "lingering seat taken again", "reserved seat taken", "more out than the pool has",
+		"promises above the quantity", "overdraft used", "pool ended", "contract ended", "offer withdrawn", "repeated", "idempotency_mismatch",
+		"pool_full", "cap_reached", "seats_reserved", "quantity_reached", "queue_ahead", "queue_full", "borrow_low_water", "borrow_too_long", "project_busy",
+		"project_open_as_team", "project_open_as_mono", "count_above_limit", "user_barred", "not_holder", "lease_ended", "ticket_gone",
+		"not_ticket_holder", "not_offered", "contract_exhausted", "client_limit_reached", "pool_in_use", "pool_changed", "user_queue_full", "pool moved", "line began or ended", "pool replaced at its revision", "contract_not_started",
+	},
+)
+
+// limitTokens puts API tokens with limits into both states, and into the naive model.
+func (m *modelRun) limitTokens() {
+	m.n.limits = map[string]naiveLimit{"token-1": {1, 1, 1}, "token-2": {2, 3, 0}, "token-3": {3, 0, 2}}
+	for _, s := range []*State{m.s, m.twin} {
+		s.counters.lastToken = 4
+		for _, x := range m.n.limits {
+			s.setToken(&Token{
+				ID: x.token, Name: fmt.Sprint("limited", x.token), Role: OfClient, Scope: Scope{Pools: []string{"p0"}}, MaxLeases: x.leases, MaxTickets: x.tickets,
+			})
+		}
+		s.setToken(&Token{ID: 4, Name: "free", Role: OfClient, Scope: Scope{Pools: []string{"p0"}}})
+	}
+}
+
+// seatBeginning is two contracts and four active pools: small, so that they are full soon.
+func seatBeginning() []op {
+	acme := seatContractOf("c0", map[string]signed.Product{
+		"f": {Model: signed.Floating, Quantity: 4, Overdraft: 1}, "g": {Model: signed.Floating, Quantity: 3},
+		"m": {Model: signed.Mono, Quantity: 2}, "t": {Model: signed.Team, Quantity: 2},
+	})
+	other := seatContractOf("c1", map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 2}})
+	pools := []*fsmpb.Pool{
+		seatPoolOf("p0", 3, &fsmpb.PoolProduct{Name: "f", Cap: 2, MaxCheckoutDays: 3}, &fsmpb.PoolProduct{Name: "g", MaxCheckoutDays: 3, LowWater: 1}),
+		seatPoolOf("p1", 2, &fsmpb.PoolProduct{Name: "m", Cap: 1}, &fsmpb.PoolProduct{Name: "t", Cap: 1}),
+		seatPoolOf("p2", 3, &fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "t"}),
+		seatPoolOf("p3", 2, &fsmpb.PoolProduct{Name: "f"}),
+	}
+	pools[2].Shared, pools[0].Linger, pools[3].Linger = true, 20, 60
+	pools[0].QueueLimitEach, pools[3].QueueLimitEach = 1, 1
+	pools[2].Products[0].Reservations = []*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}}
+	ops := []op{{doc: acme}, {doc: other}}
+	for _, p := range pools {
+		ops = append(ops, op{body: poolBody(p, true)}, op{body: activatePoolBody(p.Name, true)})
+	}
+	return ops
+}
+
+func seatContractOf(id string, products map[string]signed.Product) *signed.Contract {
+	c := testContract(id, 1, nil)
+	c.Start, c.Products = testEpoch.AddDate(0, 0, -1), products
+	return c
+}
+
+// seatPoolOf says everything that may be left out, as the naive model wants it.
+func seatPoolOf(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb.Pool {
+	contract := "c0"
+	if name == "p3" {
+		contract = "c1"
+	}
+	return &fsmpb.Pool{
+		Name: name, Contract: contract, Size: size, Products: products, TtlMin: 10, TtlMax: 600, TtlDefault: 30,
+		QueueLimit: 5, OfferTtl: 20, TicketTtl: 40,
+	}
+}
+
+// seatDraws are the kinds by how often they come.
+var seatDraws = []string{
+	"checkout", "checkout", "checkout", "checkout", "checkout", "checkout", "checkout", "check_in", "check_in", "check_in", "renew",
+	"claim", "claim", "claim", "claim", "keep", "keep", "leave", "expire", "expire", "revoke", "return", "convert", "pool", "pool", "pool",
+	"activate", "delete", "contract", "contract", "bulk",
+}
+
+// mend draws a command that brings back what earlier ones took away, or ends what is over: without it
+// there would soon be nothing left to do.
+func (m *modelRun) mend(t *rapid.T) (op, bool) {
+	var list []op
+	for _, c := range m.n.contracts {
+		if m.n.ended(c.doc) || m.n.wall < c.doc.Start.UnixMilli() {
+			doc := *c.doc
+			doc.Revision++
+			doc.Start, doc.Expiry = testEpoch, m.now.Add(5000*time.Hour)
+			list = append(list, op{doc: &doc})
+		}
+	}
+	for _, o := range seatBeginning()[2:] {
+		if p, activate := m.n.pool(o.body.GetPutPool().GetPool().GetName()), o.body.GetActivatePool(); activate == nil && p == nil {
+			list = append(list, o)
+		} else if p = m.n.pool(activate.GetPool()); p != nil && !p.active {
+			list = append(list, o)
+		}
+	}
+	if due := m.n.due(); due != 0 && due <= m.n.wall {
+		list = append(list, op{body: expireBody()})
+	}
+	if len(list) == 0 || !oneIn(t, 3, "mend") {
+		return op{}, false
+	}
+	return rapid.SampledFrom(list).Draw(t, "what is mended"), true
+}
+
+func (m *modelRun) drawSeatOp(t *rapid.T) op {
+	if o, ok := m.mend(t); ok {
+		return o
+	}
+	kind := rapid.SampledFrom(seatDraws).Draw(t, "kind")
+	if m.idle(kind) && !oneIn(t, 6, "for nothing") {
+		kind = "checkout"
+	}
+	switch kind {
+	case "checkout":
+		return m.drawCheckout(t)
+	case "check_in":
+		return op{body: m.drawCheckIn(t)}
+	case "renew":
+		return op{body: m.drawRenew(t)}
+	case "claim", "keep", "leave":
+		return op{body: m.drawTicket(t)}
+	case "revoke":
+		return op{body: &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: m.drawLease(t, anyLease).Id}}}}
+	case "return":
+		return m.drawReturn(t)
+	case "convert":
+		return op{body: m.drawConvert(t)}
+	case "pool":
+		return m.drawPool(t)
+	case "activate":
+		pool := m.drawPoolName(t)
+		for _, x := range m.n.tickets {
+			if x.Offered {
+				pool = x.Ask.Pool
+			}
+		}
+		return op{body: activatePoolBody(pool, oneIn(t, 2, "activate"))}
+	case "delete":
+		del := &fsmpb.DeletePool{Pool: m.drawPoolName(t), Force: oneIn(t, 4, "force")}
+		return op{body: &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: del}}}
+	case "contract":
+		return m.drawContract(t)
+	case "bulk":
+		return op{body: m.drawBulk(t)}
+	}
+	return op{body: expireBody()}
+}
+
+// idle reports whether there is nothing to which a kind of command could be done.
+func (m *modelRun) idle(kind string) bool {
+	switch kind {
+	case "claim", "keep", "leave":
+		return len(m.n.tickets) == 0
+	case "check_in", "renew", "revoke":
+		return len(m.n.leases) == 0
+	case "return":
+		return !slices.ContainsFunc(m.n.leases, func(l *fsmpb.LeaseRecord) bool { return l.Borrow })
+	case "convert":
+		return len(m.n.projects) == 0
+	}
+	return false
+}
+
+func (m *modelRun) drawPoolName(t *rapid.T) string {
+	return rapid.SampledFrom([]string{"p0", "p0", "p3", "p0", "p2", "p1", "p1", "p2", "p3", "p0", "p2", "p4"}).Draw(t, "pool")
+}
+
+var seatUsers = []string{"ann@x.org", "bob@x.org", "cy@lab.y.org", "dan"}
+
+func (m *modelRun) drawCheckout(t *rapid.T) op {
+	ask := &fsmpb.Checkout{Pool: m.drawPoolName(t), Product: rapid.SampledFrom([]string{"f", "g", "m", "t"}).Draw(t, "product")}
+	p := m.n.pool(ask.Pool)
+	if p != nil && !oneIn(t, 12, "any product") {
+		ask.Product = rapid.SampledFrom(p.Products).Draw(t, "product of the pool").Name
+	}
+	user := rapid.IntRange(0, len(seatUsers)-1).Draw(t, "user")
+	ask.User, ask.Client = seatUsers[user], rapid.SampledFrom([]string{"h1", "h1", "h2"}).Draw(t, "client")
+	ask.Holder = holder(byte(10 + user))
+	ask.Count = rapid.SampledFrom([]uint64{1, 2, 1, 2, 1, 0, 3, 1, 2, 9}).Draw(t, "count")
+	ask.Ttl = rapid.SampledFrom([]uint32{0, 0, 0, 0, 0, 60, 60, 10, 10, 20, 15, 601}).Draw(t, "ttl")
+	ask.Queue = !oneIn(t, 4, "no queue")
+	if oneIn(t, 4, "group") {
+		ask.Groups = []string{"eng"}
+	}
+	token := ask.Product == "m" || ask.Product == "t"
+	if token != oneIn(t, 20, "wrong model") {
+		ask.Project, ask.Count = rapid.SampledFrom([]string{"j1", "j2"}).Draw(t, "project"), 1
+	} else if oneIn(t, 5, "borrow") {
+		ask.BorrowDays = rapid.SampledFrom([]uint32{1, 1, 3, 31}).Draw(t, "days")
+	}
+	o := op{body: checkoutBody(ask), malformed: oneIn(t, 40, "malformed")}
+	if o.malformed {
+		ask.Holder = ask.Holder[1:]
+	}
+	return o
+}
+
+func anyLease(*fsmpb.LeaseRecord) bool { return true }
+
+// drawLease is mostly one that is there, at times one that has ended or never was.
+func (m *modelRun) drawLease(t *rapid.T, fit func(*fsmpb.LeaseRecord) bool) *fsmpb.LeaseRecord {
+	list := []*fsmpb.LeaseRecord{}
+	for _, l := range m.n.leases {
+		if fit(l) {
+			list = append(list, l)
+		}
+	}
+	if len(list) > 0 && !oneIn(t, 6, "any lease") {
+		return rapid.SampledFrom(list).Draw(t, "lease")
+	}
+	id := rapid.Uint64Range(0, m.n.leasesEver+1).Draw(t, "lease id")
+	if l := m.n.leaseWith(id); l != nil {
+		return l
+	}
+	return &fsmpb.LeaseRecord{Id: id, Holder: holder(10), Pool: "p1", Project: "j1", Product: "m", User: "dan", Client: "h1", Count: 1}
+}
+
+func (m *modelRun) drawHolder(t *rapid.T, right []byte) []byte {
+	if oneIn(t, 8, "wrong handle") {
+		return holder(99)
+	}
+	return right
+}
+
+func (m *modelRun) drawCheckIn(t *rapid.T) *fsmpb.Body {
+	l := m.drawLease(t, anyLease)
+	return &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: l.Id, Holder: m.drawHolder(t, l.Holder)}}}
+}
+
+func (m *modelRun) drawRenew(t *rapid.T) *fsmpb.Body {
+	l := m.drawLease(t, anyLease)
+	ttl := rapid.SampledFrom([]uint32{0, 0, 0, 10, 60, 601, 9}).Draw(t, "ttl")
+	return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: l.Id, Holder: m.drawHolder(t, l.Holder), Ttl: ttl}}}
+}
+
+func (m *modelRun) drawReturn(t *rapid.T) op {
+	l := m.drawLease(t, func(l *fsmpb.LeaseRecord) bool { return l.Borrow })
+	token := &signed.Borrow{
+		Cluster: testCluster, Lease: max(l.Id, 1), Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: max(l.Count, 1),
+		Issued: testEpoch, Expiry: testEpoch.AddDate(1, 0, 0),
+	}
+	return op{token: token, bad: oneIn(t, 8, "stranger's token")}
+}
+
+func (m *modelRun) drawConvert(t *rapid.T) *fsmpb.Body {
+	l := m.drawLease(t, func(l *fsmpb.LeaseRecord) bool { return l.Project != "" })
+	for _, other := range m.n.leases {
+		if other.Project != "" && m.n.connections(other.Pool, other.Project) > 1 && oneIn(t, 3, "a shared project") {
+			l = other
+		}
+	}
+	to := map[string]string{"m": "t", "t": "m"}[l.Product]
+	if to == "" || oneIn(t, 8, "any product") {
+		to = rapid.SampledFrom([]string{"f", "m", "t"}).Draw(t, "to")
+	}
+	project := l.Project
+	if project == "" || oneIn(t, 10, "another project") {
+		project = "j2"
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: &fsmpb.ConvertProject{
+		Pool: l.Pool, Project: project, Product: to, Lease: l.Id, Holder: m.drawHolder(t, l.Holder),
+	}}}
+}
+
+// drawTicket keeps, claims or leaves: offers are mostly claimed.
+func (m *modelRun) drawTicket(t *rapid.T) *fsmpb.Body {
+	x := &fsmpb.TicketRecord{Id: rapid.Uint64Range(0, m.n.ticketsEver+1).Draw(t, "ticket id"), Ask: &fsmpb.Checkout{Holder: holder(10)}}
+	if y := m.n.ticketWith(x.Id); y != nil {
+		x = y
+	}
+	if len(m.n.tickets) > 0 && !oneIn(t, 8, "any ticket") {
+		x = rapid.SampledFrom(m.n.tickets).Draw(t, "ticket")
+	}
+	for _, y := range m.n.tickets {
+		if y.Offered && oneIn(t, 3, "an offer") {
+			x = y
+		}
+	}
+	kinds := []string{"keep", "keep", "keep", "claim", "leave"}
+	if x.Offered {
+		kinds = []string{"claim", "keep", "claim", "keep", "leave"}
+	}
+	h := m.drawHolder(t, x.Ask.Holder)
+	switch rapid.SampledFrom(kinds).Draw(t, "what to do") {
+	case "keep":
+		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.Id, Holder: h}}}
+	case "claim":
+		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: x.Id, Holder: h}}}
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.Id, Holder: h}}}
+}
+
+func (m *modelRun) drawBulk(t *rapid.T) *fsmpb.Body {
+	bulk := new(fsmpb.Bulk)
+	for range rapid.IntRange(1, 4).Draw(t, "items") {
+		switch rapid.IntRange(0, 2).Draw(t, "item") {
+		case 0:
+			if o := m.drawCheckout(t); !o.malformed {
+				bulk.Items = append(bulk.Items, o.body)
+			}
+		case 1:
+			bulk.Items = append(bulk.Items, m.drawRenew(t))
+		default:
+			bulk.Items = append(bulk.Items, m.drawCheckIn(t))
+		}
+	}
+	if len(bulk.Items) == 0 {
+		bulk.Items = append(bulk.Items, m.drawRenew(t))
+	}
+	return &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: bulk}}
+}
+
+// drawPool mostly changes one thing of a pool that is there.
+func (m *modelRun) drawPool(t *rapid.T) op {
+	name := m.drawPoolName(t)
+	old := m.n.pool(name)
+	if old == nil || oneIn(t, 15, "create again") {
+		all := []*fsmpb.PoolProduct{{Name: "f", Cap: 1, MaxCheckoutDays: 3}, {Name: "g", Cap: 1}, {Name: "m", Cap: 1}, {Name: "t", Cap: 1}}
+		if name == "p3" {
+			all = all[:1]
+		}
+		return op{body: poolBody(seatPoolOf(name, 2, all...), !oneIn(t, 10, "change what is not there"))}
+	}
+	p := clone(old.Pool)
+	m.changePool(t, p)
+	o := op{body: poolBody(p, false)}
+	if oneIn(t, 3, "if the pool is as it was") {
+		o.body.GetPutPool().Expected = old.revision - min(old.revision, rapid.SampledFrom([]uint64{0, 0, 0, 1}).Draw(t, "behind"))
+	}
+	reserved := uint64(0)
+	for _, x := range p.Products {
+		seats := reservedSeats(x, nil, "")
+		reserved += seats
+		o.malformed = o.malformed || x.Cap != 0 && seats > x.Cap
+	}
+	o.malformed = o.malformed || reserved > p.Size || p.TtlDefault > p.TtlMax
+	return o
+}
+
+func (m *modelRun) changePool(t *rapid.T, p *fsmpb.Pool) {
+	x := rapid.SampledFrom(p.Products).Draw(t, "product to change")
+	switch rapid.SampledFrom([]int{8, 0, 1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12}).Draw(t, "change") {
+	case 0, 1:
+		p.Size = rapid.SampledFrom([]uint64{1, 2, 2, 3, 4}).Draw(t, "size")
+	case 2:
+		x.Cap = rapid.SampledFrom([]uint64{0, 1, 1, 2, 3}).Draw(t, "cap")
+	case 3:
+		x.Reservations = rapid.SampledFrom([][]*fsmpb.Reservation{
+			nil,
+			{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
+			{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
+			{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
+		}).Draw(t, "reservations")
+	case 4:
+		p.Shared = !p.Shared
+	case 5:
+		list := []*fsmpb.Restriction{nil, {ExcludeEmails: []string{"ann@x.org"}}, {IncludeDomains: []string{"x.org"}, IncludeEmails: []string{"cy@lab.y.org"}}, {ExcludeDomains: []string{"*.y.org"}}}
+		if r := rapid.SampledFrom(list).Draw(t, "restriction"); oneIn(t, 2, "of the pool") {
+			p.Restriction = r
+		} else {
+			x.Restriction = r
+		}
+	case 6:
+		p.Linger = rapid.SampledFrom([]uint32{0, 20, 60}).Draw(t, "linger")
+	case 7:
+		p.QueueLimit = rapid.SampledFrom([]uint32{1, 0, 5}).Draw(t, "queue limit")
+	case 8:
+		until := m.now.Add(rapid.SampledFrom([]time.Duration{10 * time.Second, -time.Hour, time.Minute, 30 * time.Hour, 1000 * time.Hour}).Draw(t, "valid until")).UnixMilli()
+		p.ValidUntilMs = rapid.SampledFrom([]int64{until, 0}).Draw(t, "with an end")
+	case 9:
+		p.TtlMax, p.TtlDefault = rapid.SampledFrom([]uint32{20, 600}).Draw(t, "ttl max"), rapid.SampledFrom([]uint32{10, 20, 30}).Draw(t, "ttl default")
+		x.MaxCheckoutDays, x.LowWater = rapid.SampledFrom([]uint32{0, 3, 30}).Draw(t, "days"), rapid.Uint64Range(0, 2).Draw(t, "low water")
+	case 11:
+		p.QueueLimitEach = rapid.SampledFrom([]uint32{1, 0, 2}).Draw(t, "queue limit of each")
+	case 12:
+		p.Contract = map[string]string{"c0": "c1", "c1": "c0"}[p.Contract]
+	default:
+		m.changeProducts(t, p)
+	}
+}
+
+func (m *modelRun) changeProducts(t *rapid.T, p *fsmpb.Pool) {
+	name := rapid.SampledFrom([]string{"f", "g", "m", "t"}).Draw(t, "product to add or drop")
+	at, found := slices.BinarySearchFunc(p.Products, name, func(x *fsmpb.PoolProduct, name string) int { return bytes.Compare([]byte(x.Name), []byte(name)) })
+	switch {
+	case !found:
+		p.Products = slices.Insert(p.Products, at, &fsmpb.PoolProduct{Name: name, Cap: 1, MaxCheckoutDays: 3})
+	case len(p.Products) > 1:
+		p.Products = slices.Delete(p.Products, at, at+1)
+	}
+}
+
+// drawContract mostly changes one thing of a contract that is there.
+func (m *modelRun) drawContract(t *rapid.T) op {
+	doc := *m.n.contract(rapid.SampledFrom([]string{"c0", "c0", "c1"}).Draw(t, "contract")).doc
+	doc.Revision = uint64(int64(doc.Revision) + rapid.SampledFrom([]int64{1, 1, 1, 1, 1, 2, 0, -1}).Draw(t, "revision"))
+	doc.Revision = max(doc.Revision, 1)
+	products := map[string]signed.Product{}
+	for name, x := range doc.Products {
+		products[name] = x
+	}
+	doc.Products = products
+	const hour = time.Hour
+	switch name := rapid.SampledFrom([]string{"f", "g", "m", "t"}).Draw(t, "line"); rapid.SampledFrom([]int{0, 6, 5, 1, 5, 3, 4, 7, 8}).Draw(t, "revise") {
+	case 0, 1:
+		doc.Products[name] = signed.Product{Model: seatModels[name], Quantity: rapid.SampledFrom([]uint64{2, 4, 1, 3, 0, 6}).Draw(t, "quantity"), Overdraft: doc.Products[name].Overdraft}
+	case 3:
+		doc.Products[name] = signed.Product{Model: seatModels[name], Quantity: doc.Products[name].Quantity, Overdraft: rapid.Uint64Range(0, 2).Draw(t, "overdraft")}
+	case 4:
+		if delete(doc.Products, name); len(doc.Products) == 0 {
+			doc.Products["g"] = signed.Product{Model: signed.Floating, Quantity: 1}
+		}
+	case 8:
+		start := m.now.Add(rapid.SampledFrom([]time.Duration{-hour, 10 * time.Second, 30 * time.Second, 20 * hour}).Draw(t, "line start"))
+		if _, granted := doc.Products[name]; granted {
+			doc.Extra = []signed.Extra{{Product: name, Quantity: 2, Start: start, Expiry: start.Add(rapid.SampledFrom([]time.Duration{20 * time.Second, 2 * hour}).Draw(t, "line time"))}}
+		}
+	case 5:
+		doc.Start = m.now.Add(rapid.SampledFrom([]time.Duration{20 * time.Second, -48 * hour}).Draw(t, "start"))
+		doc.Expiry = doc.Start.Add(5000 * hour)
+	default:
+		doc.Expiry = m.now.Add(rapid.SampledFrom([]time.Duration{15 * time.Second, -hour, 5000 * hour, 2 * hour, 30 * hour, 5000 * hour}).Draw(t, "expiry"))
+		doc.GraceDays = rapid.SampledFrom([]uint32{0, 0, 1}).Draw(t, "grace")
+		doc.Start = testEpoch.Add(-48 * hour)
+	}
+	if !doc.Start.Before(doc.Expiry) {
+		doc.Start = doc.Expiry.Add(-hour)
+	}
+	doc.Extra = slices.DeleteFunc(slices.Clone(doc.Extra), func(x signed.Extra) bool { return doc.Products[x.Product].Model == "" })
+	return op{doc: &doc, bad: oneIn(t, 12, "bad signature")}
+}
+
+var seatModels = map[string]signed.Model{"f": signed.Floating, "g": signed.Floating, "m": signed.Mono, "t": signed.Team}

@@ -1,0 +1,292 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// naiveRequest is a checkout on its way through K1.
+type naiveRequest struct {
+	n    *naive
+	ask  *fsmpb.Checkout
+	pool *naivePool
+	lane string
+	// open is the project that is connected to, own the user's seat that lingers.
+	open     *fsmpb.ProjectRecord
+	own      *fsmpb.LeaseRecord
+	reserved uint64
+}
+
+func (n *naive) newRequest(ask *fsmpb.Checkout) *naiveRequest {
+	r := &naiveRequest{n: n, ask: ask, pool: n.pool(ask.Pool)}
+	for _, l := range n.leases {
+		if r.own == nil && l.Lingering && r.pool != nil && r.pool.Linger > 0 && r.model() == signed.Floating && l.Pool == ask.Pool && l.Product == ask.Product && l.User == ask.User && l.EndsMs > n.now() {
+			r.own = l
+		}
+	}
+	return r
+}
+
+func (r *naiveRequest) model() signed.Model {
+	return r.n.contract(r.pool.Contract).doc.Products[r.ask.Product].Model
+}
+
+func (r *naiveRequest) decide() *fsmpb.Refusal {
+	if refusal := r.standing(false); refusal != nil {
+		return refusal
+	}
+	for _, check := range []func() *fsmpb.Refusal{r.checkProject, r.checkCount, r.checkLimit, r.checkSeats, r.checkQueue} {
+		if refusal := check(); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
+// standing are the conditions that hold or don't whoever else has seats; waiting tickets outlive inactivity.
+func (r *naiveRequest) standing(ticket bool) *fsmpb.Refusal {
+	if r.pool == nil {
+		return refuse(PoolNotFound, "pool", r.ask.Pool)
+	}
+	p, wall, doc := r.pool, r.n.wall, r.n.contract(r.pool.Contract).doc
+	x, model := p.product(r.ask.Product), r.model()
+	_, granted := doc.Products[r.ask.Product]
+	r.lane = laneOf(x, r.ask.User, r.ask.Groups)
+	switch token := model == signed.Mono || model == signed.Team; {
+	case r.n.ended(doc):
+		return endedRefusal(doc)
+	case wall < doc.Start.UnixMilli():
+		return pendingRefusal(doc)
+	case p.ValidUntilMs != 0 && wall >= p.ValidUntilMs:
+		return refuse(PoolEnded, "pool", p.Name, "end", time.UnixMilli(p.ValidUntilMs).UTC().Format(time.RFC3339))
+	case !p.active && !ticket:
+		return refuse(PoolInactive, "pool", p.Name)
+	case x == nil:
+		return refuse(ProductNotInPool, "pool", p.Name, "product", r.ask.Product)
+	case !granted:
+		return refuse(ProductNotGranted, "contract", doc.ID, "product", r.ask.Product)
+	case keptOut(p.Restriction, r.ask.User) != "":
+		return refuse(UserBarred, "user", r.ask.User, "of", "pool", "name", p.Name, "rule", keptOut(p.Restriction, r.ask.User))
+	case keptOut(x.Restriction, r.ask.User) != "":
+		return refuse(UserBarred, "user", r.ask.User, "of", "product", "name", x.Name, "rule", keptOut(x.Restriction, r.ask.User))
+	case token && r.ask.Project == "":
+		return refuse(ProjectRequired, "product", x.Name, "model", string(model))
+	case !token && r.ask.Project != "":
+		return refuse(ProjectNotAllowed, "product", x.Name, "model", string(model))
+	case token && (r.ask.Count > 1 || r.ask.BorrowDays > 0):
+		return refuse(TokenIsOne, "product", x.Name, "model", string(model))
+	case r.ask.Ttl != 0 && (r.ask.Ttl < p.TtlMin || r.ask.Ttl > p.TtlMax):
+		return refuse(TTLOutOfBounds, "pool", p.Name, "ttl", uint64(r.ask.Ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
+	case r.ask.BorrowDays > x.MaxCheckoutDays:
+		code := BorrowTooLong
+		if x.MaxCheckoutDays == 0 {
+			code = BorrowNotAllowed
+		}
+		return refuse(code, "pool", p.Name, "product", x.Name, "days", uint64(r.ask.BorrowDays), "max", uint64(x.MaxCheckoutDays))
+	}
+	return nil
+}
+
+// keptOut is P5: an e-mail rule beats every domain rule, excluded beats included within a kind.
+func keptOut(r *fsmpb.Restriction, user string) string {
+	switch {
+	case r == nil, !slices.Contains(r.ExcludeEmails, user) && slices.Contains(r.IncludeEmails, user):
+		return ""
+	case slices.Contains(r.ExcludeEmails, user):
+		return "exclude_emails"
+	case inDomains(r.ExcludeDomains, user):
+		return "exclude_domains"
+	case !inDomains(r.IncludeDomains, user) && len(r.IncludeDomains)+len(r.IncludeEmails) > 0:
+		return "not_included"
+	}
+	return ""
+}
+
+// inDomains is P5: whole labels, subdomains only by "*.".
+func inDomains(list []string, user string) bool {
+	parts := strings.Split(user, "@")
+	domain, ok := strings.TrimSuffix(parts[len(parts)-1], "."), len(parts) > 1
+	for _, d := range list {
+		if ok && (d == domain || strings.HasPrefix(d, "*.") && strings.HasSuffix(domain, d[1:])) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkProject is T2 to T4.
+func (r *naiveRequest) checkProject() *fsmpb.Refusal {
+	if r.ask.Project == "" {
+		return nil
+	}
+	x := r.n.project(r.pool.Name, r.ask.Project)
+	if x == nil {
+		return nil
+	}
+	facts := []any{"project", x.Project, "pool", x.Pool, "product", x.Product, "connections", r.n.connections(x.Pool, x.Project)}
+	switch {
+	case x.Product != r.ask.Product:
+		return refuse(r.n.openAs(x), facts...)
+	case r.model() == signed.Mono:
+		return refuse(ProjectBusy, facts...)
+	}
+	r.open = x
+	return nil
+}
+
+func (n *naive) openAs(x *fsmpb.ProjectRecord) Code {
+	if n.contract(n.pool(x.Pool).Contract).doc.Products[x.Product].Model == signed.Mono {
+		return ProjectOpenAsMono
+	}
+	return ProjectOpenAsTeam
+}
+
+func (r *naiveRequest) checkCount() *fsmpb.Refusal {
+	if ever := r.n.ever(r.pool, r.ask.Product, r.lane); r.open == nil && r.ask.Count > ever {
+		return refuse(CountAboveLimit, "pool", r.pool.Name, "product", r.ask.Product, "asked", r.ask.Count, "max", ever)
+	}
+	return nil
+}
+
+type naiveLimit struct{ token, leases, tickets uint64 }
+
+// beyond says that whoever asks has as many leases or tickets as his token may; 0 is no limit.
+func (n *naive) beyond(what string, held, gone, most uint64) *fsmpb.Refusal {
+	if most == 0 || held-gone < most {
+		return nil
+	}
+	token := n.limits[n.actor].token
+	return refuse(ClientLimitReached, "token", token, "name", fmt.Sprint("limited", token), "what", what, "held", held, "max", most)
+}
+
+// leasesOf counts the rows that name the token of whoever asks.
+func (n *naive) leasesOf() (count uint64) {
+	for _, l := range n.leases {
+		if l.ApiToken == n.limits[n.actor].token {
+			count++
+		}
+	}
+	return count
+}
+
+func (r *naiveRequest) checkLimit() *fsmpb.Refusal {
+	gone := uint64(0)
+	if r.own != nil && r.own.ApiToken == r.n.limits[r.n.actor].token {
+		gone = 1
+	}
+	return r.n.beyond("leases", r.n.leasesOf(), gone, r.n.limits[r.n.actor].leases)
+}
+
+func (n *naive) ticketLimit() *fsmpb.Refusal {
+	held := uint64(0)
+	for _, t := range n.tickets {
+		if t.ApiToken == n.limits[n.actor].token {
+			held++
+		}
+	}
+	return n.beyond("tickets", held, 0, n.limits[n.actor].tickets)
+}
+
+// checkSeats is K4's low-water mark, then the seats themselves, with the user's own lingering seat as if it were free.
+func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
+	n, p, x := r.n, r.pool, r.pool.product(r.ask.Product)
+	if r.open != nil {
+		return nil
+	}
+	if r.ask.BorrowDays > 0 {
+		lendable := most(p, x) - min(most(p, x), x.LowWater)
+		if borrowed := n.borrowed(p.Name, x.Name); borrowed+r.ask.Count > lendable {
+			return refuse(BorrowLowWater, "pool", p.Name, "product", x.Name, "asked", r.ask.Count,
+				"borrowed", borrowed, "limit", lendable, "low_water", x.LowWater)
+		}
+	}
+	leases := n.leases
+	n.leases = slices.DeleteFunc(slices.Clone(leases), func(l *fsmpb.LeaseRecord) bool { return l == r.own })
+	reserved, short := n.room(p, x.Name, r.ask.Count, r.lane)
+	n.leases = leases
+	if r.reserved = reserved; short != nil {
+		return r.shortageRefusal(short)
+	}
+	return nil
+}
+
+func (r *naiveRequest) shortageRefusal(s *shortage) *fsmpb.Refusal {
+	p := r.pool
+	return refuse(s.code, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", s.used, "limit", s.limit,
+		"offered", r.n.offered(p.Name, ""), "ahead", r.n.waits(p.Name, ""))
+}
+
+// checkQueue is Q1: no newcomer takes what somebody queued for before.
+func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
+	n, p := r.n, r.pool
+	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count {
+		return nil
+	}
+	_, _, line := n.queue(p.Contract)
+	if !line.holds(p, r.ask.Product, r.lane, r.ask.Count) {
+		return nil
+	}
+	return refuse(QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", n.used(p.Name, ""), "limit", p.Size,
+		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product))
+}
+
+// checkout is K1 with what may come of it: a lease, a ticket or a denial.
+func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
+	ask := clone(cmd)
+	ask.Count, ask.User = max(ask.Count, 1), strings.ToLower(ask.User)
+	r := n.newRequest(ask)
+	refusal := r.decide()
+	if refusal == nil {
+		if r.own != nil {
+			n.endLease(r.own)
+			r.reserved, _ = n.room(r.pool, ask.Product, ask.Count, r.lane)
+		}
+		out.Result = n.leaseResult(n.grant(r))
+		return
+	}
+	short := slices.Contains([]string{string(PoolFull), string(CapReached), string(SeatsReserved), string(QuantityReached), string(QueueAhead)}, refusal.Code)
+	if short && ask.Queue && ask.BorrowDays == 0 {
+		if refusal = n.enqueue(out, r); refusal == nil {
+			return
+		}
+	}
+	if out.Refusal = refusal; r.pool != nil {
+		n.denied(r.pool, ask.Product, refusal.Code)
+	}
+}
+
+// grant makes a lease; the first connection to a project takes its token (T1).
+func (n *naive) grant(r *naiveRequest) *fsmpb.LeaseRecord {
+	n.leasesEver++
+	l := &fsmpb.LeaseRecord{
+		Id: n.leasesEver, Pool: r.pool.Name, Product: r.ask.Product, User: r.ask.User, Client: r.ask.Client, Project: r.ask.Project,
+		Holder: r.ask.Holder, SinceMs: n.wall, Ttl: r.ask.Ttl, ApiToken: n.limits[n.actor].token,
+	}
+	lane := ""
+	if r.reserved > 0 {
+		lane = r.lane
+	}
+	if l.Project == "" {
+		l.Count, l.Reserved, l.Reservation = r.ask.Count, r.reserved, lane
+	}
+	if l.Ttl == 0 {
+		l.Ttl = r.pool.TtlDefault
+	}
+	l.EndsMs = n.now() + int64(l.Ttl)*1000
+	if days := int64(r.ask.BorrowDays); days > 0 {
+		l.Borrow, l.Ttl, l.EndsMs = true, 0, min(n.wall+days*24*3_600_000, n.ends(r.pool))
+	}
+	n.change(r.pool, l.Product, func() {
+		if n.leases = append(n.leases, l); l.Project != "" && r.open == nil {
+			n.projects = append(n.projects, &fsmpb.ProjectRecord{
+				Pool: l.Pool, Project: l.Project, Product: l.Product, SinceMs: n.wall, Reserved: r.reserved, Reservation: lane,
+			})
+		}
+	})
+	return l
+}

@@ -1,0 +1,147 @@
+package fsm
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// expire is D4, in the order of time: first what has a date, then what the lease clock ends.
+func (n *naive) expire() *fsmpb.Expired {
+	done := new(fsmpb.Expired)
+	n.leftovers = false
+	for n.expireDated(done) {
+	}
+	slices.SortFunc(n.pools, func(a, b *naivePool) int { return cmp.Compare(a.Name, b.Name) })
+	for _, p := range n.pools {
+		if n.over(p) {
+			n.drain(p, done)
+			n.offerAll()
+		}
+	}
+	for n.expireLeased(done) {
+	}
+	return done
+}
+
+func (n *naive) expireDated(done *fsmpb.Expired) bool {
+	at, apply := n.wall+1, func() {}
+	for _, c := range n.contracts {
+		if end := c.doc.Ends().UnixMilli(); !c.ended && end < at {
+			at, apply = end, func() { c.ended = true; done.Contracts++ }
+		}
+		if next := c.nextLine(); next != 0 && next < at {
+			at, apply = next, func() {
+				c.lines = next
+				done.Lines = append(done.Lines, c.doc.ID)
+				n.dropAllHopeless(c.doc.ID)
+			}
+		}
+	}
+	for _, p := range n.pools {
+		if end := p.ValidUntilMs; !p.ended && end != 0 && end < at {
+			at, apply = end, func() { p.ended = true; done.Pools++ }
+		}
+	}
+	for _, l := range n.leases {
+		if l.Borrow && l.EndsMs < at {
+			at, apply = l.EndsMs, func() { n.endLease(l); done.Leases = append(done.Leases, l.Id) }
+		}
+	}
+	apply()
+	n.offerAll()
+	return at <= n.wall
+}
+
+func (n *naive) expireLeased(done *fsmpb.Expired) bool {
+	at, id, apply := n.now()+1, uint64(math.MaxUint64), func() {}
+	for _, l := range n.leases {
+		if !l.Borrow && (l.EndsMs < at || l.EndsMs == at && l.Id < id) {
+			at, id, apply = l.EndsMs, l.Id, func() { n.endLease(l); done.Leases = append(done.Leases, l.Id) }
+		}
+	}
+	for _, t := range n.tickets {
+		if t.EndsMs < at || t.EndsMs == at && t.Id < id {
+			at, id = t.EndsMs, t.Id
+			apply = func() {
+				n.endTicket(t)
+				if t.Offered {
+					done.Offers = append(done.Offers, t.Id)
+				} else {
+					done.Tickets = append(done.Tickets, t.Id)
+				}
+			}
+		}
+	}
+	if at > n.now() {
+		return false
+	}
+	apply()
+	n.offerAll()
+	return true
+}
+
+// due is when the next end is due, 0 for never (D4).
+func (n *naive) due() int64 {
+	next := int64(math.MaxInt64)
+	if n.leftovers {
+		next = n.wall
+	}
+	for _, c := range n.contracts {
+		if !c.ended {
+			next = min(next, c.doc.Ends().UnixMilli())
+		}
+		if line := c.nextLine(); line != 0 {
+			next = min(next, line)
+		}
+	}
+	for _, p := range n.pools {
+		if p.ValidUntilMs != 0 && !p.ended {
+			next = min(next, p.ValidUntilMs)
+		}
+		if (p.ended || n.contract(p.Contract).ended) && n.busy(p.Name) {
+			next = min(next, n.wall)
+		}
+	}
+	for _, l := range n.leases {
+		if l.Borrow {
+			next = min(next, l.EndsMs)
+		} else {
+			next = min(next, l.EndsMs+n.pause)
+		}
+	}
+	for _, t := range n.tickets {
+		next = min(next, t.EndsMs+n.pause)
+	}
+	if next == math.MaxInt64 {
+		return 0
+	}
+	return next
+}
+
+// drain ends all that a pool has, because the pool or its contract is over.
+func (n *naive) drain(p *naivePool, done *fsmpb.Expired) {
+	for _, t := range slices.Clone(n.tickets) {
+		if t.Ask.Pool == p.Name {
+			n.endTicket(t)
+			if t.Offered {
+				done.Offers = append(done.Offers, t.Id)
+			} else {
+				done.Tickets = append(done.Tickets, t.Id)
+			}
+		}
+	}
+	for _, l := range slices.Clone(n.leases) {
+		if l.Pool == p.Name {
+			n.endLease(l)
+			done.Leases = append(done.Leases, l.Id)
+		}
+	}
+}
+
+func (n *naive) busy(pool string) bool {
+	return slices.ContainsFunc(n.leases, func(l *fsmpb.LeaseRecord) bool { return l.Pool == pool }) ||
+		slices.ContainsFunc(n.tickets, func(t *fsmpb.TicketRecord) bool { return t.Ask.Pool == pool })
+}

@@ -1,0 +1,183 @@
+package fsm
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+type naiveInstance struct {
+	serial         uint64
+	contract, name string
+	// revision is that of the license key.
+	revision uint64
+	areas    map[string]uint64
+	// An instance reports how many accounts it has, or has them kept here, in no order.
+	reports  bool
+	reported map[string]uint64
+	accounts []naiveAccount
+	// stopped are the areas of which a notice has told that they are full (A6).
+	stopped map[string]bool
+}
+
+// instance is I3: a serial number is never used again.
+func (n *naive) instance(serial uint64) (*naiveInstance, *fsmpb.Refusal) {
+	for _, i := range n.instances {
+		if i.serial == serial {
+			return i, nil
+		}
+	}
+	if serial >= 1 && serial <= n.instancesEver {
+		return nil, refuse(InstanceRemoved, "serial", serial)
+	}
+	return nil, refuse(InstanceNotFound, "serial", serial)
+}
+
+func (n *naive) allocated(contract string) map[string]uint64 {
+	sums := map[string]uint64{}
+	for _, i := range n.instances {
+		for area, users := range i.areas {
+			if i.contract == contract {
+				sums[area] += users
+			}
+		}
+	}
+	return sums
+}
+
+// exhausted is I1, I2 and C4, area by area.
+func (n *naive) exhausted(doc *signed.Contract, had, wanted map[string]uint64) *fsmpb.Refusal {
+	sums := n.allocated(doc.ID)
+	for _, area := range slices.Sorted(maps.Keys(wanted)) {
+		others, most := sums[area]-had[area], doc.Users[area]
+		switch {
+		case wanted[area] <= had[area]:
+		case n.ended(doc):
+			return endedRefusal(doc)
+		case others+wanted[area] > most:
+			return refuse(ContractExhausted, "contract", doc.ID, "of", "area", "line", area, "area", area, "asked", wanted[area],
+				"free", most-min(others, most), "allocated", sums[area], "max", most)
+		}
+	}
+	return nil
+}
+
+func (n *naive) createInstance(out *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
+	c, wanted := n.contract(cmd.Contract), QuantitiesFromProto(cmd.Allocation).Map()
+	twin := slices.IndexFunc(n.instances, func(i *naiveInstance) bool { return i.contract == cmd.Contract && i.name == cmd.Name })
+	switch {
+	case len(wanted) == 0:
+		out.Refusal = refuse(Invalid)
+	case c == nil:
+		out.Refusal = refuse(ContractNotFound, "contract", cmd.Contract)
+	case n.ended(c.doc):
+		out.Refusal = endedRefusal(c.doc)
+	case twin >= 0:
+		out.Refusal = refuse(InstanceExists, "contract", cmd.Contract, "name", cmd.Name, "serial", n.instances[twin].serial)
+	default:
+		out.Refusal = n.exhausted(c.doc, nil, wanted)
+	}
+	if out.Refusal != nil {
+		return
+	}
+	n.instancesEver++
+	i := &naiveInstance{
+		serial: n.instancesEver, contract: cmd.Contract, name: cmd.Name, revision: 1, areas: wanted, reported: map[string]uint64{}, stopped: map[string]bool{},
+	}
+	n.instances = append(n.instances, i)
+	out.Result = n.instanceResult(i)
+}
+
+// resizeInstance leaves the areas as they are that it does not name.
+func (n *naive) resizeInstance(out *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
+	wanted := QuantitiesFromProto(cmd.Allocation).Map()
+	i, refusal := n.instance(cmd.Serial)
+	if len(wanted) == 0 {
+		refusal = refuse(Invalid)
+	}
+	if refusal == nil {
+		refusal = n.exhausted(n.contract(i.contract).doc, i.areas, wanted)
+	}
+	if out.Refusal = refusal; refusal != nil {
+		return
+	}
+	had, changed := maps.Clone(i.areas), false
+	maps.Copy(i.areas, wanted)
+	for area, users := range wanted {
+		if changed = changed || users != had[area]; users > had[area] {
+			i.left(area)
+		}
+	}
+	if changed {
+		i.revision++
+	}
+	out.Result = n.instanceResult(i)
+}
+
+func (n *naive) removeInstance(out *fsmpb.Outcome, cmd *fsmpb.RemoveInstance) {
+	i, refusal := n.instance(cmd.Serial)
+	if out.Refusal = refusal; refusal != nil {
+		return
+	}
+	out.Result = n.instanceResult(i)
+	n.instances = slices.DeleteFunc(n.instances, func(x *naiveInstance) bool { return x == i })
+	n.leftovers = n.leftovers || len(i.accounts) > 0
+}
+
+// activateInstance is I4, I5 and I6.
+func (n *naive) activateInstance(out *fsmpb.Outcome, cmd *fsmpb.ActivateInstance, o op) {
+	i, refusal := n.instance(o.key.Serial)
+	if o.bad {
+		refusal = refuse(KeyInvalid, "reason", "unknown_key")
+	}
+	if out.Refusal = refusal; refusal != nil {
+		return
+	}
+	switch doc := n.contract(i.contract).doc; {
+	case n.ended(doc):
+		out.Refusal = endedRefusal(doc)
+	case n.wall < doc.Start.UnixMilli():
+		out.Refusal = pendingRefusal(doc)
+	case o.key.Revision != i.revision:
+		out.Refusal = refuse(KeyStale, "serial", i.serial, "revision", o.key.Revision, "current", i.revision)
+	default:
+		i.reports = i.reports || cmd.Reports
+		maps.Copy(i.reported, QuantitiesFromProto(cmd.Active).Map())
+		out.Result = n.instanceResult(i)
+	}
+}
+
+// active are the accounts that count, by area.
+func (i *naiveInstance) active() map[string]uint64 {
+	active := maps.Clone(i.reported)
+	for area := range i.areas {
+		active[area] += i.count(area, true)
+	}
+	return active
+}
+
+// excess is I5: how many accounts must go.
+func (i *naiveInstance) excess() map[string]uint64 {
+	excess := i.active()
+	for area, active := range excess {
+		excess[area] -= min(active, i.areas[area])
+	}
+	return excess
+}
+
+func (n *naive) instanceResult(i *naiveInstance) *fsmpb.Outcome_Instance {
+	doc := n.contract(i.contract).doc
+	return &fsmpb.Outcome_Instance{Instance: &fsmpb.InstanceStatus{
+		Instance: &fsmpb.InstanceRecord{
+			Serial: i.serial, Contract: i.contract, Name: i.name, Allocation: nonZero(i.areas), Active: nonZero(i.active()), Reports: i.reports,
+		},
+		KeyRevision: i.revision, ExpiryMs: doc.Expiry.UnixMilli(), GraceDays: doc.GraceDays, Ended: n.ended(doc),
+	}}
+}
+
+// nonZero leaves out areas at 0: they are the same as none.
+func nonZero(m map[string]uint64) []*fsmpb.Quantity {
+	return slices.DeleteFunc(areas(m), func(x *fsmpb.Quantity) bool { return x.N == 0 })
+}

@@ -1,0 +1,229 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func (n *naive) leaseWith(id uint64) *fsmpb.LeaseRecord {
+	for _, l := range n.leases {
+		if l.Id == id {
+			return l
+		}
+	}
+	return nil
+}
+
+func (n *naive) status(l *fsmpb.LeaseRecord) *fsmpb.LeaseStatus {
+	shown := clone(l)
+	shown.Holder = nil
+	end := l.EndsMs
+	if !l.Borrow {
+		end += n.pause
+	}
+	return &fsmpb.LeaseStatus{Lease: shown, EndsMs: min(end, n.ends(n.pool(l.Pool)))}
+}
+
+func (n *naive) leaseResult(l *fsmpb.LeaseRecord) *fsmpb.Outcome_Lease {
+	return &fsmpb.Outcome_Lease{Lease: n.status(l)}
+}
+
+// live finds a lease that is in force: past its end, or that of its pool, none is (K2).
+func (n *naive) live(id uint64) (*fsmpb.LeaseRecord, *fsmpb.Refusal) {
+	l := n.leaseWith(id)
+	if id == 0 || id > n.leasesEver {
+		return nil, refuse(LeaseNotFound, "lease", id)
+	}
+	if l == nil || l.Lingering || n.over(n.pool(l.Pool)) || l.Borrow && n.wall >= l.EndsMs || !l.Borrow && n.now() >= l.EndsMs {
+		return nil, refuse(LeaseEnded, "lease", id)
+	}
+	return l, nil
+}
+
+// held is K6.
+func (n *naive) held(id uint64, holder []byte) (*fsmpb.LeaseRecord, *fsmpb.Refusal) {
+	l, refusal := n.live(id)
+	if refusal == nil && !bytes.Equal(l.Holder, holder) {
+		return nil, refuse(NotHolder, "lease", id)
+	}
+	return l, refusal
+}
+
+// renew is K2, its TTL within what the pool allows now.
+func (n *naive) renew(out *fsmpb.Outcome, cmd *fsmpb.Renew) {
+	l, refusal := n.held(cmd.Lease, cmd.Holder)
+	if refusal != nil {
+		out.Refusal = refusal
+		return
+	}
+	p, ttl := n.pool(l.Pool), cmd.Ttl
+	switch {
+	case l.Borrow:
+		out.Refusal = refuse(BorrowNotRenewable, "lease", l.Id)
+		return
+	case ttl == 0:
+		ttl = min(max(l.Ttl, p.TtlMin), p.TtlMax)
+	case ttl < p.TtlMin || ttl > p.TtlMax:
+		out.Refusal = refuse(TTLOutOfBounds, "pool", p.Name, "ttl", uint64(ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
+		return
+	}
+	l.Ttl, l.EndsMs, l.Renewals = ttl, max(l.EndsMs, n.now()+int64(ttl)*1000), l.Renewals+1
+	out.Result = &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{
+		Lease: &fsmpb.LeaseRecord{Id: l.Id, Ttl: l.Ttl, Renewals: l.Renewals}, EndsMs: n.status(l).EndsMs,
+	}}
+}
+
+// checkIn is K3.
+func (n *naive) checkIn(out *fsmpb.Outcome, cmd *fsmpb.CheckIn) {
+	l, refusal := n.held(cmd.Lease, cmd.Holder)
+	switch {
+	case refusal.GetCode() == string(LeaseEnded):
+		endedResult(out, cmd.Lease, true)
+		return
+	case refusal != nil:
+		out.Refusal = refusal
+		return
+	case l.Borrow:
+		out.Refusal = refuse(BorrowTokenNeeded, "lease", l.Id)
+		return
+	}
+	if linger := n.pool(l.Pool).Linger; linger > 0 && l.Project == "" {
+		l.Lingering, l.Holder, l.EndsMs = true, make([]byte, HolderSize), n.now()+int64(linger)*1000
+	} else {
+		n.endLease(l)
+	}
+	endedResult(out, cmd.Lease, false)
+}
+
+func endedResult(out *fsmpb.Outcome, lease uint64, already bool) {
+	out.Result = &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: already}}
+}
+
+// returnBorrow is K4.
+func (n *naive) returnBorrow(out *fsmpb.Outcome, o op) {
+	if o.bad {
+		out.Refusal = refuse(TokenInvalid, "reason", "unknown_key")
+		return
+	}
+	l, refusal := n.live(o.token.Lease)
+	switch {
+	case refusal.GetCode() == string(LeaseEnded):
+		endedResult(out, o.token.Lease, true)
+	case refusal != nil:
+		out.Refusal = refusal
+	default:
+		n.endLease(l)
+		endedResult(out, l.Id, false)
+	}
+}
+
+// revoke is K6: an operator takes back whatever is still counted.
+func (n *naive) revoke(out *fsmpb.Outcome, cmd *fsmpb.Revoke) {
+	l := n.leaseWith(cmd.Lease)
+	if l == nil {
+		_, out.Refusal = n.live(cmd.Lease)
+		return
+	}
+	n.endLease(l)
+	endedResult(out, cmd.Lease, false)
+}
+
+// endLease takes a lease out; with the last connection goes the project's token (T1).
+func (n *naive) endLease(l *fsmpb.LeaseRecord) {
+	n.change(n.pool(l.Pool), l.Product, func() {
+		n.leases = slices.DeleteFunc(n.leases, func(x *fsmpb.LeaseRecord) bool { return x == l })
+		n.projects = slices.DeleteFunc(n.projects, func(x *fsmpb.ProjectRecord) bool {
+			return n.connections(x.Pool, x.Project) == 0
+		})
+	})
+}
+
+func (n *naive) project(pool, name string) *fsmpb.ProjectRecord {
+	for _, x := range n.projects {
+		if x.Pool == pool && x.Project == name {
+			return x
+		}
+	}
+	return nil
+}
+
+func (n *naive) connections(pool, project string) (count uint64) {
+	for _, l := range n.leases {
+		if l.Pool == pool && l.Project == project {
+			count++
+		}
+	}
+	return count
+}
+
+// convert is T5.
+func (n *naive) convert(out *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
+	l, refusal := n.held(cmd.Lease, cmd.Holder)
+	if refusal == nil && (l.Pool != cmd.Pool || l.Project == "" || l.Project != cmd.Project) {
+		refusal = refuse(NotHolder, "lease", cmd.Lease)
+	}
+	if refusal != nil {
+		out.Refusal = refusal
+		return
+	}
+	x, p := n.project(cmd.Pool, cmd.Project), n.pool(cmd.Pool)
+	if x.Product != cmd.Product {
+		r := n.newRequest(&fsmpb.Checkout{Pool: cmd.Pool, Product: cmd.Product, User: l.User, Client: l.Client, Project: cmd.Project, Count: 1})
+		if out.Refusal = n.convertible(r, x); out.Refusal != nil {
+			return
+		}
+		n.change(p, x.Product, func() {
+			n.projects = slices.DeleteFunc(n.projects, func(y *fsmpb.ProjectRecord) bool { return y == x })
+		})
+		n.change(p, cmd.Product, func() {
+			x.Product, x.Reserved, x.Reservation = cmd.Product, r.reserved, ""
+			if r.reserved > 0 {
+				x.Reservation = r.lane
+			}
+			n.projects = append(n.projects, x)
+		})
+		for _, other := range n.leases {
+			if other.Pool == x.Pool && other.Project == x.Project {
+				other.Product = cmd.Product
+			}
+		}
+	}
+	n.offerAll()
+	out.Result = &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: n.showProject(x)}}
+}
+
+func (n *naive) showProject(x *fsmpb.ProjectRecord) *fsmpb.ProjectRecord {
+	shown := clone(x)
+	shown.Connections = n.connections(x.Pool, x.Project)
+	return shown
+}
+
+func (n *naive) convertible(r *naiveRequest, x *fsmpb.ProjectRecord) *fsmpb.Refusal {
+	if refusal := r.standing(false); refusal != nil {
+		return refusal
+	}
+	facts := []any{"project", x.Project, "pool", x.Pool, "product", x.Product, "connections", n.connections(x.Pool, x.Project)}
+	mono := r.model() == signed.Mono
+	switch {
+	case mono == (n.openAs(x) == ProjectOpenAsMono):
+		return refuse(n.openAs(x), facts...)
+	case mono && n.connections(x.Pool, x.Project) > 1:
+		return refuse(ProjectShared, "project", x.Project, "connections", n.connections(x.Pool, x.Project))
+	}
+	projects := n.projects
+	n.projects = slices.DeleteFunc(slices.Clone(projects), func(y *fsmpb.ProjectRecord) bool { return y == x })
+	refusal := r.checkCount()
+	if refusal == nil {
+		refusal = r.checkSeats()
+	}
+	used := n.used(x.Pool, r.ask.Product)
+	n.projects = projects
+	if ahead := n.waits(x.Pool, r.ask.Product); refusal == nil && ahead > 0 {
+		return refuse(QueueAhead, "pool", x.Pool, "product", r.ask.Product, "asked", uint64(1), "used", used,
+			"limit", r.pool.Size, "offered", n.offered(x.Pool, r.ask.Product), "ahead", ahead)
+	}
+	return refusal
+}

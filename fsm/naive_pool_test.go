@@ -1,0 +1,235 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+type naivePool struct {
+	*fsmpb.Pool
+	active, ended bool
+	created       int64
+	id, revision  uint64
+	// since, mean and offers are Q3: the pace of the queue.
+	since, mean int64
+	offers      int64
+}
+
+func (n *naive) pool(name string) *naivePool {
+	for _, p := range n.pools {
+		if p.Name == name {
+			return p
+		}
+	}
+	return nil
+}
+
+func (p *naivePool) product(name string) *fsmpb.PoolProduct {
+	for _, x := range p.GetProducts() {
+		if x.Name == name {
+			return x
+		}
+	}
+	return nil
+}
+
+// ends is C5 and P3: the moment past which nothing of a pool reaches.
+func (n *naive) ends(p *naivePool) int64 {
+	end := n.contract(p.Contract).doc.Ends().UnixMilli()
+	if p.ValidUntilMs != 0 {
+		end = min(end, p.ValidUntilMs)
+	}
+	return end
+}
+
+func (n *naive) over(p *naivePool) bool { return n.wall >= n.ends(p) }
+
+// putPool is P1 to P7. Its commands have all that may be left out, and lists in order.
+func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
+	old := n.pool(cmd.Pool.Name)
+	if out.Refusal = n.poolRefusal(cmd, old); out.Refusal != nil {
+		return
+	}
+	changed := new(fsmpb.PoolChanged)
+	next := &naivePool{Pool: clone(cmd.Pool), created: n.wall}
+	if old != nil {
+		next.active, next.created, next.id = old.active, old.created, old.id
+		next.since, next.mean, next.offers = old.since, old.mean, old.offers
+		if n.over(old) && !n.over(next) {
+			// K2: what the old one had does not come back with the new one.
+			done := new(fsmpb.Expired)
+			n.drain(old, done)
+			changed.Leases, changed.Tickets = done.Leases, append(done.Offers, done.Tickets...)
+			n.offerAll()
+		}
+		n.pools = slices.DeleteFunc(n.pools, func(p *naivePool) bool { return p == old })
+	} else {
+		n.poolsEver++
+		next.id = n.poolsEver
+	}
+	// This write comes after those that there were.
+	next.revision = n.writesEver + 1
+	next.ended = next.ValidUntilMs != 0 && n.wall >= next.ValidUntilMs
+	n.pools = append(n.pools, next)
+	for _, p := range n.pools {
+		// It may promise more than before, and leave shared pools less.
+		if p == next || p.Contract == next.Contract && p.Shared && n.waits(p.Name, "") > 0 {
+			changed.Tickets = append(changed.Tickets, n.dropHopeless(p)...)
+		}
+	}
+	n.offerAll()
+	n.poolResult(out, next, changed)
+}
+
+func (n *naive) poolRefusal(cmd *fsmpb.PutPool, old *naivePool) *fsmpb.Refusal {
+	name, c := cmd.Pool.Name, n.contract(cmd.Pool.Contract)
+	switch {
+	case c == nil:
+		return refuse(ContractNotFound, "contract", cmd.Pool.Contract)
+	case old != nil && cmd.Create:
+		return refuse(PoolExists, "pool", name, "contract", old.Contract)
+	case old != nil && cmd.Expected != 0 && cmd.Expected != old.revision:
+		return refuse(PoolChanged, "pool", name, "revision", old.revision, "expected", cmd.Expected)
+	case old != nil && old.Contract != cmd.Pool.Contract:
+		if refusal := n.moveRefusal(c, old); refusal != nil {
+			return refusal
+		}
+		old = nil
+	case old == nil && !cmd.Create:
+		return refuse(PoolNotFound, "pool", name)
+	case old == nil && n.ended(c.doc):
+		return endedRefusal(c.doc)
+	}
+	for _, x := range cmd.Pool.Products {
+		_, granted := c.doc.Products[x.Name]
+		line := c.line(x.Name)
+		had, wants := uint64(0), uint64(0)
+		if old != nil && old.product(x.Name) != nil {
+			granted = true
+			if !old.Shared {
+				had = most(old, old.product(x.Name))
+			}
+		}
+		if !granted {
+			return refuse(ProductNotGranted, "contract", c.doc.ID, "product", x.Name)
+		}
+		if !cmd.Pool.Shared {
+			wants = most(&naivePool{Pool: cmd.Pool}, x)
+		}
+		all := n.promised(c.doc.ID, x.Name)
+		if others := all - had; wants > had && others+wants > line.Quantity {
+			return refuse(ContractExhausted, "contract", c.doc.ID, "of", "product", "line", x.Name, "product", x.Name, "asked", wants,
+				"free", line.Quantity-min(others, line.Quantity), "allocated", all, "max", line.Quantity)
+		}
+	}
+	return nil
+}
+
+// moveRefusal is P1: a contract takes a pool over with all that it has out, or not at all.
+func (n *naive) moveRefusal(to *naiveContract, p *naivePool) *fsmpb.Refusal {
+	switch {
+	case n.ended(to.doc):
+		return endedRefusal(to.doc)
+	case n.wall < to.doc.Start.UnixMilli():
+		return pendingRefusal(to.doc)
+	}
+	for _, name := range []string{"f", "g", "m", "t"} {
+		used, line := n.used(p.Name, name), to.line(name)
+		had, granted := n.contract(p.Contract).doc.Products[name]
+		switch most, taken := line.Quantity+line.Overdraft, n.drawn(to.doc.ID, name, false); {
+		case used == 0:
+		case line.Model == "" || granted && had.Model != line.Model:
+			return refuse(ProductNotGranted, "contract", to.doc.ID, "product", name)
+		case taken+used > most:
+			return refuse(ContractExhausted, "contract", to.doc.ID, "of", "product", "line", name, "product", name, "asked", used,
+				"free", most-min(taken, most), "allocated", taken, "max", most)
+		}
+	}
+	return nil
+}
+
+func (n *naive) poolRecord(p *naivePool) *fsmpb.PoolRecord {
+	return &fsmpb.PoolRecord{Pool: p.Pool, Active: p.active, Ended: p.ended, CreatedMs: p.created, Revision: p.revision, Id: p.id}
+}
+
+func (n *naive) poolUse(p *naivePool) *fsmpb.PoolUse {
+	use := &fsmpb.PoolUse{Used: n.used(p.Name, ""), Offered: n.offered(p.Name, ""), Waiting: n.waits(p.Name, "")}
+	for _, x := range p.Products {
+		use.Products = append(use.Products, &fsmpb.ProductUse{
+			Name: x.Name, Used: n.used(p.Name, x.Name), Offered: n.offered(p.Name, x.Name),
+			Borrowed: n.borrowed(p.Name, x.Name), Waiting: n.waits(p.Name, x.Name),
+		})
+	}
+	return use
+}
+
+func (n *naive) poolResult(out *fsmpb.Outcome, p *naivePool, changed *fsmpb.PoolChanged) {
+	changed.Pool, changed.Use = n.poolRecord(p), n.poolUse(p)
+	if n.dry {
+		n.findBarred(p, changed)
+	}
+	changed.LeasesTotal, changed.TicketsTotal, changed.UsersTotal = uint64(len(changed.Leases)), uint64(len(changed.Tickets)), uint64(len(changed.Users))
+	out.Result = &fsmpb.Outcome_Pool{Pool: changed}
+}
+
+// findBarred is K7: who has seats and could not get them any more.
+func (n *naive) findBarred(p *naivePool, changed *fsmpb.PoolChanged) {
+	for _, l := range n.leases {
+		x := p.product(l.Product)
+		if l.Pool != p.Name || x != nil && keptOut(p.Restriction, l.User) == "" && keptOut(x.Restriction, l.User) == "" {
+			continue
+		}
+		changed.Leases = append(changed.Leases, l.Id)
+		if !slices.Contains(changed.Users, l.User) {
+			changed.Users = append(changed.Users, l.User)
+		}
+	}
+}
+
+// activatePool is P6.
+func (n *naive) activatePool(out *fsmpb.Outcome, cmd *fsmpb.ActivatePool) {
+	p := n.pool(cmd.Pool)
+	if p == nil {
+		out.Refusal = refuse(PoolNotFound, "pool", cmd.Pool)
+		return
+	}
+	changed := new(fsmpb.PoolChanged)
+	if p.active && !cmd.Active {
+		for _, t := range slices.Clone(n.tickets) {
+			switch {
+			case t.Ask.Pool != p.Name || !t.Offered:
+			case t.EndsMs <= n.now():
+				// Q2: an offer that is past its end is purged, not given its place back.
+				n.endTicket(t)
+				changed.Tickets = append(changed.Tickets, t.Id)
+			default:
+				n.change(p, t.Ask.Product, func() {
+					n.begins(p)
+					t.Offered, t.Reserved, t.Reservation, t.EndsMs = false, 0, "", n.ticketEnd(p)
+				})
+			}
+		}
+	}
+	p.active = cmd.Active
+	n.offerAll()
+	n.poolResult(out, p, changed)
+}
+
+func (n *naive) deletePool(out *fsmpb.Outcome, cmd *fsmpb.DeletePool) {
+	p := n.pool(cmd.Pool)
+	if p == nil {
+		out.Refusal = refuse(PoolNotFound, "pool", cmd.Pool)
+		return
+	}
+	if n.busy(p.Name) && !cmd.Force {
+		out.Refusal = refuse(PoolInUse, "pool", p.Name, "used", n.used(p.Name, ""), "offered", n.offered(p.Name, ""), "waiting", n.waits(p.Name, ""))
+		return
+	}
+	done := new(fsmpb.Expired)
+	n.drain(p, done)
+	n.pools = slices.DeleteFunc(n.pools, func(x *naivePool) bool { return x == p })
+	changed := &fsmpb.PoolChanged{Pool: n.poolRecord(p), Deleted: true, Leases: done.Leases, Tickets: append(done.Offers, done.Tickets...)}
+	changed.LeasesTotal, changed.TicketsTotal = uint64(len(changed.Leases)), uint64(len(changed.Tickets))
+	out.Result = &fsmpb.Outcome_Pool{Pool: changed}
+}

@@ -1,0 +1,249 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// naiveChange is one change of what a product of a pool has out, or one denial; product is empty for the whole pool.
+type naiveChange struct {
+	pool, product string
+	hour          int64
+	before, after uint64
+	denial        string
+}
+
+// holding is seats that somebody has: by a lease, a project's token or an offer.
+type holding struct {
+	product, reservation string
+	seats, reserved      uint64
+	offered, borrowed    bool
+}
+
+func (n *naive) holdings(pool string) (list []holding) {
+	for _, l := range n.leases {
+		if l.Pool == pool && l.Project == "" {
+			list = append(list, holding{l.Product, l.Reservation, l.Count, l.Reserved, false, l.Borrow})
+		}
+	}
+	for _, x := range n.projects {
+		// T1: a project has one token.
+		if x.Pool == pool {
+			list = append(list, holding{product: x.Product, reservation: x.Reservation, seats: 1, reserved: x.Reserved})
+		}
+	}
+	for _, t := range n.tickets {
+		// Q2: a seat is held for an offer.
+		if t.Ask.Pool == pool && t.Offered {
+			list = append(list, holding{t.Ask.Product, t.Reservation, t.Ask.Count, t.Reserved, true, false})
+		}
+	}
+	return list
+}
+
+// used is what a product of a pool, or the whole pool, has out.
+func (n *naive) used(pool, product string) (sum uint64) {
+	for _, h := range n.holdings(pool) {
+		if product == "" || h.product == product {
+			sum += h.seats
+		}
+	}
+	return sum
+}
+
+func (n *naive) offered(pool, product string) (sum uint64) {
+	for _, h := range n.holdings(pool) {
+		if h.offered && (product == "" || h.product == product) {
+			sum += h.seats
+		}
+	}
+	return sum
+}
+
+func (n *naive) borrowed(pool, product string) (sum uint64) {
+	for _, h := range n.holdings(pool) {
+		if h.borrowed && h.product == product {
+			sum += h.seats
+		}
+	}
+	return sum
+}
+
+// most is P1 and P2: the most seats of a product that a pool may have out.
+func most(p *naivePool, x *fsmpb.PoolProduct) uint64 {
+	if x.Cap != 0 {
+		return min(p.Size, x.Cap)
+	}
+	return p.Size
+}
+
+// promised is P1: what pools that are not shared promise of a product.
+func (n *naive) promised(contract, product string) (sum uint64) {
+	for _, p := range n.pools {
+		if x := p.product(product); x != nil && p.Contract == contract && !p.Shared {
+			sum += most(p, x)
+		}
+	}
+	return sum
+}
+
+// drawn is what the pools of a contract, or the shared ones of them, have out of a product.
+func (n *naive) drawn(contract, product string, sharedOnly bool) (sum uint64) {
+	for _, p := range n.pools {
+		if p.Contract == contract && (p.Shared || !sharedOnly) {
+			sum += n.used(p.Name, product)
+		}
+	}
+	return sum
+}
+
+// idle is P7: how many seats of a reservation nobody has.
+func (n *naive) idle(p *naivePool, product string, r *fsmpb.Reservation) uint64 {
+	out := uint64(0)
+	for _, h := range n.holdings(p.Name) {
+		if h.product == product && h.reservation == r.Name {
+			out += h.reserved
+		}
+	}
+	return r.Seats - min(r.Seats, out)
+}
+
+// kept is P7: seats of a product that are dedicated to others than a lane and that nobody has.
+func (n *naive) kept(p *naivePool, x *fsmpb.PoolProduct, product, lane string) (sum uint64) {
+	for _, r := range x.Reservations {
+		if x.Name != product || r.Name != lane {
+			sum += n.idle(p, x.Name, r)
+		}
+	}
+	return sum
+}
+
+// laneOf is P7: the first reservation that names the user, the user's domain or a group.
+func laneOf(x *fsmpb.PoolProduct, user string, groups []string) string {
+	for _, r := range x.GetReservations() {
+		if slices.Contains(r.Users, user) || inDomains(r.Domains, user) {
+			return r.Name
+		}
+		for _, g := range groups {
+			if slices.Contains(r.Groups, g) {
+				return r.Name
+			}
+		}
+	}
+	return ""
+}
+
+// shortage is why there are no seats; whole is true if it is the pool's size that is wanting.
+type shortage struct {
+	code        Code
+	used, limit uint64
+	whole       bool
+	// left is true if it is what the contract's quantity leaves to shared pools.
+	left bool
+}
+
+// room looks for seats (P1, P2, P7) and says how many of them come out of the lane's reservation.
+func (n *naive) room(p *naivePool, product string, count uint64, lane string) (reserved uint64, short *shortage) {
+	x, c := p.product(product), n.contract(p.Contract)
+	reserved = min(count, n.own(p, x, lane))
+	all, of := n.used(p.Name, ""), n.used(p.Name, product)
+	kept := uint64(0)
+	for _, other := range p.Products {
+		kept += n.kept(p, other, product, lane)
+	}
+	keptHere := n.kept(p, x, product, lane)
+	line := c.line(product)
+	bears := line.Quantity + line.Overdraft
+	left := bears - min(bears, n.promised(p.Contract, product))
+	drawn, shared := n.drawn(p.Contract, product, false), n.drawn(p.Contract, product, true)
+	switch {
+	case all+count > p.Size:
+		return reserved, &shortage{PoolFull, all, p.Size, true, false}
+	case of+count > most(p, x):
+		return reserved, &shortage{CapReached, of, most(p, x), false, false}
+	case all+count+kept > p.Size:
+		return reserved, &shortage{SeatsReserved, all + kept, p.Size, true, false}
+	case of+count+keptHere > most(p, x):
+		return reserved, &shortage{SeatsReserved, of + keptHere, most(p, x), false, false}
+	case p.Shared && shared+count > left:
+		return reserved, &shortage{QuantityReached, shared, left, false, true}
+	case drawn+count > bears:
+		return reserved, &shortage{QuantityReached, drawn, bears, false, false}
+	}
+	return reserved, nil
+}
+
+// own is how many seats of a lane's reservation nobody has.
+func (n *naive) own(p *naivePool, x *fsmpb.PoolProduct, lane string) uint64 {
+	for _, r := range x.GetReservations() {
+		if r.Name == lane {
+			return n.idle(p, x.Name, r)
+		}
+	}
+	return 0
+}
+
+// ever is the most that somebody could be given if nobody else had anything.
+func (n *naive) ever(p *naivePool, product, lane string) uint64 {
+	x, line := p.product(product), n.contract(p.Contract).line(product)
+	size, ceiling := p.Size, most(p, x)
+	for _, other := range p.Products {
+		for _, r := range other.Reservations {
+			if other.Name == product && r.Name == lane {
+				continue
+			}
+			if size -= min(size, r.Seats); other.Name == product {
+				ceiling -= min(ceiling, r.Seats)
+			}
+		}
+	}
+	bears := line.Quantity + line.Overdraft
+	if p.Shared {
+		bears -= min(bears, n.promised(p.Contract, product))
+	}
+	return min(size, ceiling, bears)
+}
+
+// change notes what a change does to the use of a product and its pool.
+func (n *naive) change(p *naivePool, product string, do func()) {
+	names := []string{product}
+	if len(p.Products) > 1 {
+		names = append(names, "")
+	}
+	var before []uint64
+	for _, name := range names {
+		before = append(before, n.used(p.Name, name))
+	}
+	do()
+	for i, name := range names {
+		if after := n.used(p.Name, name); after != before[i] {
+			n.changes = append(n.changes, naiveChange{p.Name, name, n.wall / 3_600_000, before[i], after, ""})
+		}
+	}
+}
+
+func (n *naive) denied(p *naivePool, product, code string) {
+	if p.product(product) == nil {
+		product = ""
+	}
+	used := n.used(p.Name, product)
+	n.changes = append(n.changes, naiveChange{p.Name, product, n.wall / 3_600_000, used, 0, code})
+}
+
+// usage plays all changes.
+func (n *naive) usage() map[string]*fsmpb.UsageRecord {
+	rows := map[string]*fsmpb.UsageRecord{}
+	for _, m := range n.changes {
+		key := usageKey(m.pool, m.product, m.hour)
+		row := rows[key]
+		if row == nil {
+			row = &fsmpb.UsageRecord{Pool: m.pool, Product: m.product, Hour: m.hour, HighWater: m.before, Open: m.before}
+			rows[key] = row
+		}
+		if row.HighWater = max(row.HighWater, m.after); m.denial != "" {
+			row.Denials = QuantitiesFromProto(row.Denials).plus(Quantities{{m.denial, 1}}).proto()
+		}
+	}
+	return rows
+}
