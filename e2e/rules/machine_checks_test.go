@@ -3,9 +3,12 @@ package rules_test
 import (
 	"bytes"
 	"encoding/binary"
+	"reflect"
 	"regexp"
 	"slices"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm"
@@ -89,4 +92,30 @@ func (m *machine) verify() {
 	if !bytes.Equal(m.snapshot(second.View()), m.snapshot(m.View())) {
 		m.t.Fatal("the snapshot of a second replica has other bytes")
 	}
+	if diff := cmp.Diff(second.View(), m.View(), indexes); diff != "" {
+		m.t.Fatalf("indexes are not what their tables say (-built anew +kept up to date):\n%s", diff)
+	}
+}
+
+// indexes has cmp look inside views, and at trees by their contents.
+var indexes = cmp.Options{
+	cmp.Exporter(func(reflect.Type) bool { return true }),
+	cmpopts.EquateEmpty(),
+	cmp.Comparer(proto.Equal),
+	cmpopts.AcyclicTransformer("contents", func(tree interface{ Len() int }) (contents []any) {
+		for _, name := range []string{"Keys", "Values", "Items"} {
+			if method := reflect.ValueOf(tree).MethodByName(name); method.IsValid() {
+				contents = append(contents, method.Call(nil)[0].Interface())
+			}
+		}
+		return contents
+	}),
+	// The counts of a pool's products are in the order of their first use.
+	cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".products" }, cmpopts.SortSlices(func(a, b any) bool {
+		return reflect.ValueOf(a).Elem().FieldByName("product").String() < reflect.ValueOf(b).Elem().FieldByName("product").String()
+	})),
+	// Snapshots have compared the rows. The others are a function, and what is only cached.
+	cmp.FilterPath(func(p cmp.Path) bool {
+		return slices.Contains([]string{".rows", ".less", ".hour", ".highWater", ".monthEnds", ".peak"}, p.Last().String())
+	}, cmp.Ignore()),
 }

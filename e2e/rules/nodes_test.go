@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/rules"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // timekeeper is who writes something where a script has time noted, and nothing else.
@@ -40,8 +41,25 @@ func newNodes(t testing.TB, script string) target {
 	_, _ = seed.Write([]byte(script))
 	transport := &http.Transport{MaxIdleConnsPerHost: 64}
 	t.Cleanup(transport.CloseIdleConnections)
-	return &nodes{
+	n := &nodes{
 		sites: startSites(t, strings.Contains(script, "\ntell\n")), random: rand.New(rand.NewPCG(seed.Sum64(), 0)), http: &http.Client{Transport: transport}, noted: rules.Epoch,
+	}
+	n.awaitVersions()
+	return n
+}
+
+// awaitVersions waits until each node has heard of the others' versions. Until then, a follower refuses dry runs of
+// commands that the first version did not have.
+func (n *nodes) awaitVersions() {
+	c, err := fsm.NewCommand(timekeeper, "versions", &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: new(fsmpb.ChangeVendorKeys)}})
+	check(n.t, err)
+	for _, x := range n.list {
+		n.eventually(x.options.ID+" knows the others' versions", func() error {
+			// By itself it would ask them once time has passed, which it does not here.
+			_, asked := x.node.Members(n.t.Context())
+			_, tried := x.node.DryRun(n.t.Context(), c)
+			return errors.Join(asked, tried)
+		})
 	}
 }
 
