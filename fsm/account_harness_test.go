@@ -71,12 +71,6 @@ func syncStagedBody(serial uint64, staging string, parts uint32, list []*fsmpb.L
 	}}}
 }
 
-func importStagedBody(serial uint64, staging string, parts uint32, list []*fsmpb.ListedAccount) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: &fsmpb.ImportAccounts{
-		Serial: serial, Staged: syncStagedBody(serial, staging, parts, list).GetSyncAccounts().Staged,
-	}}}
-}
-
 func openRequestBody(contract, area, from string, seats uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: &fsmpb.OpenLicenseRequest{Contract: contract, Area: area, From: from, Seats: seats}}}
 }
