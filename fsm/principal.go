@@ -333,7 +333,9 @@ func (v *View) poolOfTarget(t target) (pool, user string, seen bool) {
 	return t.pool, t.user, t.pool != ""
 }
 
-// targetOf says what a command needs and reaches.
+// targetOf says which right a command needs, and what it reaches. Only root may send a kind that is not listed.
+//
+//nolint:cyclop,funlen // One case for each kind is the whole list of who may send what.
 func targetOf(body *fsmpb.Body, v *View) target {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_PutShare, *fsmpb.Body_ForgetPerson, *fsmpb.Body_PutSettings, *fsmpb.Body_SetResponsible, *fsmpb.Body_PutWebhook, *fsmpb.Body_DeleteWebhook, *fsmpb.Body_ResendDelivery, *fsmpb.Body_TestNotice:
@@ -356,13 +358,6 @@ func targetOf(body *fsmpb.Body, v *View) target {
 			t.contract = r.Contract
 		}
 		return t
-	}
-	return instanceTarget(body, v)
-}
-
-// instanceTarget is targetOf for what has to do with instances.
-func instanceTarget(body *fsmpb.Body, v *View) target {
-	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_AddReported:
 		return target{right: MayActivate, serial: k.AddReported.GetSerial()}
 	case *fsmpb.Body_ForgetReport:
@@ -380,45 +375,28 @@ func instanceTarget(body *fsmpb.Body, v *View) target {
 			return target{right: MaySelf}
 		}
 		return target{right: MayActivate, serial: key.Serial}
-	}
-	if serial, ok := accountTarget(body); ok {
-		return target{right: MayKeepAccounts, serial: serial}
-	}
-	return poolTarget(body, v)
-}
-
-// accountTarget finds the instance whose accounts a command changes.
-func accountTarget(body *fsmpb.Body) (serial uint64, ok bool) {
-	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_CreateAccount:
-		return k.CreateAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.CreateAccount.GetSerial()}
 	case *fsmpb.Body_BlockAccount:
-		return k.BlockAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.BlockAccount.GetSerial()}
 	case *fsmpb.Body_UnblockAccount:
-		return k.UnblockAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.UnblockAccount.GetSerial()}
 	case *fsmpb.Body_MoveAccount:
-		return k.MoveAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.MoveAccount.GetSerial()}
 	case *fsmpb.Body_DeleteAccount:
-		return k.DeleteAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.DeleteAccount.GetSerial()}
 	case *fsmpb.Body_RenameAccount:
-		return k.RenameAccount.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.RenameAccount.GetSerial()}
 	case *fsmpb.Body_PutProfile:
-		return k.PutProfile.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.PutProfile.GetSerial()}
 	case *fsmpb.Body_ImportAccounts:
-		return k.ImportAccounts.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.ImportAccounts.GetSerial()}
 	case *fsmpb.Body_StageAccounts:
-		return k.StageAccounts.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.StageAccounts.GetSerial()}
 	case *fsmpb.Body_DropStaged:
-		return k.DropStaged.GetSerial(), true
+		return target{right: MayKeepAccounts, serial: k.DropStaged.GetSerial()}
 	case *fsmpb.Body_SyncAccounts:
-		return k.SyncAccounts.GetSerial(), true
-	}
-	return 0, false
-}
-
-// poolTarget is targetOf for what has to do with pools. What it does not know, nobody but root may.
-func poolTarget(body *fsmpb.Body, v *View) target {
-	switch k := body.GetKind().(type) {
+		return target{right: MayKeepAccounts, serial: k.SyncAccounts.GetSerial()}
 	case *fsmpb.Body_PutPool:
 		spec := k.PutPool.GetPool()
 		return target{right: MayManagePools, pool: spec.GetName(), site: spec.GetSite(), contract: spec.GetContract(), fresh: true}

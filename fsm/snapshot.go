@@ -166,8 +166,13 @@ func (s *State) load(r *fsmpb.Record) error {
 		return s.loadProject(k.Project)
 	case *fsmpb.Record_Ticket:
 		return s.loadTicket(k.Ticket)
-	case *fsmpb.Record_Usage, *fsmpb.Record_Meter:
-		s.loadUsed(r)
+	case *fsmpb.Record_Usage:
+		row := usageFromProto(k.Usage)
+		s.usage.set(&s.digest, row.key(), row)
+		s.usageAge.keys.Set(usageAge{row.Hour, row.key()})
+	case *fsmpb.Record_Meter:
+		row := meterFromProto(k.Meter)
+		s.meters.set(&s.digest, row.key(), row)
 	case *fsmpb.Record_Pace:
 		return s.loadPace(k.Pace)
 	case *fsmpb.Record_Write:
@@ -207,18 +212,6 @@ func (s *State) load(r *fsmpb.Record) error {
 		return fmt.Errorf("a record without a kind: %w", ErrSnapshotVersion)
 	}
 	return nil
-}
-
-// loadUsed takes a row of what was in use: in an hour, or in a month.
-func (s *State) loadUsed(r *fsmpb.Record) {
-	if r.GetMeter() != nil {
-		row := meterFromProto(r.GetMeter())
-		s.meters.set(&s.digest, row.key(), row)
-		return
-	}
-	row := usageFromProto(r.GetUsage())
-	s.usage.set(&s.digest, row.key(), row)
-	s.usageAge.keys.Set(usageAge{row.Hour, row.key()})
 }
 
 func (s *State) loadContract(r *fsmpb.ContractRecord) error {

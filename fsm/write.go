@@ -252,7 +252,7 @@ func (s *State) record(key, actor string, body []byte, o *fsmpb.Outcome, stray b
 		Seq: s.counters.lastWrite, Index: s.index, Position: s.position, WallMs: s.clock.WallMs,
 		Kind: uint32(kind), Fingerprint: sha256.Sum256(body), key: key, actor: uint32(len(actor)), stray: stray, //nolint:gosec // G115: the numbers of an enumeration
 	}
-	if len(body) > maxKeptBody || holdsDocument(kind) || s.holdsAddress(kind, body) {
+	if len(body) > maxKeptBody || slices.Contains(documentKinds, kind) || s.holdsAddress(kind, body) {
 		body = nil
 	}
 	o = withoutHint(o)
@@ -277,19 +277,25 @@ func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 	return recorded
 }
 
-// holdsDocument says of which kinds the trail keeps no body: who reads the trail need not
-// come by license keys, borrow tokens, hashes of API tokens and personal data.
-func holdsDocument(kind protowire.Number) bool {
-	switch kind {
-	case 4, 8, 31, 36, 46, 60, 103: // put_contract, activate_instance, put_profile, note_login, return_borrow, create_token, forget_person
-		return true
+var (
+	// documentKinds are the kinds whose bodies the trail does not keep: its readers must not get license keys, borrow
+	// tokens, hashes of API tokens or personal data from it.
+	documentKinds = kindsNamed("put_contract", "activate_instance", "put_profile", "note_login", "return_borrow", "create_token", "forget_person")
+	// addressKinds can hold the secret address of a webhook.
+	addressKinds = kindsNamed("put_webhook", "note_delivery")
+)
+
+// kindsNamed returns the numbers of fields of Body.
+func kindsNamed(names ...protoreflect.Name) (kinds []protowire.Number) {
+	for _, name := range names {
+		kinds = append(kinds, (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields().ByName(name).Number())
 	}
-	return false
+	return kinds
 }
 
-// holdsAddress reports a put_webhook or note_delivery with the secret address of a webhook.
+// holdsAddress reports whether a body has the secret address of a webhook.
 func (s *State) holdsAddress(kind protowire.Number, body []byte) bool {
-	return (kind == 71 || kind == 73) && s.meta.Rules >= RulesOfPrivacy && addresses.Match(body)
+	return slices.Contains(addressKinds, kind) && s.meta.Rules >= RulesOfPrivacy && addresses.Match(body)
 }
 
 // addWrite takes a row whose chain is computed; the chain is its hash in the digest, too.
