@@ -279,7 +279,7 @@ func (p *player) forgetReport(ts *testscript.TestScript, args []string) send {
 }
 
 func (p *player) cmdLogin(ts *testscript.TestScript, args []string) {
-	a, err := p.client(ts, "operator").LogIn(p.ctx, p.serialOf(ts, args[0]), args[1])
+	a, err := p.client(ts, tokenOf("operator")).LogIn(p.ctx, p.serialOf(ts, args[0]), args[1])
 	ts.Check(err)
 	rules.Expect(ts, args[1], cmp.Or(a.Value.Reason, "allowed"), args[2])
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -149,9 +150,9 @@ func (m *machine) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // What follows implements target.
 
-func (m *machine) client(ts *testscript.TestScript, actor string) *client.Client {
+func (m *machine) client(ts *testscript.TestScript, token string) *client.Client {
 	c, err := client.New(client.Options{
-		Endpoints: []string{"http://machine.invalid"}, Token: tokenOf(actor), Timeout: patience, Attempt: patience, HTTPClient: &http.Client{Transport: m},
+		Endpoints: []string{"http://machine.invalid"}, Token: token, Timeout: patience, Attempt: patience, HTTPClient: &http.Client{Transport: m},
 	})
 	ts.Check(err)
 	return c
@@ -180,7 +181,7 @@ func (m *machine) restart(ts *testscript.TestScript) {
 }
 
 func (m *machine) restore(ts *testscript.TestScript, taken []byte) {
-	_, err := m.client(ts, "operator").Restore(m.t.Context(), client.RestoreOf{Into: machineCluster, Backup: bytes.NewReader(taken), Bytes: int64(len(taken))})
+	_, err := m.client(ts, tokenOf("operator")).Restore(m.t.Context(), client.RestoreOf{Into: machineCluster, Backup: bytes.NewReader(taken), Bytes: int64(len(taken))})
 	ts.Check(err)
 }
 
@@ -217,6 +218,10 @@ func (m *machine) ProposeFor(_ context.Context, _ fsm.Principal, c *fsmpb.Comman
 }
 
 func (m *machine) Note(_ context.Context, body *fsmpb.Body) error {
+	if body.GetNoteTokenUses() != nil {
+		// The API sends these in the background, so that their place in the log would differ from run to run.
+		return errors.New("uses of tokens are not noted")
+	}
 	_, err := m.proposeOwn(body)
 	return err
 }
@@ -265,6 +270,11 @@ func (m *machine) Sign(_ *fsm.View, sign func(crypto.Signer) (string, error)) (s
 func (m *machine) Handle(actor, requestID string, item int) (string, error) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", actor, requestID, item))
 	return base64.RawURLEncoding.EncodeToString(sum[:24]), nil
+}
+
+func (m *machine) TokenSecret(actor, requestID string) ([]byte, error) {
+	sum := sha256.Sum256([]byte(actor + " " + requestID))
+	return sum[:], nil
 }
 
 func (m *machine) Wall() time.Time { return m.now() }

@@ -64,9 +64,9 @@ func (n *nodes) awaitVersions() {
 }
 
 // client asks another node each time, and those after it if that one does not answer.
-func (n *nodes) client(ts *testscript.TestScript, actor string) *client.Client {
+func (n *nodes) client(ts *testscript.TestScript, token string) *client.Client {
 	first := n.random.IntN(len(n.list))
-	o := client.Options{Token: tokenOf(actor), Timeout: patience, Attempt: patience / 4, HTTPClient: n.http}
+	o := client.Options{Token: token, Timeout: patience, Attempt: patience / 4, HTTPClient: n.http}
 	for i := range n.list {
 		o.Endpoints = append(o.Endpoints, n.list[(first+i)%len(n.list)].url())
 	}
@@ -81,7 +81,7 @@ func (n *nodes) view(ts *testscript.TestScript) *fsm.View { return n.settled(n.s
 
 // serves returns an index that was acknowledged, once there is a leader that has opened its term.
 func (n *nodes) serves(ts *testscript.TestScript) uint64 {
-	a, err := n.client(ts, timekeeper).Settings(n.t.Context())
+	a, err := n.client(ts, tokenOf(timekeeper)).Settings(n.t.Context())
 	ts.Check(err)
 	return a.Index
 }
@@ -99,7 +99,7 @@ func (n *nodes) advance(ts *testscript.TestScript, to time.Time, outage time.Dur
 	}
 	n.setClock(ts, to)
 	// A write that changes nothing moves the state's clock.
-	_, err := n.client(ts, timekeeper).RemoveInstance(n.t.Context(), nowhere)
+	_, err := n.client(ts, tokenOf(timekeeper)).RemoveInstance(n.t.Context(), nowhere)
 	var e *client.Error
 	if !errors.As(err, &e) || e.Status != http.StatusNotFound {
 		ts.Fatalf("the timekeeper's write: %v", err)
@@ -143,7 +143,7 @@ func (n *nodes) elect(ts *testscript.TestScript, _ uint64, afterOutage bool) {
 				others = append(others, x.options.ID)
 			}
 		}
-		_, err := n.client(ts, "operator").TransferLeadership(n.t.Context(), others[n.random.IntN(len(others))])
+		_, err := n.client(ts, tokenOf("operator")).TransferLeadership(n.t.Context(), others[n.random.IntN(len(others))])
 		return errors.Join(errors.New("the same node leads"), err)
 	})
 	n.ready()
@@ -159,7 +159,7 @@ func (n *nodes) restart(*testscript.TestScript) {
 func (n *nodes) restore(ts *testscript.TestScript, taken []byte) {
 	cluster := n.leader().node.Status().View.ClusterID()
 	n.eventually("the restoration", func() error {
-		leader, err := n.client(ts, "operator").At(n.leader().url())
+		leader, err := n.client(ts, tokenOf("operator")).At(n.leader().url())
 		if err == nil {
 			_, err = leader.Restore(n.t.Context(), client.RestoreOf{Into: cluster, Backup: bytes.NewReader(taken), Bytes: int64(len(taken))})
 		}

@@ -2,6 +2,7 @@ package rules_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -46,7 +47,7 @@ type playerKey struct{}
 // target is what a script is played on: the machine, or nodes. Words reach both through a client; the other methods
 // are what no client can do.
 type target interface {
-	client(ts *testscript.TestScript, actor string) *client.Client
+	client(ts *testscript.TestScript, token string) *client.Client
 	now() time.Time
 	signingKey() ed25519.PrivateKey
 	// view has all writes that were acknowledged.
@@ -75,7 +76,9 @@ type player struct {
 	ctx   context.Context
 	words []word
 
-	actor string
+	// token is that of the present actor, tokens are those that the script has made.
+	token  string
+	tokens map[string]apiv1.Token
 	// request is the id of the next write, if a script gives one.
 	request string
 	dry     bool
@@ -98,7 +101,8 @@ type player struct {
 func newPlayer(t testing.TB, on target) *player {
 	return &player{
 		target: on, ctx: t.Context(), words: vocabulary(),
-		actor: "operator", serials: map[string]uint64{}, keys: map[string]string{}, seats: map[string]*seat{},
+		token: tokenOf("operator"), tokens: map[string]apiv1.Token{},
+		serials: map[string]uint64{}, keys: map[string]string{}, seats: map[string]*seat{},
 	}
 }
 
@@ -119,7 +123,7 @@ func (p *player) play(ts *testscript.TestScript, neg bool, line []string) {
 }
 
 // reader is a client for reads.
-func (p *player) reader(ts *testscript.TestScript) *client.Client { return p.client(ts, p.actor) }
+func (p *player) reader(ts *testscript.TestScript) *client.Client { return p.client(ts, p.token) }
 
 // write sends, and sees that it is refused exactly where the script says so, with a "!".
 func (p *player) write(ts *testscript.TestScript, neg bool, s send) {
@@ -133,7 +137,7 @@ func (p *player) write(ts *testscript.TestScript, neg bool, s send) {
 	}
 	p.request, p.dry = "", false
 	var err error
-	if p.last, err = s(ctx, p.client(ts, p.actor)); err != nil {
+	if p.last, err = s(ctx, p.client(ts, p.token)); err != nil {
 		ts.Fatalf("%s: %v", client.CodeOf(err), err)
 	}
 	switch refusal := p.last.refusal; {
@@ -152,10 +156,11 @@ func (p *player) write(ts *testscript.TestScript, neg bool, s send) {
 }
 
 func (p *player) cmdActor(ts *testscript.TestScript, args []string) {
-	if !slices.Contains(actors, args[0]) {
+	made, ok := p.tokens[args[0]]
+	if !ok && !slices.Contains(actors, args[0]) {
 		ts.Fatalf("the nodes have no token of %s", args[0])
 	}
-	p.actor = args[0]
+	p.token = cmp.Or(made.Token, tokenOf(args[0]))
 }
 
 func (p *player) cmdRequest(ts *testscript.TestScript, args []string) {
@@ -180,7 +185,7 @@ func (p *player) cmdRequests(ts *testscript.TestScript, args []string) {
 		rest -= n
 		failures := make(chan error, n)
 		for range n {
-			c := p.client(ts, p.actor)
+			c := p.client(ts, p.token)
 			go func() {
 				a, err := replied(c.RemoveInstance(p.ctx, nowhere))
 				if err == nil && a.refusal.Code != apiv1.CodeInstanceNotFound {

@@ -99,7 +99,7 @@ var elsewhere = map[string]string{
 	// The scripts' requests all come with a token that may do everything.
 	"forbidden": "TestEveryRouteWithEveryRole and e2e/testdata/roles.txtar", "already_bootstrapped": "e2e/testdata/roles.txtar",
 	"last_operator_token": "TestTokenModel and e2e/testdata/roles.txtar", "token_not_found": "TestTokenModel", "token_expired": "TestTokenModel",
-	"token_limit_reached": "TestTokensAreBounded", "client_limit_reached": "TestClientLimits and TestLimitsOfAClient",
+	"token_limit_reached": "TestTokensAreBounded",
 	// Scripts have no words for the cluster's own keys.
 	"signing_key_not_found": "TestSigningKeys", "signing_key_in_use": "TestSigningKeys", "signing_key_limit_reached": "TestSigningKeys",
 	"C6": "TestContractIsForOneCluster and TestVendorsProgram", "contract_elsewhere": "TestContractIsForOneCluster", "contract_unbound": "TestContractIsForOneCluster",

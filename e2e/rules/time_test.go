@@ -38,7 +38,7 @@ func (p *player) cmdRestart(ts *testscript.TestScript, _ []string) { p.restart(t
 
 func (p *player) cmdBackup(ts *testscript.TestScript, _ []string) {
 	p.backup.Reset()
-	_, err := p.client(ts, "operator").Backup(p.ctx, &p.backup)
+	_, err := p.client(ts, tokenOf("operator")).Backup(p.ctx, &p.backup)
 	ts.Check(err)
 }
 

@@ -32,6 +32,8 @@ func vocabulary() []word {
 
 		// Requests and their answers.
 		does("actor NAME", "who sends from now on", (*p).cmdActor),
+		sends("api-token NAME POOL,... [leases=N] [tickets=N]", "make an actor who is a client of those pools, with limits", (*p).createToken),
+		does("holds NAME leases=N tickets=N", "what counts for that actor", (*p).cmdHolds),
 		does("request ID", "the id of the next write", (*p).cmdRequest),
 		does("requests N", "so many other writes, each refused and remembered", (*p).cmdRequests),
 		does("dry-run WRITE...", "ask what a write would come to", (*p).cmdDryRun),
