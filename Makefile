@@ -80,7 +80,7 @@ sim-soak: ## simulate with fresh seeds for HOURS, or SEEDS of them, on all proce
 	go test -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak $(if $(SEEDS),-seeds $(SEEDS),-for $(HOURS)h) $(SIMFLAGS)
 
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
-	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 40 $(SIMFLAGS)
+	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)
 
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
