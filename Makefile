@@ -3,8 +3,12 @@
 
 # Raft and memberlist send their metrics to github.com/hashicorp/go-metrics only with this tag.
 TAGS := hashicorpmetrics
-# With -trimpath everywhere, tests and the program share what is compiled.
-export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath)
+# With the same flags everywhere, tests, tools and the program share what is compiled. Nothing here reads what they leave
+# out, which is for debuggers; and `lint` vets.
+export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath -gcflags=all=-dwarf=false -ldflags=-w -vet=off)
+export CGO_ENABLED ?= 0
+# What runs for a moment is compiled without inlining, which is faster.
+BRIEF := -gcflags='all=-dwarf=false -l' -gcflags=std=-dwarf=false
 # The linter's cache holds paths, which would be wrong in another clone.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
@@ -40,7 +44,7 @@ BIN := $(CURDIR)/.bin
 
 .DEFAULT_GOAL := build
 .PHONY: help run build test unit e2e faults faults-all sim sim-soak sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser console-picture upgrade \
-         image docker-up docker-down docker-test manifests package package-test reproducible vagrant-up ci clean
+         image docker-up docker-down docker-test manifests package package-test reproducible vagrant-up ci ahead-test ahead-rest clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9_-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -51,8 +55,7 @@ run: build ## build licet and start three nodes on this machine; Ctrl-C stops th
 build: ## build ./licet, one static file
 	@CGO_ENABLED=0 go build $(BUILDFLAGS) -o licet ./cmd/licet
 
-test: ## vet and test everything; needs nothing but Go
-	go vet ./...
+test: ## test everything; needs nothing but Go
 	go test -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(UNIT)
 	go test -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(E2E)
 
@@ -86,12 +89,16 @@ sim-mutations: ## break licet and Raft in one way after the other, and fail unle
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # It leaves these out: they take longest, and one thing happens after the other.
 CALM := TestBadInput|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
+# Nothing in these packages or their tests runs side by side.
+SERIAL := $(addprefix github.com/licet/licet,/accounts /api/apiv1 /backup /config /sheet) github.com/licet/licet
+# Without GORACE, every process that ends well waits for a second.
+RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
 race: ## test with the race detector; needs a C compiler
-	CGO_ENABLED=1 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm,$(UNIT))
-	CGO_ENABLED=1 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT) -run '^TestView' $(TESTFLAGS) ./fsm
-	CGO_ENABLED=1 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
-	CGO_ENABLED=1 go test -race -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) -skip '^TestLostNodeIsTold$$' $(TESTFLAGS) ./e2e/rules ./e2e/sim
+	$(RACE) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm $(SERIAL),$(UNIT))
+	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
+	$(RACE) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
+	$(RACE) -p 1 -skip '^TestLostNodeIsTold$$' $(TESTFLAGS) ./e2e/rules ./e2e/sim
 
 lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.yml, and messages against buf.yaml
 	$(BIN)/buf lint
@@ -182,7 +189,7 @@ docker-test: image ## test nodes in containers, also as the pods of the Kubernet
 	go test -tags '$(TAGS) docker' -run '^TestDocker' -count=1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) ./e2e
 
 manifests: ## check the Kubernetes files against Kubernetes' own types
-	cd tools/manifests && go test -count=1 .
+	cd tools/manifests && go test $(BRIEF) -count=1 .
 
 package: build $(BIN)/package.stamp ## make the Debian package of ./licet in dist/
 	@NFPM=$(BIN)/nfpm deploy/package dist
@@ -203,27 +210,26 @@ vagrant-up: package ## start three machines with Vagrant
 ci: ## do all that a change must pass
 	bash .ci/run
 
+# CI compiles ahead of its steps. `go list -export` fills the cache and links nothing.
+ahead-test:
+	go list -export -test ./... >/dev/null
+
+ahead-rest: $(BIN)/package.stamp
+	for tag in faults runbook ldap upgrade browser docker; do go list -export -test -tags "$(TAGS) $$tag" ./e2e >/dev/null || exit; done
+	CGO_ENABLED=1 go list -export -test -race $(filter-out $(SERIAL),$(PACKAGES)) >/dev/null
+	.ci/earlier
+	cd e2e/bench && go list -export -test ./... >/dev/null && go vet ./...
+
 clean: ## remove what was built
 	rm -rf .bin licet dist cover.out
 
-# Tools are built from the modules in tools/, which pin them, and again when those change,
-# without the project's build tags.
+# Tools are built from the modules in tools/, which pin them, and again when those change.
 $(BIN)/tools.stamp: tools/go.mod tools/go.sum
-	cd tools && GOFLAGS=-buildvcs=false CGO_ENABLED=0 go build -o $(BIN)/ tool
+	cd tools && go build -buildvcs=false $(BRIEF) -o $(BIN)/ tool
 	@touch $@
 
-$(BIN)/lint.stamp: tools/lint/go.mod tools/lint/go.sum
-	cd tools/lint && GOFLAGS=-buildvcs=false CGO_ENABLED=0 go build -o $(BIN)/ tool
-	@touch $@
-
-$(BIN)/vuln.stamp: tools/vuln/go.mod tools/vuln/go.sum
-	cd tools/vuln && GOFLAGS=-buildvcs=false CGO_ENABLED=0 go build -o $(BIN)/ tool
-	@touch $@
-
-$(BIN)/promises.stamp: tools/promises/go.mod tools/promises/go.sum
-	cd tools/promises && GOFLAGS=-buildvcs=false CGO_ENABLED=0 go build -o $(BIN)/ tool
-	@touch $@
-
-$(BIN)/package.stamp: tools/package/go.mod tools/package/go.sum
-	cd tools/package && GOFLAGS=-buildvcs=false CGO_ENABLED=0 go build -o $(BIN)/ tool
+# The linter runs for minutes.
+$(BIN)/lint.stamp: BRIEF :=
+$(BIN)/%.stamp: tools/%/go.mod tools/%/go.sum
+	cd tools/$* && go build -buildvcs=false $(BRIEF) -o $(BIN)/ tool
 	@touch $@
