@@ -161,7 +161,7 @@ linters:
       forbid:
         # A file that the user names may be a link, a device or a pipe.
         - pattern: ^(os\.(Create|WriteFile)|renameio\..+)$
-          msg: "it replaces devices, or writes half a file: use save or saveTo of cmd/licet/save.go"
+          msg: "it replaces devices, or writes half a file: use Save or SaveTo of cmd/licet/command/save.go"
         # Everywhere.
         - pattern: ^time\.Sleep$
           msg: "a sleep hopes that something has happened: wait for the condition itself, or for a context"
@@ -193,7 +193,7 @@ linters:
         path-except: ^cmd/licet/
       - linters: [forbidigo]
         text: it replaces devices
-        path: (cmd/licet/save|_test)\.go$
+        path: (cmd/licet/command/(save|commandtest/.*)|_test)\.go$
       # The process ends in main, and in the main of a test binary.
       - linters: [forbidigo]
         text: only main ends

@@ -158,7 +158,7 @@ runbook: ## follow the commands of README.md and docs/, or of PAGE=get-started a
 	go test -tags '$(TAGS) runbook' -run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' -count=1 -timeout $(TIMEOUT) -v ./e2e
 
 openssl: ## verify documents by docs/formats.md alone; needs openssl 3 and bash
-	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet
+	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet/offline/signing
 
 prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian: package prometheus)
 	go test -tags=$(TAGS),promtool -count=1 -run Promtool -v ./metrics

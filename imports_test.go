@@ -48,6 +48,19 @@ var example = rule{
 	why: "an example shows what a third party can do",
 }
 
+// forClients is why most commands know neither the API's inside nor the cluster.
+const forClients = "a change of the server then compiles and tests none of these commands again"
+
+// commanding is what every command may reach, and more.
+func commanding(more ...string) []string {
+	return append(more, "api/apiv1", "client", "cmd/licet/command", "fsm/...", "names", "noun", "report", "sheet", "text", "trail")
+}
+
+// wired is that with all that a node consists of, and more.
+func wired(more ...string) []string {
+	return commanding(append(more, "accounts", "api/...", "backup", "chart", "cluster/...", "config", "console", "issuer", "metrics", "notify", "pace", "report/...", "transport")...)
+}
+
 // rules has a row for each package; a package without one fails the test, so that
 // its directions are decided and not found.
 var rules = map[string]rule{
@@ -167,14 +180,25 @@ var rules = map[string]rule{
 		ours: nothing, others: []string{"golang.org/x/text/..."},
 		why: "files are read the same way by nodes, the command line and clients",
 	},
-	"node": {
-		ours: []string{"accounts", "api/...", "backup", "cluster/...", "fsm/...", "metrics", "noun", "pace", "report", "names", "text", "trail", "transport"},
-		why:  "the interface and the cluster know nothing of each other; this is where they meet",
-	},
 	"cmd/licet": {
-		ours: []string{"accounts", "api/...", "backup", "chart", "client", "cluster/...", "cmd/licet/...", "config", "console", "fsm/...", "issuer", "metrics", "names", "node", "noun", "pace", "notify", "report/...", "sheet", "text", "trail", "transport"},
+		ours: wired("cmd/licet/..."),
 		why:  "the program wires the packages together, and no test of theirs",
 	},
+	"cmd/licet/command":             {ours: commanding(), why: "every command builds on it, so it knows none of them, and no node"},
+	"cmd/licet/command/commandtest": {ours: commanding(), why: "the tests of every command build on it"},
+	"cmd/licet/role":                {ours: commanding(), why: "tokens and certificates name roles alike"},
+	"cmd/licet/server":              {ours: wired("cmd/licet/role"), why: "a node runs without the commands that ask it"},
+	"cmd/licet/dev":                 {ours: wired("cmd/licet/offline/...", "cmd/licet/online/contracts", "cmd/licet/role", "cmd/licet/yamlfile"), why: "it sets up nodes with the tools that an operator has"},
+	"cmd/licet/live":                {ours: wired("cmd/licet/online/health", "cmd/licet/role", "cmd/licet/server"), why: "any verb can be watched, so it knows none of those that it shows"},
+	"cmd/licet/online/contracts":    {ours: commanding("accounts"), why: forClients},
+	"cmd/licet/online/seats":        {ours: commanding("cmd/licet/yamlfile"), why: forClients},
+	"cmd/licet/online/health":       {ours: wired("cmd/licet/role", "cmd/licet/server"), why: "the doctor looks at a node's files as the server does"},
+	"cmd/licet/online/history":      {ours: wired("cmd/licet/online/health", "cmd/licet/role", "cmd/licet/server"), why: "what has happened is read without the commands that change it"},
+	"cmd/licet/online/admin":        {ours: wired("cmd/licet/offline/...", "cmd/licet/online/...", "cmd/licet/role", "cmd/licet/server"), why: "no other command builds on those of operators"},
+	"cmd/licet/offline/certs":       {ours: commanding("cmd/licet/role", "transport"), why: "certificates are made before there is a node"},
+	"cmd/licet/offline/datadir":     {ours: wired("cmd/licet/role", "cmd/licet/server"), why: "it reads what a node has left behind, without asking one"},
+	"cmd/licet/offline/flexnet":     {ours: commanding("cmd/licet/online/seats", "cmd/licet/yamlfile"), why: forClients},
+	"cmd/licet/offline/signing":     {ours: commanding("accounts", "cmd/licet/online/contracts", "cmd/licet/yamlfile"), why: forClients},
 	"cmd/licet/yamlfile": {
 		ours: []string{"api/apiv1", "fsm/...", "names", "noun", "report", "text", "trail"}, others: []string{"github.com/goccy/go-yaml/..."},
 		why: "every file that people write is read in the same way, from bytes alone",
@@ -356,12 +380,12 @@ func TestOnlyClusterKnowsRaft(t *testing.T) {
 // TestOnlyTheProgramExportsTraces keeps what sends spans out of all that only makes them: without a tracer they do nothing.
 func TestOnlyTheProgramExportsTraces(t *testing.T) {
 	for _, p := range list(t) {
-		if !p.own() || p.ImportPath == module+"/cmd/licet" {
+		if !p.own() || p.ImportPath == module+"/cmd/licet/server" {
 			continue
 		}
 		for _, path := range p.Imports {
 			if path == otel || strings.HasPrefix(path, otel+"/sdk") || strings.HasPrefix(path, otel+"/exporters") {
-				t.Errorf("%s imports %s; only cmd/licet may", p.ImportPath, path)
+				t.Errorf("%s imports %s; only cmd/licet/server may", p.ImportPath, path)
 			}
 		}
 	}

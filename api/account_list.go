@@ -201,7 +201,7 @@ func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	if !c.form.has("parts") {
 		c.form.fault("parts", "parts: it is missing")
 	}
-	staged.Parts = c.form.small("parts", 1, fsm.MaxParts)
+	staged.Parts = c.form.small("parts", fsm.MaxParts)
 	sum := c.form.text("sha256", 64)
 	staged.Sha256, err = hex.DecodeString(sum)
 	if err != nil || len(sum) != 64 || strings.ToLower(sum) != sum {
@@ -237,7 +237,7 @@ func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
 			a.Blocked = inner.word("state", string(apiv1.AccountStateActive), string(apiv1.AccountStateBlocked)) == string(apiv1.AccountStateBlocked)
 		}
 		if staged {
-			a.Line = inner.small("line", 1, signed.MaxQuantity)
+			a.Line = inner.small("line", signed.MaxQuantity)
 		}
 		_ = inner.done() // it adds what is unknown to the faults
 		where := fmt.Sprintf("accounts, number %d", i+1)

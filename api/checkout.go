@@ -18,8 +18,8 @@ func (f *form) ask() *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool: f.checked("pool", signed.CheckName), Product: f.checked("product", signed.CheckName),
 		User: f.checked("user", typed(fsm.CheckLine)), Client: f.checked("client", fsm.CheckLine), Count: f.number("count", 1, signed.MaxQuantity),
-		Ttl: f.small("ttl", 1, fsm.MaxTTL), Project: f.optional("project", fsm.CheckLine), Groups: f.texts("groups", maxGroups, signed.CheckName),
-		BorrowDays: f.small("borrow_days", 1, fsm.MaxCheckoutDays), Queue: f.flag("queue"), ReleasedMs: f.millis("released"),
+		Ttl: f.small("ttl", fsm.MaxTTL), Project: f.optional("project", fsm.CheckLine), Groups: f.texts("groups", maxGroups, signed.CheckName),
+		BorrowDays: f.small("borrow_days", fsm.MaxCheckoutDays), Queue: f.flag("queue"), ReleasedMs: f.millis("released"),
 	}
 }
 

@@ -135,9 +135,9 @@ func (f *form) given(name string, least, most uint64) *uint64 {
 	return new(f.number(name, least, most))
 }
 
-// small reads a number of 32 bits.
-func (f *form) small(name string, least, most uint32) uint32 {
-	return uint32(f.number(name, uint64(least), uint64(most))) //nolint:gosec // G115: it was held to its bounds when it was read
+// small reads an optional number of 32 bits, from 1 to most.
+func (f *form) small(name string, most uint32) uint32 {
+	return uint32(f.number(name, 1, uint64(most))) //nolint:gosec // G115: it was held to its bounds when it was read
 }
 
 func (f *form) whole(field, path string, value any, least, most uint64) uint64 {

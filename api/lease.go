@@ -75,7 +75,7 @@ func (f *form) holder() []byte { return holder(strings.TrimSpace(f.text("handle"
 
 // renewal reads what is said of a renewal besides the lease.
 func (f *form) renewal() *fsmpb.Renew {
-	return &fsmpb.Renew{Holder: f.holder(), Ttl: f.small("ttl", 1, fsm.MaxTTL)}
+	return &fsmpb.Renew{Holder: f.holder(), Ttl: f.small("ttl", fsm.MaxTTL)}
 }
 
 func (s *service) renewLease(c *call) (*answer, error) {

@@ -72,7 +72,8 @@ func (c *Bars) Picture() Picture {
 		ticks = append(ticks, chartdraw.Tick{Value: left + 0.5, Label: fmt.Sprintf("%.24s", b.Name)})
 		most = max(most, b.Value)
 	}
-	picture.XAxis.Ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
+	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
+	picture.XAxis.Ticks = ticks
 	if len(bars) > 8 {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
 	}

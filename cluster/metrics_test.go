@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/metrics"
-	"github.com/licet/licet/node"
 )
 
 // rare are series of a cluster that is well which nothing feeds: what they tell of does not happen there.
@@ -61,7 +60,7 @@ func TestMetricsOfACluster(t *testing.T) {
 	for i, s := range list {
 		s.options.Gossip.Seeds = seeds
 		s.start()
-		measured[i].Watch(node.Node{Node: s.node}.Sample)
+		measured[i].Watch(s.node.Sample)
 	}
 	for _, s := range list {
 		s.ready()

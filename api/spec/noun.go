@@ -29,7 +29,7 @@ func (s *source) inherit() error {
 			}
 			take(&model, "pointer")
 			model = slices.DeleteFunc(model, func(e yaml.MapItem) bool { return get(own, e.Key) != nil })
-			properties[i].Value = append(model, own...)
+			properties[i].Value = slices.Concat(model, own)
 		}
 	}
 	return nil

@@ -14,12 +14,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // exportFake is a node that has rows 1 to 6 but for the third, gives two on a page, and has come to row 7 meanwhile.
-func exportFake(t *testing.T, whole bool) *fake {
+func exportFake(t *testing.T, whole bool) *commandtest.Fake {
 	t.Helper()
 	var rows []apiv1.AuditRow
 	var chain [32]byte
@@ -38,7 +40,7 @@ func exportFake(t *testing.T, whole bool) *fake {
 		rows = append(rows, r)
 	}
 	rows = slices.Delete(rows, 2, 3)
-	f := newFake(t, 200, "")
+	f := commandtest.NewFake(t, 200, "")
 	asked := 0
 	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -76,9 +78,9 @@ func TestAuditExport(t *testing.T) {
 		{"--from 1970-01-03 --to 1970-01-05", `{"licet_audit":1,"node":"","first":2,`, "2 4"},
 	} {
 		out := filepath.Join(t.TempDir(), "out")
-		got := run(t, at(exportFake(t, true).Server), append([]string{"audit", "export", "--out", out}, strings.Fields(c.args)...)...)
+		got := run(t, commandtest.At(exportFake(t, true).Server), append([]string{"audit", "export", "--out", out}, strings.Fields(c.args)...)...)
 		text, err := os.ReadFile(out)
-		if got.code != exitOK || err != nil || !strings.HasPrefix(string(text), c.first) {
+		if got.Code != command.ExitOK || err != nil || !strings.HasPrefix(string(text), c.first) {
 			t.Fatalf("%s: %+v %v\n%s", c.args, got, err, text)
 		}
 		var seqs []string
@@ -90,14 +92,14 @@ func TestAuditExport(t *testing.T) {
 		if strings.Join(seqs, " ") != c.seqs {
 			t.Errorf("%s: rows %v", c.args, seqs)
 		}
-		if strings.Contains(got.err, "1 rows from before 1970-01-05T00:00:00Z are missing") != strings.Contains(string(text), `"gap"`) {
-			t.Errorf("%s: %s", c.args, got.err)
+		if strings.Contains(got.Err, "1 rows from before 1970-01-05T00:00:00Z are missing") != strings.Contains(string(text), `"gap"`) {
+			t.Errorf("%s: %s", c.args, got.Err)
 		}
-		want := exitOK
+		want := command.ExitOK
 		if strings.Contains(string(text), `"gap"`) {
-			want = exitNotFound
+			want = command.ExitNotFound
 		}
-		if verified := run(t, nil, "audit", "verify", "--file", out); verified.code != want {
+		if verified := run(t, nil, "audit", "verify", "--file", out); verified.Code != want {
 			t.Errorf("%s: %+v", c.args, verified)
 		}
 	}
@@ -106,8 +108,8 @@ func TestAuditExport(t *testing.T) {
 	if err := os.WriteFile(out, []byte("before"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, at(exportFake(t, false).Server), "audit", "export", "--out", out)
-	if text, err := os.ReadFile(out); got.code != exitInternal || !strings.Contains(got.err, "does not give whole rows") || err != nil || string(text) != "before" {
+	got := run(t, commandtest.At(exportFake(t, false).Server), "audit", "export", "--out", out)
+	if text, err := os.ReadFile(out); got.Code != command.ExitInternal || !strings.Contains(got.Err, "does not give whole rows") || err != nil || string(text) != "before" {
 		t.Errorf("%+v %q %v", got, text, err)
 	}
 }

@@ -5,14 +5,17 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
 func TestCompletion(t *testing.T) {
-	f := newFake(t, 200, "")
-	f.Config.Handler = pagesOf(map[string]string{
-		"/v1/pools?consistency=stale":     `{"pools":[` + poolAnswer + `,{"definition":{"name":"$(reboot)"}}]}`,
-		"/v1/contracts?consistency=stale": `{"contracts":[` + contractAnswer + `]}`,
-		"/v1/instances?consistency=stale": `{"instances":[` + instanceAnswer + `]}`,
+	f := commandtest.NewFake(t, 200, "")
+	f.Config.Handler = commandtest.PagesOf(map[string]string{
+		"/v1/pools?consistency=stale":     `{"pools":[` + commandtest.PoolAnswer + `,{"definition":{"name":"$(reboot)"}}]}`,
+		"/v1/contracts?consistency=stale": `{"contracts":[` + commandtest.ContractAnswer + `]}`,
+		"/v1/instances?consistency=stale": `{"instances":[` + commandtest.InstanceAnswer + `]}`,
 	})
 	for _, tt := range []struct{ typed, want string }{
 		{"cont", "contract"},
@@ -46,13 +49,13 @@ func TestCompletion(t *testing.T) {
 		{"pool list --nonsense=", ""},
 		{"pool list --help ", ""},
 	} {
-		got := run(t, at(f.Server), append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
-		if words := strings.Join(strings.Fields(got.out), " "); words != tt.want || got.err != "" || got.code != exitOK {
+		got := run(t, commandtest.At(f.Server), append([]string{"completion", "bash", "--"}, strings.Split(tt.typed, " ")...)...)
+		if words := strings.Join(strings.Fields(got.Out), " "); words != tt.want || got.Err != "" || got.Code != command.ExitOK {
 			t.Errorf("%q: %+v, want %s", tt.typed, got, tt.want)
 		}
 	}
 	for shell, want := range map[string]string{"fish": "--stale\taccept data", "zsh": "--stale:accept data"} {
-		if got := run(t, at(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.out, want) {
+		if got := run(t, commandtest.At(f.Server), "completion", shell, "--", "pool", "list", "--st"); !strings.HasPrefix(got.Out, want) {
 			t.Errorf("%s: %+v", shell, got)
 		}
 	}
@@ -70,7 +73,7 @@ func TestCompletionWithoutACluster(t *testing.T) {
 	} {
 		began := time.Now()
 		got := run(t, environ, "completion", "bash", "--", "pool", "show", "--timeout", "1h", "")
-		if took := time.Since(began); got != (ran{}) || took > 3*completionTime {
+		if took := time.Since(began); got != (commandtest.Ran{}) || took > 3*command.CompletionTime {
 			t.Errorf("%v: %+v after %s", environ, got, took)
 		}
 	}

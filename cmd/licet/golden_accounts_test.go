@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
 )
 
 const (
@@ -77,7 +79,7 @@ var noTable = map[string]string{
 // Every verb that shows what a node said has a golden file.
 func TestTablesAreComplete(t *testing.T) {
 	all := slices.Concat(goldens, accountGoldens)
-	for _, words := range verbs(newApp(Streams{}).Commands) {
+	for _, words := range verbs(program().App(command.Streams{}).Commands) {
 		name := strings.Join(words, " ")
 		has := slices.ContainsFunc(all, func(g golden) bool { return g.args == name || strings.HasPrefix(g.args, name+" ") })
 		if why, excused := noTable[name]; has == excused {

@@ -1,5 +1,9 @@
-// Command licet is a license server that is a cluster, its operator's tool and
-// its client.
+// Command licet is a license server that is a cluster, its operator's tool and its client. This package only wires it:
+//
+//   - command has what all commands share, and yamlfile reads the files that people write;
+//   - server and dev run nodes;
+//   - the packages in online call the API, and those in offline need no cluster;
+//   - live has the screens that keep themselves up to date.
 package main
 
 import (
@@ -7,11 +11,42 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/dev"
+	"github.com/licet/licet/cmd/licet/live"
+	"github.com/licet/licet/cmd/licet/offline/certs"
+	"github.com/licet/licet/cmd/licet/offline/datadir"
+	"github.com/licet/licet/cmd/licet/offline/flexnet"
+	"github.com/licet/licet/cmd/licet/offline/signing"
+	"github.com/licet/licet/cmd/licet/online/admin"
+	"github.com/licet/licet/cmd/licet/online/contracts"
+	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/cmd/licet/online/history"
+	"github.com/licet/licet/cmd/licet/online/seats"
+	"github.com/licet/licet/cmd/licet/server"
 )
+
+// program lists the commands in the order of the help.
+func program() command.Program {
+	return command.Program{Version: version(), Show: live.Show, Commands: []func() *cli.Command{
+		contracts.Contract, contracts.Instance, contracts.Account, contracts.Request, admin.Notice, admin.Webhook,
+		seats.Pool, flexnet.Import, seats.Checkout, seats.Run, seats.Explain, seats.Mine, seats.Lease, seats.Borrow, seats.Project, seats.Queue,
+		health.Status, live.Top, health.Alive, health.Ready, health.Doctor,
+		admin.Cluster, admin.Gossip,
+		history.Audit, history.Report, history.Events,
+		admin.Token, contracts.Share, history.Person, admin.Settings, admin.Keys, contracts.VendorKey,
+		signing.Verify, signing.Vendor, certs.TLS,
+		server.Config, func() *cli.Command { return server.Command(health.ForConsole) }, dev.Command,
+		versionCommand, command.Completion, admin.Backup, admin.Restore, datadir.Debug,
+	}}
+}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := Run(ctx, os.Args, Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Environ: os.Environ()})
+	code := program().Run(ctx, os.Args, command.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Environ: os.Environ()})
 	stop()
 	os.Exit(code)
 }

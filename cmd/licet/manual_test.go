@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/history"
 )
 
 const manual = "../../docs/cli.md"
@@ -29,8 +32,8 @@ func TestManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	app := newApp(Streams{})
-	tables := map[string]string{"flags": flagTable(app.Flags), "writes": flagTable(writeFlags()), "reads": flagTable(viewFlags()), "codes": codeTable(), "reports": "Every report takes " + flagNames(reportFlags(false)) + ".\n"}
+	app := program().App(command.Streams{})
+	tables := map[string]string{"flags": flagTable(app.Flags), "writes": flagTable(command.WriteFlags()), "reads": flagTable(command.ViewFlags()), "codes": codeTable(), "reports": "Every report takes " + flagNames(history.ReportFlags(false)) + ".\n"}
 	described := 0
 	for part, names := range parts {
 		tables[part] = "| command | does | flags |\n| --- | --- | --- |\n"
@@ -67,9 +70,9 @@ func TestManual(t *testing.T) {
 
 // commandRows has a line for each command that does something, with the flags that are its own.
 func commandRows(commands []*cli.Command, path string) string {
-	shared := flagTable(slices.Concat(writeFlags(), viewFlags()))
+	shared := flagTable(slices.Concat(command.WriteFlags(), command.ViewFlags()))
 	if path == "licet report" {
-		shared += flagTable(reportFlags(false))
+		shared += flagTable(history.ReportFlags(false))
 	}
 	rows := ""
 	for _, c := range commands {
@@ -90,7 +93,7 @@ func commandRows(commands []*cli.Command, path string) string {
 
 // flagNames are those of flags that only some commands have.
 func flagNames(flags []cli.Flag) string {
-	shared, names := flagTable(viewFlags()), []string{}
+	shared, names := flagTable(command.ViewFlags()), []string{}
 	for _, f := range flags {
 		if !strings.Contains(shared, flagRow(f)) {
 			names = append(names, flagName(f))
@@ -101,12 +104,12 @@ func flagNames(flags []cli.Flag) string {
 
 // flagName is a flag with the name of its value.
 func flagName(f cli.Flag) string {
-	value, _ := meaningOf(f)
+	value, _ := command.MeaningOf(f)
 	return "`" + strings.TrimSpace("--"+strings.Join(f.Names(), ", -")+" "+value) + "`"
 }
 
 func flagRow(f cli.Flag) string {
-	_, about := meaningOf(f)
+	_, about := command.MeaningOf(f)
 	return row(flagName(f), about)
 }
 
@@ -121,7 +124,7 @@ func flagTable(flags []cli.Flag) string {
 // codeTable has the exit codes as `licet help exit-codes` has them.
 func codeTable() string {
 	table := "| code | meaning |\n| --- | --- |\n"
-	for _, line := range strings.Split(strings.TrimSpace(exitCodesHelp), "\n")[1:] {
+	for _, line := range strings.Split(strings.TrimSpace(command.ExitCodesHelp), "\n")[1:] {
 		code, meaning, _ := strings.Cut(strings.TrimSpace(line), "  ")
 		table += row(code, meaning)
 	}

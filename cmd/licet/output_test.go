@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
 // Every list can be had as CSV: one table, with as many cells in each row, and nothing beside it.
@@ -16,28 +19,28 @@ func TestListsAsCSV(t *testing.T) {
 			continue
 		}
 		lists++
-		f := newFake(t, 200, g.answer)
-		got := run(t, at(f.Server), append(words, "-o", "csv")...)
-		rows, err := csv.NewReader(strings.NewReader(got.out)).ReadAll()
-		if got.code != exitOK || err != nil || len(rows) == 0 || len(rows[0]) < 3 {
+		f := commandtest.NewFake(t, 200, g.answer)
+		got := run(t, commandtest.At(f.Server), append(words, "-o", "csv")...)
+		rows, err := csv.NewReader(strings.NewReader(got.Out)).ReadAll()
+		if got.Code != command.ExitOK || err != nil || len(rows) == 0 || len(rows[0]) < 3 {
 			t.Errorf("%s: %v, %+v", g.args, err, got)
 		}
 	}
 	if lists < 8 {
 		t.Errorf("%d lists were tried", lists)
 	}
-	hostile := strings.Replace(leaseAnswer, "ann@acme.example", `=1+1,\"x\"`, 1)
-	f := newFake(t, 200, `{"leases":[`+hostile+`]}`)
+	hostile := strings.Replace(commandtest.LeaseAnswer, "ann@acme.example", `=1+1,\"x\"`, 1)
+	f := commandtest.NewFake(t, 200, `{"leases":[`+hostile+`]}`)
 	want := "LEASE,POOL,PRODUCT,USER,CLIENT,COUNT,PROJECT,STATE,SINCE,ENDS\n" +
 		`42,design,cad,"'=1+1,""x""",ws-17,1,,in use,2026-09-01T08:00:00Z,2026-09-01T08:05:00Z` + "\n"
-	if got := run(t, at(f.Server), "lease", "list", "-o", "csv"); got.out != want {
-		t.Errorf("%q, want %q", got.out, want)
+	if got := run(t, commandtest.At(f.Server), "lease", "list", "-o", "csv"); got.Out != want {
+		t.Errorf("%q, want %q", got.Out, want)
 	}
-	f = newFake(t, 200, leaseAnswer)
-	if got := run(t, at(f.Server), "lease", "show", "42", "-o", "csv"); got.code != exitUsage || !strings.Contains(got.err, "only lists can be csv") || len(f.asked) > 0 {
+	f = commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
+	if got := run(t, commandtest.At(f.Server), "lease", "show", "42", "-o", "csv"); got.Code != command.ExitUsage || !strings.Contains(got.Err, "only lists can be csv") || len(f.Asked) > 0 {
 		t.Errorf("%+v", got)
 	}
-	if got := run(t, append(at(f.Server), "LICET_OUTPUT=csv"), "lease", "show", "42"); got.code != exitOK || !strings.HasPrefix(got.out, "lease     42") {
+	if got := run(t, append(commandtest.At(f.Server), "LICET_OUTPUT=csv"), "lease", "show", "42"); got.Code != command.ExitOK || !strings.HasPrefix(got.Out, "lease     42") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
 )
 
 // Scripts that were written for an earlier version find each command and flag.
@@ -19,15 +21,15 @@ func TestCommandsStay(t *testing.T) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		command, flags, _ := strings.Cut(strings.TrimSpace(line), ":")
-		c := commandNamed(newApp(Streams{}), strings.Fields(command)[1:])
+		name, flags, _ := strings.Cut(strings.TrimSpace(line), ":")
+		c := commandNamed(program().App(command.Streams{}), strings.Fields(name)[1:])
 		if c == nil {
-			t.Errorf("%s is gone", command)
+			t.Errorf("%s is gone", name)
 			continue
 		}
 		for flag := range strings.FieldsSeq(flags) {
 			if !hasFlag(c.Flags, flag) {
-				t.Errorf("%s: %s is gone, or takes a value where it did not", command, flag)
+				t.Errorf("%s: %s is gone, or takes a value where it did not", name, flag)
 			}
 		}
 	}

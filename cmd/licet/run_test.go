@@ -3,73 +3,18 @@ package main
 import (
 	"bytes"
 	"context"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-// ran is what became of a run.
-type ran struct {
-	code     int
-	out, err string
-}
-
-// run runs the program with an empty input.
-func run(t *testing.T, environ []string, args ...string) ran {
-	t.Helper()
-	var out, err bytes.Buffer
-	code := Run(t.Context(), append([]string{"licet"}, args...), Streams{In: strings.NewReader(""), Out: &out, Err: &err, Environ: environ})
-	return ran{code, out.String(), err.String()}
-}
-
-// at is the environment that leads to a server.
-func at(s *httptest.Server) []string {
-	return []string{"LICET_ENDPOINTS=" + s.URL, "LICET_TOKEN=secret", "LICET_TIMEOUT=5s"}
-}
-
-// fake is a node that answers everything alike, and remembers what it was asked.
-type fake struct {
-	*httptest.Server
-	status     int
-	kind, body string
-	header     map[string]string
-	asked      []string
-	bodies     []string
-	keys       []string
-	token      string
-}
-
-func newFake(t *testing.T, status int, body string) *fake {
-	t.Helper()
-	f := &fake{status: status, body: body, kind: "application/json"}
-	if status >= 400 {
-		f.kind = "application/problem+json"
-	}
-	f.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		text, _ := io.ReadAll(r.Body)
-		f.asked = append(f.asked, r.Method+" "+r.URL.RequestURI())
-		f.bodies = append(f.bodies, string(text))
-		f.token = r.Header.Get("Authorization")
-		f.keys = append(f.keys, r.Header.Get("Idempotency-Key"))
-		w.Header().Set("Idempotency-Key", r.Header.Get("Idempotency-Key"))
-		for name, value := range f.header {
-			w.Header().Set(name, value)
-		}
-		if f.status != http.StatusNoContent {
-			w.Header().Set("Content-Type", f.kind)
-		}
-		w.WriteHeader(f.status)
-		_, _ = io.WriteString(w, f.body)
-	}))
-	t.Cleanup(f.Close)
-	return f
-}
+var run = commandtest.Of(program())
 
 // verbs are all commands that do something, by their words.
 func verbs(commands []*cli.Command, path ...string) [][]string {
@@ -86,8 +31,8 @@ func verbs(commands []*cli.Command, path ...string) [][]string {
 }
 
 func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
-	f := newFake(t, 200, "{}")
-	for _, words := range verbs(newApp(Streams{}).Commands) {
+	f := commandtest.NewFake(t, 200, "{}")
+	for _, words := range verbs(program().App(command.Streams{}).Commands) {
 		name := strings.Join(words, " ")
 		if name == "help" || name == "completion" { // they take any words
 			continue
@@ -106,9 +51,9 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			"a negative time":      {"--timeout", "-1s"},
 			"a long time":          {"--timeout", "2h"},
 		} {
-			got := run(t, at(f.Server), append(append(append([]string{}, words...), arguments...), more...)...)
-			if got.code != exitUsage || got.out != "" || !strings.Contains(got.err, name) && !strings.Contains(got.err, `"detail":"`+name) {
-				t.Errorf("%s with %s: exit %d, %q, %q", name, what, got.code, got.out, got.err)
+			got := run(t, commandtest.At(f.Server), append(append(append([]string{}, words...), arguments...), more...)...)
+			if got.Code != command.ExitUsage || got.Out != "" || !strings.Contains(got.Err, name) && !strings.Contains(got.Err, `"detail":"`+name) {
+				t.Errorf("%s with %s: exit %d, %q, %q", name, what, got.Code, got.Out, got.Err)
 			}
 		}
 		for i := range arguments {
@@ -116,27 +61,27 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 				continue // it may be left out
 			}
 			for _, short := range [][]string{arguments[:i], append(append([]string{}, arguments[:i]...), "")} {
-				got := run(t, at(f.Server), append(append([]string{}, words...), short...)...)
-				if want := name + ": " + arguments[i] + " is missing\n"; got.code != exitUsage || !strings.Contains(got.err, want) && !strings.Contains(got.err, "is missing") {
-					t.Errorf("%s %q: exit %d, %q, want %q", name, short, got.code, got.err, want)
+				got := run(t, commandtest.At(f.Server), append(append([]string{}, words...), short...)...)
+				if want := name + ": " + arguments[i] + " is missing\n"; got.Code != command.ExitUsage || !strings.Contains(got.Err, want) && !strings.Contains(got.Err, "is missing") {
+					t.Errorf("%s %q: exit %d, %q, want %q", name, short, got.Code, got.Err, want)
 				}
 			}
 		}
 		if !open && find(t, words).Flags == nil {
-			got := run(t, at(f.Server), append(append(append([]string{}, words...), arguments...), "extra")...)
-			if got.code != exitUsage || !strings.Contains(got.err, `"extra" is one argument too many`) {
-				t.Errorf("%s with one too many: exit %d, %q", name, got.code, got.err)
+			got := run(t, commandtest.At(f.Server), append(append(append([]string{}, words...), arguments...), "extra")...)
+			if got.Code != command.ExitUsage || !strings.Contains(got.Err, `"extra" is one argument too many`) {
+				t.Errorf("%s with one too many: exit %d, %q", name, got.Code, got.Err)
 			}
 		}
 	}
-	if len(f.asked) > 0 {
-		t.Errorf("requests were sent: %v", f.asked)
+	if len(f.Asked) > 0 {
+		t.Errorf("requests were sent: %v", f.Asked)
 	}
 }
 
 func find(t *testing.T, words []string) *cli.Command {
 	t.Helper()
-	commands := newApp(Streams{}).Commands
+	commands := program().App(command.Streams{}).Commands
 	var c *cli.Command
 	for _, word := range words {
 		for _, candidate := range commands {
@@ -301,40 +246,40 @@ var misuse = []struct {
 }
 
 func TestMisuse(t *testing.T) {
-	f := newFake(t, 200, "{}")
+	f := commandtest.NewFake(t, 200, "{}")
 	t.Chdir(t.TempDir())
 	for _, tt := range misuse {
 		t.Run(tt.args, func(t *testing.T) {
 			args := strings.Fields(tt.args)
-			got := run(t, at(f.Server), args...)
-			if got.code != exitUsage || got.out != "" || !strings.Contains(got.err, tt.want) || !strings.HasPrefix(got.err, "licet: ") || !strings.Contains(got.err, "\nnext: ") {
-				t.Errorf("exit %d, %q, %q, want %q", got.code, got.out, got.err, tt.want)
+			got := run(t, commandtest.At(f.Server), args...)
+			if got.Code != command.ExitUsage || got.Out != "" || !strings.Contains(got.Err, tt.want) || !strings.HasPrefix(got.Err, "licet: ") || !strings.Contains(got.Err, "\nnext: ") {
+				t.Errorf("exit %d, %q, %q, want %q", got.Code, got.Out, got.Err, tt.want)
 			}
-			asJSON := run(t, append(at(f.Server), "LICET_OUTPUT=json"), args...)
-			if asJSON.code != exitUsage || !strings.HasPrefix(asJSON.err, `{"code":"usage",`) || strings.Count(asJSON.err, "\n") != 1 {
-				t.Errorf("as JSON: exit %d, %q", asJSON.code, asJSON.err)
+			asJSON := run(t, append(commandtest.At(f.Server), "LICET_OUTPUT=json"), args...)
+			if asJSON.Code != command.ExitUsage || !strings.HasPrefix(asJSON.Err, `{"code":"usage",`) || strings.Count(asJSON.Err, "\n") != 1 {
+				t.Errorf("as JSON: exit %d, %q", asJSON.Code, asJSON.Err)
 			}
-			if strings.Contains(got.err, "geheim") {
-				t.Errorf("a secret is shown: %q", got.err)
+			if strings.Contains(got.Err, "geheim") {
+				t.Errorf("a secret is shown: %q", got.Err)
 			}
 		})
 	}
-	if entries, err := os.ReadDir("."); err != nil || len(entries) > 0 || len(f.asked) > 0 {
-		t.Errorf("something was done all the same: %v %v, requests %v", entries, err, f.asked)
+	if entries, err := os.ReadDir("."); err != nil || len(entries) > 0 || len(f.Asked) > 0 {
+		t.Errorf("something was done all the same: %v %v, requests %v", entries, err, f.Asked)
 	}
 }
 
 // What is pasted in the place of a name is not repeated in whole.
 func TestLongNamesAreCut(t *testing.T) {
-	f := newFake(t, 200, "{}")
+	f := commandtest.NewFake(t, 200, "{}")
 	long := strings.Repeat("x", 20<<10)
 	for _, args := range []string{
 		"contract apply ", "contract show ", "instance activate --key ", "instance list --contract ", "contract list --token-file ", "contract list --ca ",
 		"config check ", "server --config ", "vendor sign --key vendor.key ", "contract list ",
 	} {
-		got := run(t, at(f.Server), strings.Fields(args+long)...)
-		if got.code != exitUsage || len(got.err) > 600 {
-			t.Errorf("%s: exit %d, an error of %d bytes: %.300s", args, got.code, len(got.err), got.err)
+		got := run(t, commandtest.At(f.Server), strings.Fields(args+long)...)
+		if got.Code != command.ExitUsage || len(got.Err) > 600 {
+			t.Errorf("%s: exit %d, an error of %d bytes: %.300s", args, got.Code, len(got.Err), got.Err)
 		}
 	}
 }
@@ -349,29 +294,29 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"instance create themis --request-id=one bordeaux --output=json --allocate=primary=15",
 		"instance create --allocate primary=15 --request-id one -o=json -- themis bordeaux",
 	} {
-		f := newFake(t, 201, body)
-		got := run(t, at(f.Server), strings.Fields(args)...)
-		if got.code != exitOK || got.out != body+"\n" || got.err != "" || f.keys[0] != "one" ||
-			f.asked[0] != "POST /v1/instances" || f.bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
-			t.Errorf("%s: %+v, asked %v %v", args, got, f.asked, f.bodies)
+		f := commandtest.NewFake(t, 201, body)
+		got := run(t, commandtest.At(f.Server), strings.Fields(args)...)
+		if got.Code != command.ExitOK || got.Out != body+"\n" || got.Err != "" || f.Keys[0] != "one" ||
+			f.Asked[0] != "POST /v1/instances" || f.Bodies[0] != `{"allocation":{"primary":15},"contract":"themis","name":"bordeaux"}` {
+			t.Errorf("%s: %+v, asked %v %v", args, got, f.Asked, f.Bodies)
 		}
 	}
 }
 
 func TestHelp(t *testing.T) {
 	for _, args := range []string{"help", "--help", "-h"} {
-		if got := run(t, nil, args); got.code != exitOK || !strings.Contains(got.out, exitCodesHelp) || got.err != "" {
+		if got := run(t, nil, args); got.Code != command.ExitOK || !strings.Contains(got.Out, command.ExitCodesHelp) || got.Err != "" {
 			t.Errorf("%s: %+v", args, got)
 		}
 	}
-	if got := run(t, nil, "help", "exit-codes"); got.out != exitCodesHelp {
+	if got := run(t, nil, "help", "exit-codes"); got.Out != command.ExitCodesHelp {
 		t.Errorf("%+v", got)
 	}
-	for _, words := range verbs(newApp(Streams{}).Commands) {
+	for _, words := range verbs(program().App(command.Streams{}).Commands) {
 		name := strings.Join(words, " ")
 		before := run(t, nil, append([]string{"help"}, words...)...)
 		after := run(t, nil, append(words, "x", "--help")...)
-		if before.code != exitOK || before != after || !strings.HasPrefix(before.out, "licet "+name+" - ") {
+		if before.Code != command.ExitOK || before != after || !strings.HasPrefix(before.Out, "licet "+name+" - ") {
 			t.Errorf("%s: %+v", name, before)
 		}
 	}
@@ -382,14 +327,14 @@ type closedPipe struct{}
 func (closedPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
 func TestClosedOutput(t *testing.T) {
-	f := newFake(t, 200, `{"contracts":[]}`)
+	f := commandtest.NewFake(t, 200, `{"contracts":[]}`)
 	for _, args := range [][]string{{"contract", "list"}, {"contract", "list", "-o", "json"}, {"help"}, {"version"}, {"config", "example"}} {
 		var err bytes.Buffer
-		code := Run(context.Background(), append([]string{"licet"}, args...), Streams{Out: closedPipe{}, Err: &err, Environ: at(f.Server)})
-		if code != exitInternal || !strings.Contains(err.String(), "broken pipe") {
+		code := program().Run(context.Background(), append([]string{"licet"}, args...), command.Streams{Out: closedPipe{}, Err: &err, Environ: commandtest.At(f.Server)})
+		if code != command.ExitInternal || !strings.Contains(err.String(), "broken pipe") {
 			t.Errorf("%v: exit %d, %q", args, code, err.String())
 		}
-		if code := Run(context.Background(), append([]string{"licet"}, args...), Streams{Out: closedPipe{}, Err: closedPipe{}, Environ: at(f.Server)}); code != exitInternal {
+		if code := program().Run(context.Background(), append([]string{"licet"}, args...), command.Streams{Out: closedPipe{}, Err: closedPipe{}, Environ: commandtest.At(f.Server)}); code != command.ExitInternal {
 			t.Errorf("%v: exit %d", args, code)
 		}
 	}

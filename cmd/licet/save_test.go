@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
 // What a name stands for is written, and stays what it is.
@@ -25,16 +28,16 @@ func TestSave(t *testing.T) {
 		// after is the mode of file afterwards.
 		after os.FileMode
 	}{
-		"nothing is there":            {file: "out", mode: secretMode, after: 0o600},
-		"nothing is there, public":    {file: "out", mode: publicMode, after: 0o644},
-		"a secret that all can read":  {prepare: older("out", 0o666), file: "out", mode: secretMode, after: 0o600},
-		"a public file that few read": {prepare: older("out", 0o640), file: "out", mode: publicMode, after: 0o640},
+		"nothing is there":            {file: "out", mode: command.SecretMode, after: 0o600},
+		"nothing is there, public":    {file: "out", mode: command.PublicMode, after: 0o644},
+		"a secret that all can read":  {prepare: older("out", 0o666), file: "out", mode: command.SecretMode, after: 0o600},
+		"a public file that few read": {prepare: older("out", 0o640), file: "out", mode: command.PublicMode, after: 0o640},
 		"a link": {prepare: func(dir string) error {
 			return errors.Join(os.Mkdir(dir+"/disk", 0o700), older("disk/file", 0o644)(dir), os.Symlink("disk/file", dir+"/out"))
-		}, file: "disk/file", mode: secretMode, after: 0o600},
+		}, file: "disk/file", mode: command.SecretMode, after: 0o600},
 		"a link to a link to nothing": {prepare: func(dir string) error {
 			return errors.Join(os.Mkdir(dir+"/disk", 0o700), os.Symlink("../file", dir+"/disk/next"), os.Symlink(dir+"/disk/next", dir+"/out"))
-		}, file: "file", mode: publicMode, after: 0o644},
+		}, file: "file", mode: command.PublicMode, after: 0o644},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,13 +48,13 @@ func TestSave(t *testing.T) {
 				}
 			}
 			before, _ := os.Lstat(filepath.Join(dir, "out"))
-			if err := save(t.Context(), filepath.Join(dir, "out"), []byte("new"), c.mode); err != nil {
+			if err := command.Save(t.Context(), filepath.Join(dir, "out"), []byte("new"), c.mode); err != nil {
 				t.Fatal(err)
 			}
 			if text, err := os.ReadFile(filepath.Join(dir, c.file)); err != nil || string(text) != "new" {
 				t.Errorf("%s has %q, %v", c.file, text, err)
 			}
-			if got := mode(t, filepath.Join(dir, c.file)); got != c.after {
+			if got := commandtest.Mode(t, filepath.Join(dir, c.file)); got != c.after {
 				t.Errorf("its mode is %o", got)
 			}
 			if after, err := os.Lstat(filepath.Join(dir, "out")); err != nil || before != nil && after.Mode().Type() != before.Mode().Type() {
@@ -77,7 +80,7 @@ func TestSaveIntoADevice(t *testing.T) {
 	if err := unix.Mknod(device, unix.S_IFCHR|0o666, int(unix.Mkdev(1, 3))); err != nil {
 		t.Skipf("only root makes devices: %v", err)
 	}
-	if err := save(t.Context(), device, []byte("new"), secretMode); err != nil {
+	if err := command.Save(t.Context(), device, []byte("new"), command.SecretMode); err != nil {
 		t.Error(err)
 	}
 	if info, err := os.Lstat(device); err != nil || info.Mode().Type() != os.ModeDevice|os.ModeCharDevice {
@@ -94,7 +97,7 @@ func TestSaveIntoAPipe(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if err := save(ctx, pipe, []byte("new"), secretMode); err == nil || !strings.Contains(err.Error(), "deadline") {
+	if err := command.Save(ctx, pipe, []byte("new"), command.SecretMode); err == nil || !strings.Contains(err.Error(), "deadline") {
 		t.Errorf("without a reader: %v", err)
 	}
 	// Another pipe: the attempt that was given up still waits at the first, and would end its reader's input.
@@ -107,7 +110,7 @@ func TestSaveIntoAPipe(t *testing.T) {
 		text, err := os.ReadFile(pipe)
 		got <- fmt.Sprint(string(text), err)
 	}()
-	if err := save(t.Context(), pipe, []byte("new"), secretMode); err != nil {
+	if err := command.Save(t.Context(), pipe, []byte("new"), command.SecretMode); err != nil {
 		t.Error(err)
 	}
 	if text := <-got; text != "new<nil>" {
@@ -127,7 +130,7 @@ func TestSaveIntoAnOpenFile(t *testing.T) {
 	}
 	defer log.Close()
 	fmt.Fprintln(log, "before")
-	if err := save(t.Context(), fmt.Sprintf("/dev/fd/%d", log.Fd()), []byte("new\n"), secretMode); err != nil {
+	if err := command.Save(t.Context(), fmt.Sprintf("/dev/fd/%d", log.Fd()), []byte("new\n"), command.SecretMode); err != nil {
 		t.Error(err)
 	}
 	fmt.Fprintln(log, "after")
@@ -143,7 +146,7 @@ func TestWhatIsNotSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, says := range map[string]string{dir: "is a directory", dir + "/": "is a directory", dir + "/none/out": "no such file", dir + "/loop": "too many levels"} {
-		if err := save(t.Context(), name, nil, secretMode); err == nil || !strings.Contains(err.Error(), says) {
+		if err := command.Save(t.Context(), name, nil, command.SecretMode); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -152,8 +155,8 @@ func TestWhatIsNotSaved(t *testing.T) {
 // "-" is the output, and has only what was asked for.
 func TestSaveToTheOutput(t *testing.T) {
 	t.Parallel()
-	f := newFake(t, 201, `{"id":7,"name":"ci","role":"auditor","token":"licet_secret"}`)
-	if got := run(t, at(f.Server), "token", "create", "ci", "--role", "auditor", "--out", "-"); got.code != exitOK || got.out != "licet_secret\n" {
+	f := commandtest.NewFake(t, 201, `{"id":7,"name":"ci","role":"auditor","token":"licet_secret"}`)
+	if got := run(t, commandtest.At(f.Server), "token", "create", "ci", "--role", "auditor", "--out", "-"); got.Code != command.ExitOK || got.Out != "licet_secret\n" {
 		t.Errorf("%+v", got)
 	}
 }

@@ -1,68 +1,19 @@
 package main
 
 import (
-	"crypto/ed25519"
-	"encoding/binary"
 	"fmt"
-	"io"
-	"mime/quotedprintable"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf16"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/fsm/signed"
 )
-
-// savings are how people and their programs save a text.
-var savings = map[string]func(clean string) string{
-	"by Notepad":                 func(s string) string { return "\ufeff" + crlf(s) },
-	"with CR LF":                 crlf,
-	"with CR":                    func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
-	"without the last line end":  func(s string) string { return strings.TrimRight(s, "\n") },
-	"by PowerShell":              func(s string) string { return wide(binary.LittleEndian, "\ufeff"+crlf(s)) },
-	"in UTF-16BE":                func(s string) string { return wide(binary.BigEndian, "\ufeff"+s) },
-	"in UTF-16LE without a mark": func(s string) string { return wide(binary.LittleEndian, s) },
-}
-
-// mailings are how mail has keys and documents.
-var mailings = map[string]func(clean string) string{
-	"quoted":           func(s string) string { return "Ann wrote:\n" + lined(folded(s), "> ") + "-- \nAnn\n" },
-	"indented":         func(s string) string { return lined(folded(s), "\t") },
-	"with hard spaces": func(s string) string { return lined(folded(s), "\u00a0 ") },
-	"in quoted-printable": func(s string) string {
-		var b strings.Builder
-		w := quotedprintable.NewWriter(&b)
-		_, _ = io.WriteString(w, crlf(s)) // it goes to memory
-		w.Close()
-		return b.String()
-	},
-	"quoted, by PowerShell": func(s string) string { return wide(binary.LittleEndian, "\ufeff"+crlf(lined(folded(s), ">> "))) },
-}
-
-func crlf(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
-
-func lined(text, before string) string {
-	return before + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+before) + "\n"
-}
-
-// folded wraps lines as fold does.
-func folded(text string) string {
-	return regexp.MustCompile(`[^\n]{60}`).ReplaceAllString(text, "$0\n")
-}
-
-func wide(order binary.AppendByteOrder, text string) string {
-	var b []byte
-	for _, unit := range utf16.Encode([]rune(text)) {
-		b = order.AppendUint16(b, unit)
-	}
-	return string(b)
-}
 
 // input is a flag or an argument that takes a file.
 type input struct {
@@ -86,7 +37,7 @@ var notRead = map[string]bool{
 // inputs has all others. Where a flag is the same for several commands, one stands for all.
 func inputs(t *testing.T) map[string]input {
 	t.Helper()
-	key, public := testPair(t)
+	key, public := run.KeyPair(t)
 	signing := func(d interface{ Validate() error }, document string, err error) string {
 		t.Helper()
 		if err != nil {
@@ -112,15 +63,15 @@ func inputs(t *testing.T) map[string]input {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, "vendor.key", string(private))
-	write(t, "vendor.pub", public)
-	write(t, "contract.yaml", contractYAML)
-	write(t, "license", licenseText)
-	write(t, "renewals", "themis,2026-06-30\n") // so that it is refused, and renews nothing
-	want(t, exitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "contract")
-	want(t, exitOK, "", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts", "localhost")
-	want(t, exitOK, "", "tls", "request", "lyon")
-	if got := run(t, at(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail"); got.code != exitOK {
+	commandtest.Write(t, "vendor.key", string(private))
+	commandtest.Write(t, "vendor.pub", public)
+	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	commandtest.Write(t, "license", licenseText)
+	commandtest.Write(t, "renewals", "themis,2026-06-30\n") // so that it is refused, and renews nothing
+	run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "contract")
+	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts", "localhost")
+	run.Want(t, command.ExitOK, "", "tls", "request", "lyon")
+	if got := run(t, commandtest.At(exportFake(t, true).Server), "audit", "export", "--after", "4", "--out", "trail"); got.Code != command.ExitOK {
 		t.Fatalf("%+v", got)
 	}
 	has := func(name string) string {
@@ -139,7 +90,7 @@ func inputs(t *testing.T) map[string]input {
 		"contract apply FILE":         {args: "contract apply {}", clean: has("contract"), mailed: true},
 		"vendor verify FILE":          {args: "vendor verify {} --public-key vendor.pub", clean: has("contract"), mailed: true},
 		"vendor verify --public-key":  {args: "vendor verify contract --public-key {}", clean: public, mailed: true},
-		"vendor sign CONTRACT.yaml":   {args: "vendor sign {} --key vendor.key", clean: contractYAML},
+		"vendor sign CONTRACT.yaml":   {args: "vendor sign {} --key vendor.key", clean: commandtest.ContractYAML},
 		"vendor sign --key":           {args: "vendor sign contract.yaml --key {}", clean: string(private), mailed: true},
 		"vendor renew LIST":           {args: "vendor renew {} --key vendor.key", clean: "id,expiry\nthemis,2026-06-30\n"},
 		"vendor renew --key":          {args: "vendor renew renewals --key {}", clean: string(private), mailed: true},
@@ -157,8 +108,8 @@ func inputs(t *testing.T) map[string]input {
 		"report --file":               {args: "report usage --file {} --by day", clean: has("trail")},
 		"account import FILE":         {args: "account import 1 {}", clean: "name,area\nchloé,primary\n"},
 		"account sync FILE":           {args: "account sync 1 {}", clean: "name,area\nchloé,primary\n"},
-		"pool create FILE":            {args: "pool create {}", clean: poolExample},
-		"pool change FILE":            {args: "pool change {}", clean: poolExample},
+		"pool create FILE":            {args: "pool create {}", clean: run(t, nil, "pool", "example").Out},
+		"pool change FILE":            {args: "pool change {}", clean: run(t, nil, "pool", "example").Out},
 		"import flexnet-options FILE": {args: "import flexnet-options {} --name desk --contract themis --size 5", clean: "INCLUDE cad USER ann\nMAX 3 cad USER bob\n"},
 		"tls sign FILE":               {args: "tls sign lyon {}", clean: has("lyon.csr"), mailed: true, made: "lyon.pem"},
 		"tls check FILE":              {args: "tls check {}", clean: has("paris.pem"), mailed: true},
@@ -168,28 +119,10 @@ func inputs(t *testing.T) map[string]input {
 	}
 }
 
-func testPair(t *testing.T) (key ed25519.PrivateKey, public string) {
-	t.Helper()
-	want(t, exitOK, "", "vendor", "keygen", "--dir", "pair")
-	text, err := os.ReadFile("pair/vendor.key")
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := signed.ParsePrivateKey(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err = os.ReadFile("pair/vendor.pub")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return private, string(text)
-}
-
 // takers are the flags and arguments of all commands that name a file.
 func takers(t *testing.T) (names []string) {
 	t.Helper()
-	app := newApp(Streams{})
+	app := program().App(command.Streams{})
 	add := func(verb string, flags []cli.Flag) {
 		for _, f := range flags {
 			if d, ok := f.(cli.DocGenerationFlag); ok && strings.Contains(d.GetUsage(), "`FILE`") {
@@ -233,9 +166,9 @@ func TestFilesAreReadHoweverTheyAreSaved(t *testing.T) {
 			if garbage := in.try(t, "garbage\x01"); garbage == clean {
 				t.Fatalf("whatever the file has, it comes to the same: %s", clean)
 			}
-			ways := []map[string]func(string) string{savings}
+			ways := []map[string]func(string) string{commandtest.Savings}
 			if in.mailed {
-				ways = append(ways, mailings)
+				ways = append(ways, commandtest.Mailings)
 			}
 			for _, way := range ways {
 				for how, save := range way {
@@ -253,31 +186,31 @@ func TestMailsThatCantBeRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	all := inputs(t)
 	older := all["contract apply FILE"].clean
-	write(t, "contract.yaml", strings.Replace(contractYAML, "revision: 2", "revision: 3", 1))
-	newer := want(t, exitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key").out
-	write(t, "mail", folded(newer)+"\nAnn wrote:\n"+lined(folded(older), "> "))
-	want(t, exitRefused, "contract themis in revision 3 and contract themis in revision 2", "vendor", "verify", "mail", "--public-key", "vendor.pub")
-	write(t, "mail", "\r\n")
-	want(t, exitRefused, "mail is empty", "vendor", "verify", "mail", "--public-key", "vendor.pub")
-	write(t, "mail", newer[:200])
-	want(t, exitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
-	write(t, "mail", "Dear Ann,\n"+folded(newer[:200]))
-	want(t, exitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
+	commandtest.Write(t, "contract.yaml", strings.Replace(commandtest.ContractYAML, "revision: 2", "revision: 3", 1))
+	newer := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key").Out
+	commandtest.Write(t, "mail", commandtest.Folded(newer)+"\nAnn wrote:\n"+commandtest.Lined(commandtest.Folded(older), "> "))
+	run.Want(t, command.ExitRefused, "contract themis in revision 3 and contract themis in revision 2", "vendor", "verify", "mail", "--public-key", "vendor.pub")
+	commandtest.Write(t, "mail", "\r\n")
+	run.Want(t, command.ExitRefused, "mail is empty", "vendor", "verify", "mail", "--public-key", "vendor.pub")
+	commandtest.Write(t, "mail", newer[:200])
+	run.Want(t, command.ExitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
+	commandtest.Write(t, "mail", "Dear Ann,\n"+commandtest.Folded(newer[:200]))
+	run.Want(t, command.ExitRefused, "its end is missing", "vendor", "verify", "mail", "--public-key", "vendor.pub")
 }
 
 // try runs the command on a file with this text, and returns all that came of it.
 func (in input) try(t *testing.T, text string) string {
 	t.Helper()
-	write(t, "input", text)
+	commandtest.Write(t, "input", text)
 	if in.made != "" {
 		_ = os.Remove(in.made)
 	}
-	f := newFake(t, 200, "{}")
-	got := run(t, at(f.Server), strings.Fields(strings.ReplaceAll(in.args, "{}", "input"))...)
+	f := commandtest.NewFake(t, 200, "{}")
+	got := run(t, commandtest.At(f.Server), strings.Fields(strings.ReplaceAll(in.args, "{}", "input"))...)
 	files, err := filepath.Glob("*")
 	if err != nil {
 		t.Fatal(err)
 	}
-	bodies := strings.TrimRight(strings.Join(f.bodies, ""), "\n")
-	return fmt.Sprintf("exit %d, %s%s, asked for %v %s with %s; files: %v", got.code, got.out, got.err, f.asked, bodies, f.token, files)
+	bodies := strings.TrimRight(strings.Join(f.Bodies, ""), "\n")
+	return fmt.Sprintf("exit %d, %s%s, asked for %v %s with %s; files: %v", got.Code, got.Out, got.Err, f.Asked, bodies, f.Token, files)
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/licet/licet/accounts"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
 // Lists go into workbooks as they are, without a formula, and the list of accounts comes back out of one.
@@ -19,11 +21,11 @@ func TestListsAsWorkbook(t *testing.T) {
 		if !slices.Contains(strings.Fields(g.args), "list") {
 			continue
 		}
-		f := newFake(t, 200, g.answer)
+		f := commandtest.NewFake(t, 200, g.answer)
 		file := filepath.Join(dir, g.name+".xlsx")
-		got := run(t, at(f.Server), append(strings.Fields(g.args), "-o", file)...)
+		got := run(t, commandtest.At(f.Server), append(strings.Fields(g.args), "-o", file)...)
 		packed, err := os.ReadFile(file)
-		if got.code != exitOK || got.out != "" || err != nil || !strings.HasPrefix(string(packed), "PK") {
+		if got.Code != command.ExitOK || got.Out != "" || err != nil || !strings.HasPrefix(string(packed), "PK") {
 			t.Errorf("%s: %v, %+v", g.args, err, got)
 		}
 		if g.name != "account-list" {
@@ -34,8 +36,8 @@ func TestListsAsWorkbook(t *testing.T) {
 			t.Errorf("%v, %v", list, err)
 		}
 	}
-	f := newFake(t, 200, leaseAnswer)
-	if got := run(t, at(f.Server), "lease", "show", "42", "-o", filepath.Join(dir, "x.xlsx")); got.code != exitUsage || len(f.asked) > 0 {
+	f := commandtest.NewFake(t, 200, commandtest.LeaseAnswer)
+	if got := run(t, commandtest.At(f.Server), "lease", "show", "42", "-o", filepath.Join(dir, "x.xlsx")); got.Code != command.ExitUsage || len(f.Asked) > 0 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -46,10 +48,10 @@ func TestExportForPeople(t *testing.T) {
 		"plain":  "name,area,account state\r\nann,primary,Yes\r\nbob,primary,No\r\n",
 		"accent": "name,area,account state\r\nchloé,primary,Yes\r\n\"ann;=1+1\",primary,No\r\n",
 	} {
-		f := newFake(t, 200, export)
-		f.kind = "text/csv"
-		if got := run(t, at(f.Server), "account", "export", "1"); got.out != export {
-			t.Errorf("%s: the output is %q", name, got.out)
+		f := commandtest.NewFake(t, 200, export)
+		f.Kind = "text/csv"
+		if got := run(t, commandtest.At(f.Server), "account", "export", "1"); got.Out != export {
+			t.Errorf("%s: the output is %q", name, got.Out)
 		}
 		rows, err := csv.NewReader(strings.NewReader(export)).ReadAll()
 		if err != nil {
@@ -57,7 +59,7 @@ func TestExportForPeople(t *testing.T) {
 		}
 		for _, end := range []string{".csv", ".xlsx"} {
 			file := filepath.Join(t.TempDir(), name+end)
-			run(t, at(f.Server), "account", "export", "1", "--out", file)
+			run(t, commandtest.At(f.Server), "account", "export", "1", "--out", file)
 			saved, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -14,13 +16,13 @@ import (
 func TestVendorEndorse(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"first", "next"} {
-		if got := run(t, nil, "vendor", "keygen", "--dir", filepath.Join(dir, name)); got.code != exitOK {
-			t.Fatal(got.err)
+		if got := run(t, nil, "vendor", "keygen", "--dir", filepath.Join(dir, name)); got.Code != command.ExitOK {
+			t.Fatal(got.Err)
 		}
 	}
 	key, next, out := filepath.Join(dir, "first", "vendor.key"), filepath.Join(dir, "next", "vendor.pub"), filepath.Join(dir, "statement")
-	if got := run(t, nil, "vendor", "endorse", "--key", key, "--adds", next, "--name", "desk", "--revokes", "9f86d081884c7d65", "--cluster", "c1", "--days", "7", "--out", out); got.code != exitOK {
-		t.Fatal(got.err)
+	if got := run(t, nil, "vendor", "endorse", "--key", key, "--adds", next, "--name", "desk", "--revokes", "9f86d081884c7d65", "--cluster", "c1", "--days", "7", "--out", out); got.Code != command.ExitOK {
+		t.Fatal(got.Err)
 	}
 	text, err := os.ReadFile(out)
 	if err != nil {
@@ -38,9 +40,9 @@ func TestVendorEndorse(t *testing.T) {
 	if err != nil || s.Name != "desk" || s.Revokes != "9f86d081884c7d65" || s.Cluster != "c1" || !s.Expiry.Equal(s.Issued.AddDate(0, 0, 7)) || s.AddedKey() == nil {
 		t.Errorf("%+v, %v", s, err)
 	}
-	f := newFake(t, 200, `{"added":{"id":"881c57196f63382c","pem":"p","state":"in_force","name":"desk"},"revoked":{"id":"9f86d081884c7d65","pem":"p","state":"revoked"}}`)
-	got := run(t, at(f.Server), "vendor-key", "apply", out)
-	if got.code != exitOK || !strings.Contains(got.out, "accepts contracts from key 881c57196f63382c (desk)") || !strings.Contains(got.out, "key 9f86d081884c7d65 signs is refused") {
+	f := commandtest.NewFake(t, 200, `{"added":{"id":"881c57196f63382c","pem":"p","state":"in_force","name":"desk"},"revoked":{"id":"9f86d081884c7d65","pem":"p","state":"revoked"}}`)
+	got := run(t, commandtest.At(f.Server), "vendor-key", "apply", out)
+	if got.Code != command.ExitOK || !strings.Contains(got.Out, "accepts contracts from key 881c57196f63382c (desk)") || !strings.Contains(got.Out, "key 9f86d081884c7d65 signs is refused") {
 		t.Errorf("%+v", got)
 	}
 	for _, wrong := range [][]string{
@@ -50,8 +52,8 @@ func TestVendorEndorse(t *testing.T) {
 		{"vendor", "endorse", "--key", key, "--adds", next, "--name", "n", "--days", "367"},
 		{"vendor-key", "apply", next},
 	} {
-		if got := run(t, nil, wrong...); got.code != exitUsage {
-			t.Errorf("%q: exit %d, %s", wrong, got.code, got.err)
+		if got := run(t, nil, wrong...); got.Code != command.ExitUsage {
+			t.Errorf("%q: exit %d, %s", wrong, got.Code, got.Err)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
 )
 
 // release is the version of a released program; the linker may set another.
@@ -31,13 +33,13 @@ func version() string {
 	return release + commit + modified
 }
 
-func versionCommand(streams Streams) *cli.Command {
-	return verb{name: "version", usage: "show the version of licet", run: func(s *session) error {
+func versionCommand() *cli.Command {
+	return command.Verb{Name: "version", Usage: "show the version of licet", Run: func(s *command.Session) error {
 		about := struct {
 			Version string `json:"version"`
 			Go      string `json:"go"`
 			System  string `json:"system"`
-		}{version(), runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-		return s.printOwn(about, func(p *page) { p.line("licet %s (%s, %s)", about.Version, about.Go, about.System) })
-	}}.command(streams)
+		}{s.Program.Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
+		return s.PrintOwn(about, func(p *command.Page) { p.Line("licet %s (%s, %s)", about.Version, about.Go, about.System) })
+	}}.Command()
 }

@@ -9,6 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
 // watched is a verb that is watched, and what it writes, line by line.
@@ -26,7 +29,7 @@ func startWatch(t *testing.T, environ []string, args ...string) *watched {
 	errs, errsEnd := io.Pipe()
 	w := &watched{t, bufio.NewReader(out), bufio.NewReader(errs), stop, make(chan int, 1)}
 	go func() {
-		w.code <- Run(ctx, append([]string{"licet"}, args...), Streams{In: strings.NewReader(""), Out: outEnd, Err: errsEnd, Environ: environ})
+		w.code <- program().Run(ctx, append([]string{"licet"}, args...), command.Streams{In: strings.NewReader(""), Out: outEnd, Err: errsEnd, Environ: environ})
 		_, _ = outEnd.Close(), errsEnd.Close()
 	}()
 	return w
@@ -44,7 +47,7 @@ func (w *watched) want(from *bufio.Reader, parts ...string) {
 func TestWatch(t *testing.T) {
 	var answer atomic.Value
 	asked := make(chan struct{}, 1000)
-	f := newFake(t, 200, "")
+	f := commandtest.NewFake(t, 200, "")
 	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		body := answer.Load().(string)
 		asked <- struct{}{}
@@ -59,7 +62,7 @@ func TestWatch(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, body)
 	})
-	environ := append(at(f.Server), "LICET_TIMEOUT=200ms")
+	environ := append(commandtest.At(f.Server), "LICET_TIMEOUT=200ms")
 	pool := func(name string) string {
 		return `{"pools":[{"definition":{"name":"` + name + `","contract":"c","size":1,"products":{}},"state":"active"}]}`
 	}
@@ -77,7 +80,7 @@ func TestWatch(t *testing.T) {
 	answer.Store(pool("two"))
 	asJSON.want(asJSON.out, `"two"`)
 	asJSON.stop()
-	if code := <-asJSON.code; code != exitOK {
+	if code := <-asJSON.code; code != command.ExitOK {
 		t.Errorf("exit code %d", code)
 	}
 
@@ -89,7 +92,7 @@ func TestWatch(t *testing.T) {
 	table.want(table.out, "", "NAME", "three")
 	answer.Store(`{"code":"pool_not_found","detail":"It is gone."}`)
 	table.want(table.errs, "licet: It is gone.")
-	if code := <-table.code; code != exitNotFound {
+	if code := <-table.code; code != command.ExitNotFound {
 		t.Errorf("exit code %d", code)
 	}
 }

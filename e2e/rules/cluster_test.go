@@ -16,9 +16,9 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/node"
 	"github.com/licet/licet/transport"
 )
 
@@ -155,7 +155,7 @@ func (x *site) start() error {
 		tokens = append(tokens, api.NewToken(actor, tokenOf(actor)))
 	}
 	handler, err := api.New(api.Options{
-		Node: node.Node{Node: x.node, Left: func() {}}, Tokens: tokens, Log: o.Log, RequestTimeout: o.RequestTimeout,
+		Node: server.Node{Node: x.node, Left: func() {}}, Tokens: tokens, Log: o.Log, RequestTimeout: o.RequestTimeout,
 	})
 	if err != nil {
 		return err

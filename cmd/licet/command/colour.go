@@ -1,0 +1,49 @@
+package command
+
+import (
+	"cmp"
+	"io"
+	"math"
+	"os"
+
+	"golang.org/x/term"
+)
+
+// Colours of a terminal. They are of one length: what aligns tables counts them.
+const (
+	usual  = "\x1b[39m"
+	red    = "\x1b[31m"
+	yellow = "\x1b[33m"
+)
+
+// striking are the cells that stand out, by the header of their column: red is what is wrong, yellow what may be meant so.
+var striking = map[string]map[string]string{
+	"READY":   {"no": red},
+	"HEALTHY": {"no": red},
+	"CLOCK":   {"not believed": red},
+	"STATE":   {"ended": red, "inactive": yellow, "deleting": yellow},
+}
+
+func shade(text, colour string) string { return cmp.Or(colour, usual) + text + usual }
+
+// colours tells whether what goes to w is to have them: that is a terminal, and nobody has asked for none (no-color.org).
+func (s Streams) colours(w io.Writer) bool { return s.Terminal(w) != nil && s.Getenv("NO_COLOR") == "" }
+
+// Terminal is the one that w leads to; nil if it leads elsewhere, or to one that can only write on.
+func (s Streams) Terminal(w io.Writer) *os.File {
+	file, ok := w.(*os.File)
+	if name := s.Getenv("TERM"); !ok || name == "" || name == "dumb" || !term.IsTerminal(int(file.Fd())) {
+		return nil
+	}
+	return file
+}
+
+// Height is how many rows there are now; as many as anybody wants where there is no terminal.
+func (s Streams) Height() int {
+	if file := s.Terminal(s.Out); file != nil {
+		if _, rows, err := term.GetSize(int(file.Fd())); err == nil && rows > 0 {
+			return rows
+		}
+	}
+	return math.MaxInt
+}

@@ -1,0 +1,23 @@
+package command
+
+import (
+	"strings"
+	"testing"
+)
+
+// Colours mark what needs somebody's eye, and move nothing.
+func TestColours(t *testing.T) {
+	header, rows := []string{"ID", "HEALTHY", "STATE"}, [][]string{{"lyon", "yes", "active"}, {"nice", "no", "inactive"}, {"no", "", "ended"}}
+	plain, coloured := Page{}, Page{coloured: true}
+	plain.Table(header, rows)
+	coloured.Table(header, rows)
+	text := coloured.String()
+	for _, want := range []string{red + "no" + usual, yellow + "inactive" + usual, red + "ended" + usual} {
+		if strings.Count(text, want) != 1 {
+			t.Errorf("%q is not there once: %q", want, text)
+		}
+	}
+	if got := strings.NewReplacer(red, "", yellow, "", usual, "").Replace(text); got != plain.String() {
+		t.Errorf("\n%s, want\n%s", got, plain.String())
+	}
+}

@@ -1,0 +1,69 @@
+package commandtest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+// Nobody listens at this address, nor is it given to a listener that asks for any port.
+const Nobody = "127.0.0.1:1"
+
+// PagesOf answers each path, with its query, with a text of JSON, and others with 404.
+func PagesOf(pages map[string]string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		page, known := pages[r.URL.RequestURI()]
+		w.Header().Set("Content-Type", "application/json")
+		if !known {
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusNotFound)
+			page = `{"status":404,"code":"route_not_found","detail":"The test has no such page."}`
+		}
+		_, _ = io.WriteString(w, page)
+	})
+}
+
+// At is the environment that leads to a server.
+func At(s *httptest.Server) []string {
+	return []string{"LICET_ENDPOINTS=" + s.URL, "LICET_TOKEN=secret", "LICET_TIMEOUT=5s"}
+}
+
+// Fake is a node that answers everything alike, and remembers what it was asked.
+type Fake struct {
+	*httptest.Server
+	status     int
+	Kind, Body string
+	Header     map[string]string
+	Asked      []string
+	Bodies     []string
+	Keys       []string
+	Token      string
+}
+
+// NewFake starts a node that ends with the test.
+func NewFake(t *testing.T, status int, body string) *Fake {
+	t.Helper()
+	f := &Fake{status: status, Body: body, Kind: "application/json"}
+	if status >= 400 {
+		f.Kind = "application/problem+json"
+	}
+	f.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		text, _ := io.ReadAll(r.Body)
+		f.Asked = append(f.Asked, r.Method+" "+r.URL.RequestURI())
+		f.Bodies = append(f.Bodies, string(text))
+		f.Token = r.Header.Get("Authorization")
+		f.Keys = append(f.Keys, r.Header.Get("Idempotency-Key"))
+		w.Header().Set("Idempotency-Key", r.Header.Get("Idempotency-Key"))
+		for name, value := range f.Header {
+			w.Header().Set(name, value)
+		}
+		if f.status != http.StatusNoContent {
+			w.Header().Set("Content-Type", f.Kind)
+		}
+		w.WriteHeader(f.status)
+		_, _ = io.WriteString(w, f.Body)
+	}))
+	t.Cleanup(f.Close)
+	return f
+}

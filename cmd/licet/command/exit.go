@@ -1,0 +1,188 @@
+package command
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"unicode"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// Exit codes. Scripts rely on them; docs/cli.md and `licet help exit-codes` list them.
+const (
+	ExitOK          = 0
+	ExitInternal    = 1
+	ExitUsage       = 2
+	ExitRefused     = 3
+	ExitNotFound    = 4
+	ExitUnknown     = 5
+	ExitUnreachable = 6
+	ExitQueued      = 7
+	ExitNotMember   = 8
+	ExitSeatLost    = 9
+	ExitNotAll      = 10
+	// Those that shells give.
+	ExitNotExecutable = 126
+	ExitNoProgram     = 127
+)
+
+// ExitCodesHelp explains the exit codes.
+const ExitCodesHelp = `Exit codes:
+  0  done
+  1  an error of licet, this machine or a node, or nodes that contradict each other
+  2  wrong usage: flags, arguments, input files, configuration, a missing or wrong token
+  3  refused by a rule, or a document, key or token is not genuine or has ended
+  4  not found, or removed
+  5  nobody knows whether the request was carried out: repeat it with the --request-id in the message
+  6  unreachable: no answer in time, no leader, a cluster that is overloaded or not ready, or too many requests. Nothing was changed
+  7  queued: you have a ticket, but no seats yet (licet checkout)
+  8  licet server: the node was removed from its cluster or has left it. Do not start it again with this data
+  9  licet run: the seat was lost, and licet ended the program
+  10  licet import: done, but licet has no equivalent for some of the file
+  126  licet run: the program can't be executed
+  127  licet run: there is no such program
+  128+N  licet run: signal N ended the program. All other codes are the program's own, once it has started
+`
+
+// Failure is an error with an exit code.
+type Failure struct {
+	Exit int
+	// Code is the problem's code in JSON.
+	Code, Detail, Next string
+	Cause              error
+}
+
+func (f *Failure) Error() string { return f.Detail }
+
+func (f *Failure) Unwrap() error { return f.Cause }
+
+// Failf is an error with an exit code; next says what to do.
+func Failf(code int, next, format string, args ...any) error {
+	words := map[int]string{ExitUsage: "usage", ExitRefused: "refused", ExitNotFound: "not_found", ExitUnreachable: "unreachable", ExitQueued: "queued", ExitNotAll: "not_all"}
+	word := words[code]
+	if word == "" {
+		word = "internal"
+	}
+	return &Failure{Exit: code, Code: word, Detail: fmt.Sprintf(format, args...), Next: next}
+}
+
+// exitCode is the exit code for a problem.
+func exitCode(e *client.Error) int {
+	switch e.Code {
+	case apiv1.CodeOutcomeUnknown:
+		return ExitUnknown
+	case client.CodeUnreachable, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout:
+		return ExitUnreachable
+	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeUnauthorized, apiv1.CodeBodyTooLarge, apiv1.CodeUnsupportedMediaType:
+		return ExitUsage
+	case apiv1.CodeRouteNotFound, apiv1.CodeMethodNotAllowed, apiv1.CodeInternal, apiv1.CodeUnsupported:
+		return ExitInternal
+	}
+	switch {
+	case e.Status == http.StatusNotFound, e.Status == http.StatusGone:
+		return ExitNotFound
+	case e.Status == http.StatusServiceUnavailable, e.Status == http.StatusTooManyRequests, e.Status == http.StatusGatewayTimeout:
+		return ExitUnreachable
+	case e.Status >= 400 && e.Status < 500:
+		return ExitRefused
+	}
+	return ExitInternal
+}
+
+// AsFailure gives any error what is reported of it.
+func AsFailure(err error) (*Failure, []byte) {
+	var f *Failure
+	if errors.As(err, &f) {
+		return f, f.json()
+	}
+	var e *client.Error
+	if errors.As(err, &e) {
+		f := &Failure{Exit: exitCode(e), Code: string(e.Code), Detail: e.Detail, Next: e.Next}
+		switch {
+		case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
+			f.Next = "Run the same command again with --request-id " + e.RequestID + moreFlags(err) + ": the cluster carries it out only once."
+		case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
+			f.Next = "Name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
+		}
+		return f, e.JSON()
+	}
+	f = &Failure{Exit: ExitInternal, Code: "internal", Detail: err.Error()}
+	return f, f.json()
+}
+
+// RepeatedWith is an error of a request that is the same only with further flags.
+type RepeatedWith struct {
+	Err   error
+	Flags string
+}
+
+func (r RepeatedWith) Error() string { return r.Err.Error() }
+
+func (r RepeatedWith) Unwrap() error { return r.Err }
+
+func moreFlags(err error) string {
+	var r RepeatedWith
+	if errors.As(err, &r) {
+		return " " + r.Flags
+	}
+	return ""
+}
+
+// Misuse marks an error as one of how the program was called or configured.
+func Misuse(err error) error {
+	return &Failure{Exit: ExitUsage, Code: "usage", Detail: err.Error(), Cause: err}
+}
+
+func (f *Failure) json() []byte {
+	text, err := json.Marshal(apiv1.Problem{
+		Type: "urn:licet:problem:" + f.Code, Title: strings.ToUpper(f.Code[:1]) + strings.ReplaceAll(f.Code[1:], "_", " "),
+		Code: apiv1.Code(f.Code), Detail: f.Detail, Next: f.Next,
+	})
+	if err != nil {
+		return []byte(`{"code":"internal"}`)
+	}
+	return text
+}
+
+// Report says what went wrong and returns the exit code.
+func Report(err error, asJSON, coloured bool, w io.Writer) int {
+	f, text := AsFailure(err)
+	if asJSON {
+		fmt.Fprintf(w, "%s\n", strings.TrimSpace(string(text)))
+		return f.Exit
+	}
+	for i, line := range strings.Split(f.Detail, "\n") {
+		prefix := "licet: "
+		switch {
+		case i > 0:
+			prefix = "       "
+		case coloured:
+			prefix = shade("licet:", red) + " "
+		}
+		fmt.Fprintln(w, prefix+Clean(line))
+	}
+	if f.Next != "" {
+		fmt.Fprintln(w, "next: "+Clean(f.Next))
+	}
+	return f.Exit
+}
+
+// Clean keeps what others wrote from steering the terminal.
+func Clean(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || r == unicode.ReplacementChar || unicode.Is(unicode.Bidi_Control, r) {
+			return '?'
+		}
+		return r
+	}, text)
+}
+
+// Ended is how a program that licet ran has ended: its exit code is passed on, and nothing said of it.
+type Ended struct{ Code int }
+
+func (e Ended) Error() string { return fmt.Sprintf("the program ended with %d", e.Code) }

@@ -1,0 +1,100 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/text"
+)
+
+// MaxInput bounds the files that are read: none that is right comes near it.
+const MaxInput = 1 << 20
+
+// ReadFile reads a file of bounded length, "-" being the input; what says in errors what it is.
+func (s *Session) ReadFile(what, name string, limit int64) ([]byte, error) {
+	source := s.In
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, s.Usagef("%s: %v", what, PathError(err))
+		}
+		defer func() { _ = f.Close() }() // it was only read
+		source = f
+	}
+	saved, err := io.ReadAll(io.LimitReader(source, limit+1))
+	switch {
+	case err != nil:
+		return nil, s.Usagef("%s: %v", what, PathError(err))
+	case int64(len(saved)) > limit:
+		return nil, s.Usagef("%s: %s has more than %d bytes", what, name, limit)
+	}
+	return text.Decode(saved), nil
+}
+
+// ReadPEM reads a file with keys or certificates.
+func (s *Session) ReadPEM(what, name string) ([]byte, error) {
+	saved, err := s.ReadFile(what, name, MaxInput)
+	return text.PEM(saved), err
+}
+
+// ReadDocument reads a signed document of one of the kinds, also out of a mail.
+func (s *Session) ReadDocument(what, name string, kinds ...string) (string, error) {
+	saved, err := s.ReadFile(what, name, MaxInput)
+	if err != nil {
+		return "", err
+	}
+	return s.Received(what, string(saved), kinds...)
+}
+
+// Received finds a signed document of one of the kinds in a text; what says in errors what the text is.
+func (s *Session) Received(what, given string, kinds ...string) (string, error) {
+	document, err := signed.Received(given, kinds...)
+	if err != nil {
+		return "", Failf(ExitRefused, "", "%s: %s: %v", s.Name(), what, err)
+	}
+	return document, nil
+}
+
+// ContractIn finds a signed contract in a text, and the binding that says for which cluster it is.
+func (s *Session) ContractIn(text string) (document, binding string, err error) {
+	if document, err = s.Received("FILE", text, signed.ContractKind, signed.FullContractKind); err != nil {
+		return "", "", err
+	}
+	if binding, err = signed.ReceivedBeside(text, signed.BindingKind); err != nil {
+		return "", "", Failf(ExitRefused, "", "%s: FILE: %v", s.Name(), err)
+	}
+	return document, binding, nil
+}
+
+// ReadSigned takes a license key or a borrow token itself, or the name of a file that has one of the kinds.
+func (s *Session) ReadSigned(what, given string, kinds ...string) (string, error) {
+	text, err := s.ReadGiven(what, given)
+	if err != nil {
+		return "", err
+	}
+	return s.Received(what, text, kinds...)
+}
+
+// ReadGiven is what was given, if that is a license key or a borrow token, or what the file of that name has.
+func (s *Session) ReadGiven(what, given string) (string, error) {
+	if strings.HasPrefix(given, signed.BorrowKind+".") || strings.HasPrefix(given, signed.LicenseKeyKind+".") {
+		return given, nil
+	}
+	text, err := s.ReadFile(what, given, MaxInput)
+	return string(text), err
+}
+
+// PathError is the system's error without the system call. A name is cut: a whole
+// document may have been pasted in its place.
+func PathError(err error) error {
+	var at *fs.PathError
+	if errors.As(err, &at) {
+		return fmt.Errorf("%.200s: %w", at.Path, at.Err)
+	}
+	return err
+}

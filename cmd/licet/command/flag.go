@@ -1,0 +1,99 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/noun"
+)
+
+// FieldFlags are the flags for the fields of a noun, and then more.
+func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
+	for _, f := range fields {
+		switch {
+		case f.Flag == "":
+		case f.Kind == noun.KindBool:
+			flags = append(flags, &cli.BoolFlag{Name: FlagOf(&f), Usage: f.Flag})
+		default:
+			flags = append(flags, &cli.StringFlag{Name: FlagOf(&f), Usage: f.Flag})
+		}
+	}
+	return append(flags, more...)
+}
+
+// FlagOf is the name of a field's flag.
+func FlagOf(f *noun.Field) string { return strings.ReplaceAll(f.Name, "_", "-") }
+
+// ReadFields puts what fieldFlags say into a struct of package apiv1.
+func (s *Session) ReadFields(fields noun.Fields, into any) error {
+	for _, f := range fields {
+		switch flag := FlagOf(&f); {
+		case f.Flag == "" || !s.IsSet(flag):
+		case f.Kind == noun.KindBool:
+			f.Set(into, s.Bool(flag))
+		default:
+			value, err := f.Parse("--"+flag, s.String(flag))
+			if err != nil {
+				return s.Usagef("%v", err)
+			}
+			f.Set(into, value)
+		}
+	}
+	return nil
+}
+
+// TimeOf reads a flag that is a time. A date that ends something means the end of that day.
+func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
+	at, err := noun.Time(s.String(flag), end)
+	if err != nil {
+		return at, s.Usagef("--%s: %v", flag, err)
+	}
+	return at, nil
+}
+
+// Items takes a flag's values apart at commas. What has digits alone goes on with the number before it, if it can be a part of it.
+func Items(values []string) (list []string) {
+	for _, value := range values {
+		begin := len(list)
+		for _, part := range strings.Split(value, ",") {
+			if last := len(list) - 1; last >= begin && len(part) == 3 && noun.IsDigits(part) {
+				if _, count, ok := strings.Cut(list[last], "="); ok && noun.IsDigits(noun.Ungrouped(count+","+part)) {
+					list[last] += "," + part
+					continue
+				}
+			}
+			list = append(list, part)
+		}
+	}
+	return list
+}
+
+// IsNodeID reports whether a text can be the id of a node.
+func IsNodeID(id string) bool {
+	if id == "" || len(id) > 63 || id[0] == '-' {
+		return false
+	}
+	return !strings.ContainsFunc(id, func(r rune) bool { return !('a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-') })
+}
+
+// List reads a comma-separated flag; what is given twice is refused.
+func (s *Session) List(flag string) ([]string, error) {
+	if !s.IsSet(flag) {
+		return nil, nil
+	}
+	var items []string
+	for _, item := range strings.Split(s.String(flag), ",") {
+		item = strings.TrimSpace(item)
+		switch {
+		case item == "":
+			return nil, s.Usagef("--%s: an item is empty", flag)
+		case slices.Contains(items, item):
+			return nil, s.Usagef("--%s: %.80q is given twice", flag, item)
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}

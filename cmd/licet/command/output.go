@@ -1,0 +1,202 @@
+package command
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/sheet"
+	"github.com/licet/licet/text"
+)
+
+// Forms of output.
+const (
+	OutputTable = "table"
+	OutputJSON  = "json"
+	// outputCSV is for lists alone.
+	outputCSV = "csv"
+)
+
+// Page collects what a verb prints, so that it is written at once or not at all.
+type Page struct {
+	bytes.Buffer
+	// Sheet: it holds tables for a spreadsheet or another program in rows, and nothing else.
+	Sheet bool
+	rows  [][]string
+	// coloured: what needs somebody's eye stands out.
+	coloured bool
+}
+
+// Table adds a table, its columns aligned.
+func (p *Page) Table(header []string, rows [][]string) {
+	if p.Sheet {
+		p.rows = append(append(p.rows, header), rows...)
+		return
+	}
+	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	for _, row := range append([][]string{header}, rows...) {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			if cell = Clean(cell); cell == "" {
+				cell = "-"
+			}
+			if shades := striking[header[i]]; p.coloured && shades != nil {
+				cell = shade(cell, shades[cell])
+			}
+			cells[i] = cell
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	_ = w.Flush() // a Buffer takes everything
+}
+
+// print writes the page to the output, or into the workbook that --output names.
+func (s *Session) print(p *Page) error {
+	for _, row := range p.rows {
+		for i, cell := range row {
+			row[i] = Clean(cell)
+		}
+	}
+	if file := s.String("output"); p.Sheet && IsWorkbook(file) {
+		packed, err := sheet.Workbook(p.rows)
+		if err != nil {
+			return err
+		}
+		return s.Save(file, packed, PublicMode)
+	}
+	for _, row := range p.rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cells[i] = sheet.Harmless(cell)
+		}
+		fmt.Fprintln(p, text.Row(cells))
+	}
+	return s.Write(p.Bytes())
+}
+
+// Fields adds names and values, one pair a line.
+func (p *Page) Fields(pairs ...string) {
+	if p.Sheet {
+		return
+	}
+	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			fmt.Fprintf(w, "%s\t%s\n", pairs[i], Clean(pairs[i+1]))
+		}
+	}
+	_ = w.Flush()
+}
+
+// Line adds a line, unless the page is for a spreadsheet.
+func (p *Page) Line(format string, args ...any) {
+	if !p.Sheet {
+		fmt.Fprintf(p, format+"\n", args...)
+	}
+}
+
+// Write prints to the output.
+func (s *Session) Write(text []byte) error {
+	if _, err := s.Out.Write(text); err != nil {
+		return Failf(ExitInternal, "", "the output could not be written: %v", err)
+	}
+	return nil
+}
+
+// JSON reports whether the output is for a program.
+func (s *Session) JSON() bool { return s.Output() == OutputJSON }
+
+// PrintAnswer prints the API's own JSON, or what table makes of the value.
+func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) error {
+	if s.JSON() {
+		if a.Raw == nil {
+			return nil
+		}
+		return s.Write(append(bytes.TrimSpace(a.Raw), '\n'))
+	}
+	p := Page{Sheet: s.Output() == outputCSV, coloured: s.Coloured}
+	table(&p, a.Value)
+	if err := s.print(&p); err != nil {
+		return err
+	}
+	switch {
+	case a.DryRun:
+		s.Note("this was a dry run; nothing was changed")
+	case a.Repeated:
+		s.Note("this is the recorded outcome of an earlier attempt or request with request id %s", a.RequestID)
+	case a.Age > 0:
+		s.Note("this is node %s's own view, up to %s old", a.Node, a.Age)
+	}
+	return nil
+}
+
+// PrintOwn prints what no API has.
+func (s *Session) PrintOwn(value any, table func(*Page)) error {
+	p := Page{Sheet: s.Output() == outputCSV, coloured: s.Coloured}
+	if !s.JSON() {
+		table(&p)
+		return s.print(&p)
+	}
+	e := json.NewEncoder(&p)
+	e.SetEscapeHTML(false)
+	if err := e.Encode(value); err != nil {
+		return err
+	}
+	return s.Write(p.Bytes())
+}
+
+// Note tells a person something beside the output.
+func (s *Session) Note(format string, args ...any) {
+	if !s.JSON() {
+		fmt.Fprintln(s.Err, "note: "+Clean(fmt.Sprintf(format, args...)))
+	}
+}
+
+// wantsJSON guesses the form of errors, also where the arguments are wrong.
+func wantsJSON(args []string, streams Streams) bool {
+	for i, word := range args {
+		switch {
+		case word == "--":
+			return streams.Getenv("LICET_OUTPUT") == OutputJSON
+		case word == "-o=json", word == "--output=json":
+			return true
+		case (word == "-o" || word == "--output") && i+1 < len(args):
+			return args[i+1] == OutputJSON
+		case strings.HasPrefix(word, "-o="), strings.HasPrefix(word, "--output="):
+			return false
+		}
+	}
+	return streams.Getenv("LICET_OUTPUT") == OutputJSON
+}
+
+// Caveats say what a page's numbers lack. A spreadsheet is passed on alone, so it has them as its last rows.
+func (s *Session) Caveats(p *Page, notes ...string) {
+	for _, note := range notes {
+		if s.Note("%s", note); p.Sheet && len(p.rows) > 0 {
+			row := make([]string, len(p.rows[0]))
+			row[0] = "note: " + note
+			p.rows = append(p.rows, row)
+		}
+	}
+}
+
+// PemLine is what a PEM text has between its first and last line.
+func PemLine(text string) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	if len(lines) < 3 {
+		return ""
+	}
+	return strings.Join(lines[1:len(lines)-1], "")
+}
+
+// PrintFiles lists what was made.
+func (s *Session) PrintFiles(what string, made []string) error {
+	return s.PrintOwn(map[string][]string{what: made}, func(p *Page) {
+		for _, name := range made {
+			p.Line("%s", Clean(name))
+		}
+	})
+}

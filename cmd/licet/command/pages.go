@@ -1,0 +1,57 @@
+package command
+
+import (
+	"encoding/json"
+
+	"github.com/licet/licet/client"
+)
+
+// Pages joins all pages of a list into the answer that one long page would be.
+func Pages[T any, K comparable](fetch func(after K) (*client.Answer[T], error), next func(*T) K) (*client.Answer[T], error) {
+	var end, after K
+	var first *client.Answer[T]
+	var parts []json.RawMessage
+	for {
+		a, err := fetch(after)
+		if err != nil {
+			return nil, err
+		}
+		if first == nil {
+			first = a
+		}
+		parts = append(parts, a.Raw)
+		seen := after
+		if after = next(&a.Value); after == end {
+			return joinPages(first, parts)
+		}
+		if after == seen {
+			return nil, Failf(ExitInternal, "Check that the endpoint is a licet node.", "%s: the list leads back to where it was", a.Endpoint)
+		}
+	}
+}
+
+// joinPages joins objects that have one list each.
+func joinPages[T any](first *client.Answer[T], parts []json.RawMessage) (*client.Answer[T], error) {
+	if len(parts) == 1 {
+		return first, nil
+	}
+	joined := map[string][]json.RawMessage{}
+	for _, part := range parts {
+		var fields map[string]json.RawMessage
+		if err := json.Unmarshal(part, &fields); err != nil {
+			return nil, err
+		}
+		for name, field := range fields {
+			var list []json.RawMessage
+			if json.Unmarshal(field, &list) == nil {
+				joined[name] = append(joined[name], list...)
+			}
+		}
+	}
+	text, err := json.Marshal(joined)
+	if err != nil {
+		return nil, err
+	}
+	all := &client.Answer[T]{Meta: first.Meta, Raw: text}
+	return all, json.Unmarshal(text, &all.Value)
+}

@@ -1,0 +1,118 @@
+// Package command is what all commands of licet share: arguments and flags, the client, output, files, errors and exit codes.
+// A command is a [Verb], and one run of it is a [Session].
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// Streams is all that a run of the program sees of its surroundings, besides files and network.
+type Streams struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// Environ has the environment as "NAME=value".
+	Environ []string
+}
+
+// Getenv is the last value that the environment has for a name, or empty. A line end at its end is nobody's intention.
+func (s Streams) Getenv(name string) string {
+	value := ""
+	for _, entry := range s.Environ {
+		if n, v, ok := strings.Cut(entry, "="); ok && n == name {
+			value = v
+		}
+	}
+	return strings.TrimRight(value, "\r\n")
+}
+
+// Program is a tree of commands, with what they share.
+type Program struct {
+	Version string
+	// Commands make the topmost commands, in the order of the help. Each run makes them anew, as the library keeps a run's state in them.
+	Commands []func() *cli.Command
+	// Show runs a verb, once or as often as WatchFlags say. Without it, verbs run once.
+	Show func(s *Session, run func(*Session) error) error
+}
+
+// Run runs what the arguments say, the first of which is the program's name, until it is done or the context ends, and
+// returns the exit code. It may be called concurrently.
+func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
+	if len(args) == 0 {
+		args = []string{"licet"}
+	}
+	app := p.App(streams)
+	arranged, err := Arrange(app, args[1:])
+	if err == nil {
+		err = app.RunContext(ctx, append([]string{"licet"}, arranged...))
+	}
+	if err == nil {
+		return ExitOK
+	}
+	var other Ended
+	if errors.As(err, &other) {
+		return other.Code
+	}
+	return Report(err, wantsJSON(args, streams), streams.colours(streams.Err), streams.Err)
+}
+
+// App is the tree of commands for one run.
+func (p Program) App(streams Streams) *cli.App {
+	app := &cli.App{
+		Name:     "licet",
+		Usage:    "a floating-license server that runs as a cluster",
+		Flags:    globalFlags(),
+		Metadata: map[string]any{sessionKey: Session{Program: p, Streams: streams, Coloured: streams.colours(streams.Out)}},
+		Reader:   streams.In, Writer: streams.Out, ErrWriter: streams.Err,
+		// The library's own help, exits and completion print where they like.
+		HideHelp: true, HideVersion: true, DisableSliceFlagSeparator: true, ExitErrHandler: func(*cli.Context, error) {},
+		OnUsageError: onUsageError,
+	}
+	for _, command := range p.Commands {
+		app.Commands = append(app.Commands, command())
+	}
+	app.Commands = append(app.Commands, helpCommand(app))
+	app.Action = func(*cli.Context) error { return whichOf("", app.Commands) }
+	for _, c := range app.Commands {
+		tame(c, c.Name)
+	}
+	return app
+}
+
+// tame has a command and those below it leave help and errors to this package.
+// name has no "licet" in front: the library adds that to the topmost commands.
+func tame(c *cli.Command, name string) {
+	c.HelpName = name
+	c.HideHelp, c.HideHelpCommand, c.OnUsageError = true, true, onUsageError
+	if len(c.Subcommands) > 0 {
+		c.Action = func(*cli.Context) error { return whichOf(name, c.Subcommands) }
+	}
+	for _, sub := range c.Subcommands {
+		tame(sub, name+" "+sub.Name)
+		sub.HelpName = "licet " + sub.HelpName
+	}
+}
+
+func onUsageError(c *cli.Context, err error, _ bool) error {
+	return Usagef("`licet help` shows how it is used.", "%v", err)
+}
+
+func whichOf(name string, commands []*cli.Command) error {
+	return Usagef("`licet help"+strings.TrimRight(" "+name, " ")+"` shows what they do.",
+		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(namesOf(commands), ", "))
+}
+
+func namesOf(commands []*cli.Command) []string {
+	var names []string
+	for _, c := range commands {
+		if !c.Hidden {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,73 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+)
+
+// Progress tells on a terminal how much went by.
+type Progress struct {
+	w     io.Writer
+	what  string
+	total int64
+	// show has a number as people read it.
+	show func(int64) string
+
+	n    int64
+	said time.Time
+}
+
+// ProgressOn counts bytes. It is nil where nobody looks on.
+func (s *Session) ProgressOn(what string, total int64) *Progress {
+	return s.ProgressOf(what, total, Mebibytes)
+}
+
+// ProgressOf counts what show shows. It is nil where nobody looks on.
+func (s *Session) ProgressOf(what string, total int64, show func(int64) string) *Progress {
+	file, ok := s.Err.(*os.File)
+	if !ok || s.JSON() {
+		return nil
+	}
+	if info, err := file.Stat(); err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return nil
+	}
+	return &Progress{w: file, what: what, total: total, show: show}
+}
+
+func (p *Progress) Write(b []byte) (int, error) {
+	p.Add(int64(len(b)))
+	return len(b), nil
+}
+
+// Add tells of more, now and then.
+func (p *Progress) Add(n int64) {
+	if p == nil {
+		return
+	}
+	p.n += n
+	if now := time.Now(); now.Sub(p.said) >= 200*time.Millisecond {
+		p.said = now
+		p.say()
+	}
+}
+
+func (p *Progress) say() {
+	of := ""
+	if p.total > 0 {
+		of = fmt.Sprintf(" of %s", p.show(p.total))
+	}
+	fmt.Fprintf(p.w, "\r%s: %s%s ", p.what, p.show(p.n), of)
+}
+
+// Done ends the line.
+func (p *Progress) Done() {
+	if p != nil {
+		p.say()
+		fmt.Fprintln(p.w)
+	}
+}
+
+// Mebibytes is a number of bytes for people.
+func Mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

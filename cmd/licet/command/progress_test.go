@@ -1,0 +1,30 @@
+package command
+
+import (
+	"bytes"
+	"io"
+	"testing"
+	"time"
+)
+
+// Progress is told now and then, and its end always; where nobody looks on, it is nil and says nothing.
+func TestProgress(t *testing.T) {
+	var b bytes.Buffer
+	p := &Progress{w: &b, what: "restore", total: 3 << 20, show: Mebibytes}
+	part := make([]byte, 1<<20)
+	for range 3 {
+		if n, err := p.Write(part); n != len(part) || err != nil {
+			t.Fatal(n, err)
+		}
+	}
+	p.Done()
+	if want := "\rrestore: 1.0 MiB of 3.0 MiB \rrestore: 3.0 MiB of 3.0 MiB \n"; b.String() != want {
+		t.Errorf("%q instead of %q", b.String(), want)
+	}
+	p.said = time.Time{}
+	var nobody *Progress
+	if n, err := io.MultiWriter(io.Discard, nobody).Write(part); n != len(part) || err != nil {
+		t.Error(n, err)
+	}
+	nobody.Done()
+}

@@ -1,0 +1,30 @@
+package command
+
+import (
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// ProofFlag is the flag that WithProof reads.
+func ProofFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "proof", Usage: "also write the proof for programs that trust only their vendor's key"}
+}
+
+// WithProof puts what leads from the vendor to a license key or borrow token on the lines before it, if --proof is set.
+func (s *Session) WithProof(proof, document string) string {
+	if !s.Bool("proof") {
+		return Clean(document)
+	}
+	lines := append(strings.Fields(proof), document)
+	for i, line := range lines {
+		lines[i] = Clean(line)
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Unproven refuses --proof where there is none.
+func Unproven(what string) error {
+	return Failf(ExitRefused, "Send the vendor this cluster's key, and ask for the contract with it: `licet keys` shows the key.",
+		"nothing proves %s, because the vendor did not sign the contract for this cluster", what)
+}

@@ -1,0 +1,236 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"github.com/google/renameio/v2"
+	"golang.org/x/sys/unix"
+)
+
+// Modes of the files that are saved.
+const (
+	// SecretMode also narrows the mode of a file that was there before.
+	SecretMode = 0o600
+	// PublicMode is for new files: one that was there keeps its mode.
+	PublicMode = 0o644
+)
+
+// maxLinks is how many links to links are followed, as Linux does.
+const maxLinks = 40
+
+// Saving is a file that is being written. A regular one appears whole at commit, or not at all; a device, a pipe or the
+// output gets what is written at once, and stays what it is.
+type Saving struct {
+	io.Writer
+	pending *renameio.PendingFile
+	special *os.File
+}
+
+// SaveTo begins to write what a name stands for, links being followed. All that licet writes over what may be there goes this way.
+func SaveTo(ctx context.Context, name string, mode fs.FileMode) (*Saving, error) {
+	at, special, err := target(ctx, name)
+	switch {
+	case err != nil:
+		return nil, err
+	case special != nil:
+		return &Saving{Writer: special, special: special}, nil
+	}
+	// Beside the file, and not in another directory: a rename keeps what a security module derives from where a file was made.
+	options := []renameio.Option{renameio.WithTempDir(filepath.Dir(at)), renameio.WithPermissions(mode), renameio.IgnoreUmask()}
+	if mode != SecretMode {
+		options = append(options, renameio.WithExistingPermissions())
+	}
+	pending, err := renameio.NewPendingFile(at, options...)
+	if err != nil {
+		return nil, err
+	}
+	return &Saving{Writer: pending, pending: pending}, nil
+}
+
+// Commit ends the writing. The file is then whole and on disk.
+func (f *Saving) Commit() error {
+	switch {
+	case f.pending != nil:
+		return errors.Join(f.pending.CloseAtomicallyReplace(), f.pending.Cleanup())
+	case f.special != nil:
+		return f.special.Close()
+	}
+	return nil
+}
+
+// Discard ends the writing and leaves a regular file as it was. After commit it does nothing.
+func (f *Saving) Discard() {
+	if f.pending != nil {
+		_ = f.pending.Cleanup() // what could not be removed is a hidden file that nobody reads
+	} else if f.special != nil {
+		_ = f.special.Close() // it has had what was written
+	}
+}
+
+// Left says what a failure leaves behind.
+func (f *Saving) Left() string {
+	if f.pending != nil {
+		return "What was there before is untouched."
+	}
+	return "What was written is not whole."
+}
+
+// target is the path of the regular file, there or not, that a name stands for, or opens what is none.
+func target(ctx context.Context, name string) (path string, special *os.File, err error) {
+	info, err := os.Stat(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", nil, err
+	}
+	if err == nil && info.IsDir() {
+		return "", nil, &fs.PathError{Op: "open", Path: name, Err: unix.EISDIR}
+	}
+	path = name
+	for range maxLinks {
+		dir, err := filepath.EvalSymlinks(filepath.Dir(path))
+		if err != nil {
+			return "", nil, err
+		}
+		path = filepath.Join(dir, filepath.Base(path))
+		if dir == "/proc/"+strconv.Itoa(os.Getpid())+"/fd" {
+			special, err := inherited(path)
+			return "", special, err
+		}
+		next, err := os.Readlink(path)
+		if err != nil { // it is no link, or not there
+			if info == nil || info.Mode().IsRegular() {
+				return path, nil, nil
+			}
+			special, err := openSpecial(ctx, path)
+			return "", special, err
+		}
+		if !filepath.IsAbs(next) {
+			next = filepath.Join(dir, next)
+		}
+		path = next
+	}
+	return "", nil, &fs.PathError{Op: "open", Path: name, Err: unix.ELOOP}
+}
+
+// inherited has a file that the process was started with, such as /dev/stdout, go on where it is: it may be at the end of a log.
+func inherited(path string) (*os.File, error) {
+	number, err := strconv.Atoi(filepath.Base(path))
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: fs.ErrNotExist}
+	}
+	again, err := unix.FcntlInt(uintptr(number), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+	}
+	return os.NewFile(uintptr(again), path), nil
+}
+
+// openSpecial opens a device or a pipe. That of a pipe waits for its reader, and ends with the context.
+func openSpecial(ctx context.Context, path string) (*os.File, error) {
+	type opened struct {
+		file *os.File
+		err  error
+	}
+	done := make(chan opened)
+	go func() {
+		file, err := os.OpenFile(path, os.O_WRONLY, 0)
+		select {
+		case done <- opened{file, err}:
+		case <-ctx.Done():
+			_ = file.Close() // a reader came when nobody wanted to write any more
+		}
+	}()
+	select {
+	case o := <-done:
+		return o.file, o.err
+	case <-ctx.Done():
+		return nil, &fs.PathError{Op: "open", Path: path, Err: context.Cause(ctx)}
+	}
+}
+
+// Save writes a file whole or not at all, or into what is not a regular file.
+func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error {
+	file, err := SaveTo(ctx, name, mode)
+	if err != nil {
+		return NotSaved(name, err)
+	}
+	return file.all(name, text)
+}
+
+// NotSaved is the error of a file that could not be written.
+func NotSaved(name string, err error) error {
+	return Failf(ExitInternal, "", "%.200s could not be written: %v", name, PathError(err))
+}
+
+func (f *Saving) all(name string, text []byte) error {
+	defer f.Discard()
+	_, err := f.Write(text)
+	if err == nil {
+		err = f.Commit()
+	}
+	if err != nil {
+		return NotSaved(name, err)
+	}
+	return nil
+}
+
+// SaveTo is what a flag or an argument names. "-" is the output, which then gets nothing else.
+func (s *Session) SaveTo(name string, mode fs.FileMode) (*Saving, error) {
+	if name == "-" {
+		f := &Saving{Writer: s.Out}
+		s.Out = io.Discard
+		return f, nil
+	}
+	return SaveTo(s.Ctx(), name, mode)
+}
+
+// Save writes what a flag or an argument names, whole or not at all.
+func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
+	file, err := s.SaveTo(name, mode)
+	if err != nil {
+		return NotSaved(name, err)
+	}
+	return file.all(name, text)
+}
+
+// Disk remembers an error of this machine's disk, which is not the node's.
+type Disk struct {
+	io.Writer
+	Err error
+}
+
+func (l *Disk) Write(b []byte) (int, error) {
+	n, err := l.Writer.Write(b)
+	l.Err = errors.Join(l.Err, err)
+	return n, err
+}
+
+// Absent refuses to go on if a file exists.
+func (s *Session) Absent(names ...string) error {
+	for _, name := range names {
+		_, err := os.Lstat(name)
+		switch {
+		case err == nil:
+			return Usagef("Choose another directory, or move the file away.", "%s: %s exists already and is not overwritten", s.Name(), name)
+		case !errors.Is(err, fs.ErrNotExist): // such as a file where a directory should be
+			return s.Usagef("%v", PathError(err))
+		}
+	}
+	return nil
+}
+
+// MakeDirectory makes a directory, for secrets, if it is not there.
+func MakeDirectory(name string) error {
+	if name == "" {
+		return nil
+	}
+	if err := os.MkdirAll(name, 0o700); err != nil {
+		return Failf(ExitInternal, "", "%v", PathError(err))
+	}
+	return nil
+}

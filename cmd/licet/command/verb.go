@@ -1,0 +1,102 @@
+package command
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/noun"
+)
+
+// Verb is a command that does something, with a fixed number of arguments.
+type Verb struct {
+	Name, Usage, About string
+	// Args names the arguments; one that ends in "..." is one or more, one in brackets any number.
+	Args  []string
+	Flags []cli.Flag
+	Run   func(*Session) error
+}
+
+// Session is one run of a verb.
+type Session struct {
+	*cli.Context
+	Streams
+	Program Program
+	// Args are the verb's arguments.
+	Args []string
+	// Coloured: the output is to have colours.
+	Coloured bool
+	// Kept is a client for several runs, nil if there is one alone; rows is how many there is room for then.
+	Kept *client.Client
+	Rows int
+	// LicenseKey serves as the token if there is neither one nor a certificate.
+	LicenseKey string
+}
+
+// sessionKey is where the library keeps the part of a session that is known before the arguments are read.
+const sessionKey = "session"
+
+// Command is the verb as the library wants it.
+func (v Verb) Command() *cli.Command {
+	return &cli.Command{
+		Name: v.Name, Usage: v.Usage, Description: v.About, ArgsUsage: strings.Join(v.Args, " "), Flags: v.Flags,
+		Action: func(c *cli.Context) error {
+			s := c.App.Metadata[sessionKey].(Session)
+			s.Context, s.Args = c, c.Args().Slice()
+			if err := v.check(&s); err != nil {
+				return err
+			}
+			if s.Program.Show == nil {
+				return v.Run(&s)
+			}
+			return s.Program.Show(&s, v.Run)
+		},
+	}
+}
+
+func (v Verb) check(s *Session) error {
+	open := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
+	for i, name := range v.Args {
+		if name[0] == '[' {
+			break
+		}
+		if i >= len(s.Args) || s.Args[i] == "" {
+			return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
+		}
+	}
+	if !open && len(s.Args) > len(v.Args) {
+		extra := s.Args[len(v.Args)]
+		if len(extra) == 3 && noun.IsDigits(extra) {
+			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
+		}
+		return s.Usagef("%.60q is one argument too many", extra)
+	}
+	return s.checkGlobals()
+}
+
+// Usagef is an error in how this verb was called.
+func (s *Session) Usagef(format string, args ...any) error {
+	return Usagef("`licet help "+s.Name()+"` shows how to use it.", s.Name()+": "+format, args...)
+}
+
+// Name is the verb's with the groups that it is in.
+func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, "licet ") }
+
+// Ctx is the run's.
+func (s *Session) Ctx() context.Context { return s.Context.Context }
+
+// Group is a command that only has others below it.
+func Group(name, usage string, subcommands ...*cli.Command) *cli.Command {
+	return &cli.Command{Name: name, Usage: usage, Subcommands: subcommands}
+}
+
+// Within is the same session with another context, a client that stays, and an output in memory.
+func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {
+	inner, one := *s.Context, *s
+	inner.Context = ctx
+	one.Context, one.Kept, one.Rows, one.Out, one.Err = &inner, c, s.Height(), out, errs
+	return &one
+}

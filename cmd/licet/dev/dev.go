@@ -1,0 +1,316 @@
+// Package dev starts a cluster on one machine, with all that it needs, to try licet out.
+package dev
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	_ "embed" // the sample contract
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/certs"
+	"github.com/licet/licet/cmd/licet/offline/signing"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/text"
+)
+
+// devSites are the nodes of a development cluster, in the order of their ports.
+var devSites = []string{"bordeaux", "lyon", "paris"}
+
+// sampleContract is the contract of the Themis example.
+//
+//go:embed themis.yaml
+var sampleContract []byte
+
+const (
+	// devReadyTimeout bounds the wait until all nodes of a development cluster serve.
+	devReadyTimeout = 30 * time.Second
+	devPoll         = 100 * time.Millisecond
+	// devStopTimeout is how long nodes may take to stop before they are killed.
+	devStopTimeout = 15 * time.Second
+)
+
+// dev is a cluster of three nodes on this machine: real processes with data
+// directories, certificates, keys and ports of their own.
+type dev struct {
+	dir      string
+	basePort int
+	program  string
+	out      io.Writer
+	// configs are those of the nodes, in the order of devSites.
+	configs []config.Config
+
+	mu sync.Mutex // guards out
+}
+
+// Command is `licet dev`.
+func Command() *cli.Command {
+	return command.Verb{
+		Name: "dev", Usage: "run a cluster of three nodes on this machine, to try licet",
+		About: "The nodes bordeaux, lyon and paris run until you press Ctrl-C. Their data, certificates and keys stay in the\n" +
+			"directory, and so does what you change in their configurations.",
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the cluster's data", Value: "licet-dev"},
+			&cli.IntFlag{Name: "base-port", Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202", Value: 7001},
+		},
+		Run: func(s *command.Session) error {
+			if p := s.Int("base-port"); p < 1 || p > 65535-202 {
+				return s.Usagef("--base-port: %d is not in 1 to %d", p, 65535-202)
+			}
+			return runDev(s.Ctx(), s.String("dir"), s.Int("base-port"), s.Out)
+		},
+	}.Command()
+}
+
+// runDev prepares the directory if it is new, starts the nodes, says how to use
+// them, and stops them when ctx ends.
+func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	d := &dev{dir: dir, basePort: basePort, program: program, out: out}
+	if err := d.prepare(ctx); err != nil {
+		return err
+	}
+	if err := d.checkPorts(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	for i, site := range devSites {
+		started, err := d.start(ctx, site)
+		if err != nil {
+			return err
+		}
+		running.Go(func() { d.watch(ctx, devSites[i], started) })
+	}
+	if err := d.waitReady(ctx); err != nil {
+		return err
+	}
+	if err := d.explain(); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	d.printf("\nStopping the three nodes; %s keeps their data.\n", d.dir)
+	return nil
+}
+
+func (d *dev) printf(format string, args ...any) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	fmt.Fprintf(d.out, format, args...)
+}
+
+func (d *dev) path(parts ...string) string {
+	return filepath.Join(append([]string{d.dir}, parts...)...)
+}
+
+func (d *dev) http(i int) config.HostPort { return d.address(i) }
+
+func (d *dev) node(i int) config.HostPort { return d.address(100 + i) }
+
+func (d *dev) gossip(i int) config.HostPort { return d.address(200 + i) }
+
+func (d *dev) address(offset int) config.HostPort {
+	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
+}
+
+// prepare fills a new directory beside its place and moves it there when it is
+// whole, so that an interrupted start leaves nothing half done.
+func (d *dev) prepare(ctx context.Context) error {
+	dir, err := filepath.Abs(d.dir)
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(dir, "token")); err == nil {
+		d.printf("Going on with the cluster in %s (remove it to begin anew).\n", d.dir)
+		return d.writeConfigs(ctx, dir)
+	}
+	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
+		return command.Misuse(fmt.Errorf("%s exists and holds something else; choose another directory with --dir", d.dir))
+	}
+	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	fresh, err := os.MkdirTemp(filepath.Dir(dir), filepath.Base(dir)+".new-")
+	if err != nil {
+		return err
+	}
+	err = d.fill(ctx, fresh)
+	if err == nil {
+		err = os.Rename(fresh, dir)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(fresh))
+	}
+	return d.writeConfigs(ctx, dir)
+}
+
+// fill makes everything that the nodes share or that is secret, with the
+// commands that an operator and a vendor would use.
+func (d *dev) fill(ctx context.Context, dir string) error {
+	in := func(name string) string { return filepath.Join(dir, name) }
+	if err := command.Save(ctx, in("themis.yaml"), sampleContract, command.PublicMode); err != nil {
+		return err
+	}
+	tools := command.Program{Commands: []func() *cli.Command{certs.TLS, signing.Vendor}}
+	for _, args := range [][]string{
+		{"tls", "init", "--dir", dir, "--nodes", strings.Join(devSites, ","), "--hosts", "127.0.0.1,localhost"},
+		{"vendor", "keygen", "--dir", dir},
+		{"vendor", "sign", in("themis.yaml"), "--key", in("vendor.key"), "--out", in("themis.contract")},
+	} {
+		var said bytes.Buffer
+		if code := tools.Run(ctx, append([]string{"licet"}, args...), command.Streams{In: strings.NewReader(""), Out: &said, Err: &said}); code != command.ExitOK {
+			return fmt.Errorf("licet %s: %s", strings.Join(args, " "), said.String())
+		}
+	}
+	token, scrape := make([]byte, 16), make([]byte, 16)
+	rand.Read(token)
+	rand.Read(scrape)
+	return errors.Join(
+		command.Save(ctx, in("token"), []byte(hex.EncodeToString(token)+"\n"), command.SecretMode),
+		command.Save(ctx, in("metrics.token"), []byte(hex.EncodeToString(scrape)+"\n"), command.SecretMode),
+	)
+}
+
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
+}
+
+// checkPorts says which port is taken before any node has started.
+func (d *dev) checkPorts(ctx context.Context) error {
+	var errs []error
+	for i, site := range devSites {
+		c := d.configs[i]
+		for _, address := range []config.HostPort{c.HTTP.Listen, c.Node.Listen, c.Gossip.Listen} {
+			l, err := new(net.ListenConfig).Listen(ctx, "tcp", address.String())
+			if err != nil {
+				errs = append(errs, fmt.Errorf("%s needs %s: %w", site, address, err))
+				continue
+			}
+			errs = append(errs, l.Close())
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return command.Misuse(fmt.Errorf("%w\nStop what uses the ports, or choose others with --base-port", err))
+	}
+	return nil
+}
+
+func (d *dev) start(ctx context.Context, site string) (*exec.Cmd, error) {
+	logs, err := os.OpenFile(d.path(site+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = logs.Close() }() // the node has a descriptor of its own
+	//nolint:gosec // G204: the program is this one itself.
+	c := exec.CommandContext(ctx, d.program, "server", "--config", d.path(site+".yaml"))
+	c.Stdout, c.Stderr = logs, logs
+	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
+	c.WaitDelay = devStopTimeout
+	c.SysProcAttr = withParent()
+	if err := c.Start(); err != nil {
+		return nil, err
+	}
+	// For whoever wants to kill the node; it runs as well without.
+	_ = command.Save(ctx, d.path(site+".pid"), fmt.Appendln(nil, c.Process.Pid), command.PublicMode)
+	return c, nil
+}
+
+// watch tells when a node ends while the cluster should run.
+func (d *dev) watch(ctx context.Context, site string, c *exec.Cmd) {
+	err := c.Wait()
+	_ = os.Remove(d.path(site + ".pid")) // a new process has written another by then, or none has
+	if ctx.Err() != nil {
+		return
+	}
+	if err == nil {
+		err = errors.New("it stopped by itself")
+	}
+	d.printf("\n%s (process %d) has ended: %v; the last lines of its log:\n%s"+
+		"The others go on. Start it again with:\n  %s server --config %s\n",
+		site, c.Process.Pid, err, tail(d.path(site+".log"), 3), d.shown(), d.path(site+".yaml"))
+}
+
+func tail(file string, lines int) string {
+	f, err := os.Open(file)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	var last []string
+	for s := bufio.NewScanner(f); s.Scan(); {
+		if last = append(last, "  "+s.Text()+"\n"); len(last) > lines {
+			last = last[1:]
+		}
+	}
+	text := ""
+	for _, l := range last {
+		text += l
+	}
+	return text
+}
+
+// waitReady returns when all nodes serve.
+func (d *dev) waitReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, devReadyTimeout)
+	defer cancel()
+	for i, site := range devSites {
+		for err := d.ready(ctx, i); err != nil; err = d.ready(ctx, i) {
+			select {
+			case <-time.After(devPoll):
+			case <-ctx.Done():
+				return fmt.Errorf("%s does not serve after %s (%w); see %s:\n%s", site, devReadyTimeout, err, d.path(site+".log"), tail(d.path(site+".log"), 5))
+			}
+		}
+	}
+	return nil
+}
+
+// ready says why a node does not serve, or does not know yet that the others are well: the first commands that people try would show that.
+func (d *dev) ready(ctx context.Context, i int) error {
+	read := func(file string) []byte {
+		content, _ := os.ReadFile(file) // the node says what is wrong with its files
+		return content
+	}
+	node := d.configs[i]
+	c, err := client.New(client.Options{
+		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(read(node.Auth.OperatorTokenFile)),
+		CA: slices.Concat(read(node.TLS.CA), read(node.HTTP.Cert)), Certificate: read(node.TLS.Cert), Key: read(node.TLS.Key),
+	})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if _, err := c.Ready(ctx); err != nil {
+		return err
+	}
+	a, err := c.Members(ctx)
+	if err == nil && slices.ContainsFunc(a.Value.Members, func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }) {
+		err = errors.New("not all nodes are well")
+	}
+	return err
+}

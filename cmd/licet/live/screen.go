@@ -1,0 +1,75 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+// What terminals are told; all that have come since the VT100's heirs know it.
+const (
+	// A second screen, without cursor, that cuts lines which are too long; and back to the first one.
+	screenOpen  = "\x1b[?1049h\x1b[?25l\x1b[?7l"
+	screenClose = "\x1b[?7h\x1b[?25h\x1b[?1049l"
+	screenHome  = "\x1b[H"
+	lineRest    = "\x1b[K"
+	screenRest  = "\x1b[J"
+)
+
+// screen is a terminal on which each view takes the place of the one before.
+type screen struct {
+	command.Streams
+	file *os.File
+	// keys is where somebody may type, and typed how it was before; nil if nobody can.
+	keys  *os.File
+	typed *term.State
+}
+
+// openScreen leaves what the terminal shows for when the screen is closed. It calls stop when somebody presses q or Ctrl-C.
+func openScreen(s command.Streams, file *os.File, stop context.CancelFunc) *screen {
+	x := &screen{Streams: s, file: file}
+	if keys, ok := s.In.(*os.File); ok && term.IsTerminal(int(keys.Fd())) {
+		if typed, err := term.MakeRaw(int(keys.Fd())); err == nil {
+			x.keys, x.typed = keys, typed
+			go x.listen(stop)
+		}
+	}
+	fmt.Fprint(x.file, screenOpen+screenHome+"Asking the cluster ...")
+	return x
+}
+
+// listen ends with the process at the latest: nothing else ends a wait for a key.
+func (x *screen) listen(stop context.CancelFunc) {
+	const interrupt = 3
+	key := make([]byte, 1)
+	for {
+		n, err := x.keys.Read(key)
+		if err != nil || n == 1 && (key[0] == 'q' || key[0] == interrupt) {
+			stop()
+			return
+		}
+	}
+}
+
+func (x *screen) close() {
+	fmt.Fprint(x.file, screenClose)
+	if x.typed != nil {
+		_ = term.Restore(int(x.keys.Fd()), x.typed) // there is no more to do than to try
+	}
+}
+
+// draw shows as many lines as there is room for, notes first.
+func (x *screen) draw(view, notes string, _ bool) error {
+	lines := strings.Split(strings.TrimRight(notes+view, "\n"), "\n")
+	rows := x.Height()
+	if more := len(lines) - rows; more > 0 {
+		lines = append(lines[:rows-1:rows-1], fmt.Sprintf("... and %d lines more: the window is too small", more+1))
+	}
+	_, err := x.file.WriteString(screenHome + strings.Join(lines, lineRest+"\r\n") + lineRest + screenRest)
+	return err
+}

@@ -1,0 +1,218 @@
+package live
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/noun"
+)
+
+const (
+	// mostRows is for how many rows the overview is made at most, and where no window says it: each pool is a request.
+	mostRows = 50
+	// fewRows have room for pools alone.
+	fewRows = 16
+)
+
+// Top is `licet top`.
+func Top() *cli.Command {
+	return command.Verb{
+		Name: "top", Usage: "show pools, nodes and queues on one screen, and update it", Run: top,
+		About: "The fullest pools come first. PEAK and DENIED are those of the last 24 hours. The screen changes every 2 seconds,\n" +
+			"until you press q or Ctrl-C. It leaves out what does not fit.\n" +
+			"Without a terminal, or with -o json, the command shows everything once. It works without a leader, and then says how\n" +
+			"old the data is.",
+	}.Command()
+}
+
+// overview is what matters now, as far as there is room for it.
+type overview struct {
+	Members []apiv1.Member `json:"members"`
+	Pools   []apiv1.Pool   `json:"pools"`
+	Usage   []apiv1.Usage  `json:"usage"`
+	Tickets []apiv1.Ticket `json:"tickets"`
+
+	// all is how many pools there are, waiting how many tickets.
+	all     int
+	waiting uint64
+	// nodes is how many members there is room for.
+	nodes int
+	meta  client.Meta
+}
+
+func top(s *command.Session) error {
+	if s.Terminal(s.Out) != nil && !s.JSON() {
+		_, err := watch(s, usualPause, showOverview)
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return showOverview(s.Within(s.Ctx(), c, s.Out, s.Err))
+}
+
+// showOverview leaves the connections open for the next time.
+func showOverview(s *command.Session) error {
+	o, err := readOverview(s, s.Kept, min(s.Rows, mostRows))
+	if err != nil {
+		return err
+	}
+	return s.PrintOwn(o, o.show)
+}
+
+// readOverview asks for what so many rows have room for: a quarter each for nodes and who waits, unless there are few, the rest for pools.
+func readOverview(s *command.Session, c *client.Client, rows int) (*overview, error) {
+	a, err := command.Pages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+		return c.Pools(s.Ctx(), client.PoolPage{After: after, Limit: 1000}, client.Stale())
+	}, func(l *apiv1.PoolList) string { return l.Next })
+	if err != nil {
+		return nil, err
+	}
+	o := &overview{Members: []apiv1.Member{}, Pools: a.Value.Pools, Tickets: []apiv1.Ticket{}, all: len(a.Value.Pools), meta: a.Meta}
+	slices.SortStableFunc(o.Pools, func(a, b apiv1.Pool) int {
+		return cmp.Or(cmp.Compare(fullness(b), fullness(a)), cmp.Compare(b.Use.Waiting, a.Use.Waiting), cmp.Compare(a.Definition.Name, b.Definition.Name))
+	})
+	// Who may not read the members sees the rest.
+	if members, err := c.Members(s.Ctx()); err == nil {
+		o.Members = members.Value.Members
+	}
+	aside := rows / 4
+	if rows < fewRows {
+		aside = 0
+	}
+	for _, x := range o.Pools {
+		o.waiting += x.Use.Waiting
+		if room := aside - len(o.Tickets); x.Use.Waiting > 0 && room > 0 {
+			if tickets, err := c.Tickets(s.Ctx(), x.Definition.Name, 0, room, client.Stale()); err == nil {
+				o.Tickets = append(o.Tickets, tickets.Value.Tickets...)
+			}
+		}
+	}
+	// Each table has a header and a line before it.
+	left := rows - 1 - 2
+	if o.nodes = min(len(o.Members), aside); o.nodes > 0 {
+		left -= o.nodes + 2
+	}
+	if len(o.Tickets) > 0 {
+		left -= len(o.Tickets) + 2
+	}
+	o.Pools = o.Pools[:min(len(o.Pools), max(left, 1))]
+	o.Usage = usageOf(s, c, o.Pools)
+	return o, nil
+}
+
+// fullness is how much of a pool is taken, in percent.
+func fullness(x apiv1.Pool) uint64 {
+	return (x.Use.Used + x.Use.Offered) * 100 / max(x.Definition.Size, 1)
+}
+
+// usageOf asks for the last day of pools, side by side. Of whom nothing is told, nothing is shown.
+func usageOf(s *command.Session, c *client.Client, pools []apiv1.Pool) []apiv1.Usage {
+	list := make([]apiv1.Usage, len(pools))
+	var asked sync.WaitGroup
+	for i, x := range pools {
+		asked.Go(func() {
+			if a, err := c.Usage(s.Ctx(), client.UsageOf{Pool: x.Definition.Name}, client.Stale()); err == nil {
+				list[i] = a.Value
+			}
+		})
+	}
+	asked.Wait()
+	return list
+}
+
+func (o *overview) show(p *command.Page) {
+	p.Line("%s", o.headline())
+	if o.nodes > 0 {
+		p.Line("")
+		o.showMembers(p)
+	}
+	var rows [][]string
+	var kept *time.Time
+	for i, x := range o.Pools {
+		peak, denied := "", ""
+		if hours := o.Usage[i].Hours; hours != nil {
+			most, denials := uint64(0), uint64(0)
+			for _, h := range hours {
+				most = max(most, h.HighWater)
+				for _, n := range h.Denials {
+					denials += n
+				}
+			}
+			peak, denied = noun.Number(most), noun.Number(denials)
+			kept = cmp.Or(kept, o.Usage[i].KeptFrom)
+		}
+		rows = append(rows, []string{
+			x.Definition.Name, fmt.Sprintf("%d %%", fullness(x)), noun.Number(x.Use.Used), noun.Number(x.Definition.Size), peak, noun.Number(x.Use.Waiting), denied, string(x.State),
+		})
+	}
+	if len(rows) > 0 {
+		p.Line("")
+		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE"}, rows)
+	}
+	if kept != nil {
+		p.Line("PEAK and DENIED begin at %s: the cluster has dropped earlier hours.", noun.When(*kept))
+	}
+	if len(o.Tickets) > 0 {
+		p.Line("")
+		o.showTickets(p)
+	}
+}
+
+func (o *overview) headline() string {
+	leader, well := "no leader is known", 0
+	for _, m := range o.Members {
+		if m.Leader {
+			leader = m.ID + " leads"
+		}
+		if m.Healthy {
+			well++
+		}
+	}
+	text := fmt.Sprintf("%d pools, %d wait; ", o.all, o.waiting)
+	if len(o.Members) > 0 {
+		text += fmt.Sprintf("%d of %d nodes are well, %s; ", well, len(o.Members), leader)
+	}
+	text += fmt.Sprintf("index %d", o.meta.Index)
+	if o.meta.Age.Milliseconds() > health.ContactLate {
+		text += fmt.Sprintf(", as node %s had it %s ago", o.meta.Node, noun.Span(o.meta.Age))
+	}
+	return command.Clean(text)
+}
+
+func (o *overview) showMembers(p *command.Page) {
+	newest := uint64(0)
+	for _, m := range o.Members {
+		if m.Index != nil {
+			newest = max(newest, *m.Index)
+		}
+	}
+	var rows [][]string
+	for _, m := range o.Members[:o.nodes] {
+		behind := ""
+		if m.Index != nil {
+			behind = noun.Number(newest - *m.Index)
+		}
+		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, noun.YesNo(m.Healthy), behind, noun.Contact(m.LastContactMs)})
+	}
+	p.Table([]string{"NODE", "ROLE", "HEALTHY", "BEHIND", "LAST CONTACT"}, rows)
+}
+
+func (o *overview) showTickets(p *command.Page) {
+	var rows [][]string
+	for _, x := range o.Tickets {
+		rows = append(rows, []string{x.User, x.Client, x.Pool, x.Product, noun.Number(x.Count), cmp.Or(noun.Position(x).Code, string(x.State)), noun.Estimate(x), noun.When(x.Since)})
+	}
+	p.Table([]string{"WHO WAITS", "CLIENT", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}, rows)
+}

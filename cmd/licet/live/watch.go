@@ -1,0 +1,130 @@
+// Package live has the screens that keep themselves up to date: --watch, and licet top.
+package live
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+// How often somebody who watches may ask, and does if he does not say.
+const (
+	shortestPause = time.Second
+	usualPause    = 2 * time.Second
+	longestPause  = time.Hour
+)
+
+// pauseOf is how long to wait until the next look.
+func pauseOf(s *command.Session) (time.Duration, error) {
+	if !s.IsSet("every") {
+		return usualPause, nil
+	}
+	if !s.Bool("watch") {
+		return 0, s.Usagef("--every goes with --watch")
+	}
+	every, err := time.ParseDuration(s.String("every"))
+	if err != nil || every < shortestPause || every > longestPause {
+		return 0, s.Usagef("--every: %.40q is not a time from 1s to 1h", s.String("every"))
+	}
+	return every, nil
+}
+
+// display is where views go that follow each other. With a failure, the view is the one before, and notes say what failed.
+type display interface {
+	draw(view, notes string, failed bool) error
+	close()
+}
+
+// roll has a view follow the one before, if it is another.
+type roll struct {
+	*command.Session
+	last, told string
+}
+
+func (r *roll) draw(view, notes string, failed bool) error {
+	fresh := view != r.last
+	if notes != "" && (fresh || failed && notes != r.told) {
+		_, _ = io.WriteString(r.Err, notes) // it is beside the output
+	}
+	if r.told = ""; failed {
+		r.told = notes
+	}
+	if !fresh {
+		return nil
+	}
+	between := ""
+	if r.last != "" && r.Output() == command.OutputTable {
+		between = "\n"
+	}
+	r.last = view
+	return r.Write([]byte(between + view))
+}
+
+func (r *roll) close() {}
+
+// Show runs a verb, once or again and again. Of what was watched on a terminal, the last stays there.
+func Show(s *command.Session, run func(*command.Session) error) error {
+	every, err := pauseOf(s)
+	switch {
+	case err != nil:
+		return err
+	case !s.Bool("watch"):
+		return run(s)
+	}
+	last, err := watch(s, every, run)
+	if err == nil && s.Terminal(s.Out) != nil {
+		return s.Write([]byte(last))
+	}
+	return err
+}
+
+// watch has a verb run again and again, until the context ends or somebody presses q, and returns what it showed last.
+// A cluster that does not answer any more is told, and asked again.
+//
+// No request waits for a higher index: a node counts waits in vain as failures (504), by which operators are called.
+func watch(s *command.Session, every time.Duration, run func(*command.Session) error) (last string, err error) {
+	ctx, stop := context.WithCancel(s.Ctx())
+	defer stop()
+	c, err := s.Connect(nil) // what it would tell stands in the view
+	if err != nil {
+		return "", err
+	}
+	on := openDisplay(s, stop)
+	defer on.close()
+	tick := time.NewTicker(every)
+	defer tick.Stop()
+	for {
+		var view, notes bytes.Buffer
+		err := run(s.Within(ctx, c, &view, &notes))
+		if ctx.Err() != nil {
+			return last, nil
+		}
+		if err != nil {
+			if f, _ := command.AsFailure(err); view.Len() == 0 && (last == "" || f.Exit != command.ExitUnreachable) {
+				return last, err
+			}
+			command.Report(err, s.JSON(), s.Coloured, &notes)
+		}
+		last = cmp.Or(view.String(), last)
+		if err := on.draw(last, notes.String(), err != nil); err != nil {
+			return last, err
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return last, nil
+		}
+	}
+}
+
+// openDisplay calls stop when somebody presses q.
+func openDisplay(s *command.Session, stop context.CancelFunc) display {
+	if file := s.Terminal(s.Out); file != nil {
+		return openScreen(s.Streams, file, stop)
+	}
+	return &roll{Session: s}
+}

@@ -1,0 +1,256 @@
+// Package certs makes and checks the certificates of nodes and clients.
+package certs
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/role"
+	"github.com/licet/licet/noun"
+	"github.com/licet/licet/transport"
+)
+
+// Names of the files that `licet tls init` makes beside the certificates.
+const (
+	caFile        = "ca.pem"
+	caKeyFile     = "ca-key.pem"
+	gossipKeyFile = "gossip.key"
+)
+
+// certificateNeeds says what `licet tls check` asks of certificates from elsewhere.
+const certificateNeeds = "A node's certificate has exactly one URI licet:node:ID as subject alternative name, and the extended key usages\n" +
+	"serverAuth and clientAuth. With a URI licet-site:SITE, it is valid only at that site.\n" +
+	"A client's certificate has the URI licet:client:NAME and the usage clientAuth. With a URI licet-role:ROLE, it opens\n" +
+	"the API without a token.\n" +
+	"Host names and addresses matter only if the API uses the certificate, too."
+
+// TLS is `licet dir`.
+func TLS() *cli.Command {
+	dir := func() cli.Flag {
+		return &cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the authority and the certificates (default: here)"}
+	}
+	hosts := func() cli.Flag {
+		return &cli.StringFlag{Name: "hosts", Usage: "comma-separated `LIST` of host names and IP addresses in the certificates; clients of the API check them, nodes don't"}
+	}
+	days := func() cli.Flag {
+		return &cli.StringFlag{Name: "days", Usage: "`NUMBER` of days for which the certificates are valid (default 825, for the authority 3650)"}
+	}
+	client := func() cli.Flag {
+		return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
+	}
+	return command.Group("tls", "certificates of nodes and clients",
+		command.Verb{
+			Name: "init", Usage: "create an authority, certificates, and the gossip key", Run: tlsInit,
+			Flags: []cli.Flag{
+				dir(), hosts(), days(),
+				&cli.StringFlag{Name: "nodes", Usage: "comma-separated `LIST` of node ids; ID@SITE makes a certificate valid only at that site"},
+				&cli.StringFlag{Name: "clients", Usage: "comma-separated `LIST` of clients"},
+			},
+			About: "The command creates ca.pem, ca-key.pem and gossip.key, for each node ID.pem and ID-key.pem, and for each client\n" +
+				"client-NAME.pem and client-NAME-key.pem. It overwrites no file.\n" +
+				"Give each node ca.pem, gossip.key, its own ID.pem and ID-key.pem. Keep ca-key.pem away from the nodes: with it,\n" +
+				"anybody can create nodes.",
+		}.Command(),
+		command.Verb{
+			Name: "node", Usage: "create the certificate of one more node", Args: []string{"ID[@SITE]"}, Flags: []cli.Flag{dir(), hosts(), days()},
+			Run:   func(s *command.Session) error { return tlsIssue(s, false) },
+			About: "The directory must have ca.pem and ca-key.pem. To renew a certificate, move the old files away first.",
+		}.Command(),
+		command.Verb{
+			Name: "client", Usage: "create the certificate of a client", Args: []string{"NAME"}, Flags: role.Flags(dir(), days()),
+			Run: func(s *command.Session) error { return tlsIssue(s, true) },
+			About: "The directory must have ca.pem and ca-key.pem. A client can't act as a node.\n" +
+				"With --role, the certificate opens the API without a token, if http.client_ca names its authority.\n" + role.Help,
+		}.Command(),
+		command.Verb{
+			Name: "request", Usage: "create a key, and a certificate request for your own authority", Args: []string{"ID[@SITE]"},
+			Flags: []cli.Flag{dir(), hosts(), client()}, Run: tlsRequest,
+			About: "The command writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\nThe request has all of this. `licet tls check` shows whether your authority kept it.",
+		}.Command(),
+		command.Verb{
+			Name: "sign", Usage: "sign a certificate request with the authority of `licet tls init`", Args: []string{"ID[@SITE]", "FILE"},
+			Flags: []cli.Flag{dir(), days(), client()}, Run: tlsSign,
+			About: "ID must be the node or client that you want to certify; licet refuses requests for others. The private key stays where\n" +
+				"it is.\n" +
+				"The directory must have ca.pem and ca-key.pem.",
+		}.Command(),
+		command.Verb{
+			Name: "check", Usage: "check whether nodes will accept a certificate", Args: []string{"FILE"}, Run: tlsCheck,
+			Flags: []cli.Flag{
+				&cli.StringFlag{Name: "authority", Usage: "`FILE` with the authorities of the nodes, tls.ca in the configuration (default: ca.pem)", Value: caFile},
+				&cli.StringFlag{Name: "key", Usage: "`FILE` with the private key, to check that it fits"},
+			},
+			About: certificateNeeds + "\nExit code 3: nodes will refuse the certificate.",
+		}.Command(),
+	)
+}
+
+// identityOf reads ID or ID@SITE of a node, or the name of a client.
+func identityOf(s *command.Session, text string, client bool) (transport.Identity, error) {
+	if client {
+		return transport.Identity{Role: transport.RoleClient, Name: text}, nil
+	}
+	id, site, sited := strings.Cut(text, "@")
+	switch {
+	case !command.IsNodeID(id):
+		return transport.Identity{}, s.Usagef("%.80q is not a node id: use a-z, 0-9 and, inside, -", id)
+	case sited && !command.IsNodeID(site):
+		return transport.Identity{}, s.Usagef("%.80q is not a site: use a-z, 0-9 and, inside, -", site)
+	}
+	return transport.Identity{Role: transport.RoleNode, Name: id, Site: site}, nil
+}
+
+// pairFiles are the names of a certificate and its key.
+func pairFiles(dir string, of transport.Identity) (cert, key string) {
+	name := of.Name
+	if of.Role == transport.RoleClient {
+		name = "client-" + name
+	}
+	return filepath.Join(dir, name+".pem"), filepath.Join(dir, name+"-key.pem")
+}
+
+func tlsInit(s *command.Session) error {
+	nodes, err := s.List("nodes")
+	if err != nil {
+		return err
+	}
+	if len(nodes) == 0 {
+		return s.Usagef("--nodes is missing")
+	}
+	clients, err := s.List("clients")
+	if err != nil {
+		return err
+	}
+	var wanted []transport.Identity
+	for i, text := range slices.Concat(nodes, clients) {
+		is, err := identityOf(s, text, i >= len(nodes))
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(wanted, func(w transport.Identity) bool { return w.Role == is.Role && w.Name == is.Name }) {
+			return s.Usagef("--nodes: %s is given twice", is.Name)
+		}
+		wanted = append(wanted, is)
+	}
+	dir := s.String("dir")
+	ca, caKey := filepath.Join(dir, caFile), filepath.Join(dir, caKeyFile)
+	if err := s.Absent(ca, caKey); err != nil {
+		return err
+	}
+	authority, err := transport.NewAuthority("licet", transport.Validity{For: 3650 * 24 * time.Hour})
+	if err != nil {
+		return err
+	}
+	return certify(s, authority, wanted, func() ([]string, error) {
+		if err := authority.Pair().Write(ca, caKey); err != nil {
+			return nil, command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		}
+		gossip := filepath.Join(dir, gossipKeyFile)
+		if _, err := os.Lstat(gossip); err == nil {
+			return []string{ca}, nil
+		}
+		return []string{ca, gossip}, MakeGossipKey(gossip)
+	})
+}
+
+func tlsIssue(s *command.Session, client bool) error {
+	authority, err := readAuthority(s)
+	if err != nil {
+		return err
+	}
+	is, err := identityOf(s, s.Args[0], client)
+	if err != nil {
+		return err
+	}
+	if client && slices.ContainsFunc([]string{"role", "site", "instance", "pools", "user"}, s.IsSet) {
+		given, scope, err := role.Read(s)
+		if err != nil {
+			return err
+		}
+		is.Access = role.Text(given, scope)
+	}
+	return certify(s, authority, []transport.Identity{is}, func() ([]string, error) { return nil, nil })
+}
+
+func readAuthority(s *command.Session) (*transport.Authority, error) {
+	dir := s.String("dir")
+	authority, err := transport.LoadAuthority(filepath.Join(dir, caFile), filepath.Join(dir, caKeyFile))
+	if err != nil {
+		return nil, command.Usagef("Make an authority with `licet tls init`, or name its directory with --dir.", "%s: %v", s.Name(), err)
+	}
+	return authority, nil
+}
+
+func validityOf(s *command.Session) (transport.Validity, error) {
+	days := uint64(825)
+	if s.IsSet("days") {
+		var err error
+		if days, err = noun.Whole(s.String("days"), 1, 36500); err != nil {
+			return transport.Validity{}, s.Usagef("--days: %v", err)
+		}
+	}
+	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
+}
+
+// certify has all certificates issued before the first file is written.
+func certify(s *command.Session, authority *transport.Authority, wanted []transport.Identity, first func() ([]string, error)) error {
+	var hosts []string
+	if slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "hosts" }) {
+		var err error
+		if hosts, err = s.List("hosts"); err != nil {
+			return err
+		}
+	}
+	validity, err := validityOf(s)
+	if err != nil {
+		return err
+	}
+	dir := s.String("dir")
+	pairs := make([]transport.Pair, len(wanted))
+	for i, of := range wanted {
+		if of.Role == transport.RoleClient {
+			pairs[i], err = authority.Issue(of, validity)
+		} else {
+			pairs[i], err = authority.Issue(of, validity, hosts...)
+		}
+		if err != nil {
+			return s.Usagef("%v", err)
+		}
+		if err := s.Absent(pairFiles(dir, of)); err != nil {
+			return err
+		}
+	}
+	if err := command.MakeDirectory(dir); err != nil {
+		return err
+	}
+	made, err := first()
+	if err != nil {
+		return err
+	}
+	for i, of := range wanted {
+		cert, key := pairFiles(dir, of)
+		if err := pairs[i].Write(cert, key); err != nil {
+			return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+		}
+		made = append(made, cert)
+	}
+	return s.PrintFiles("certificates", made)
+}
+
+// MakeGossipKey writes a new key where nothing is.
+func MakeGossipKey(file string) error {
+	key := make([]byte, 32)
+	rand.Read(key)
+	if err := transport.WriteSecret(file, []byte(base64.StdEncoding.EncodeToString(key)+"\n")); err != nil {
+		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+	}
+	return nil
+}

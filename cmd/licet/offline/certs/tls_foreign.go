@@ -1,0 +1,116 @@
+package certs
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/text"
+	"github.com/licet/licet/transport"
+)
+
+// maxRequest bounds the certificate requests that are read, in bytes.
+const maxRequest = 64 << 10
+
+// tlsRequest makes what another authority signs.
+func tlsRequest(s *command.Session) error {
+	is, err := identityOf(s, s.Args[0], s.Bool("client"))
+	if err != nil {
+		return err
+	}
+	hosts, err := s.List("hosts")
+	if err != nil {
+		return err
+	}
+	pair, err := transport.NewRequest(is, hosts...)
+	if err != nil {
+		return s.Usagef("%v", err)
+	}
+	dir := s.String("dir")
+	cert, key := pairFiles(dir, is)
+	request := strings.TrimSuffix(cert, ".pem") + ".csr"
+	if err := s.Absent(request, key); err != nil {
+		return err
+	}
+	if err := command.MakeDirectory(dir); err != nil {
+		return err
+	}
+	if err := pair.Write(request, key); err != nil {
+		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+	}
+	return s.PrintFiles("files", []string{request, key})
+}
+
+// tlsSign certifies the key of a request, so that keys need not travel.
+func tlsSign(s *command.Session) error {
+	authority, err := readAuthority(s)
+	if err != nil {
+		return err
+	}
+	is, err := identityOf(s, s.Args[0], s.Bool("client"))
+	if err != nil {
+		return err
+	}
+	validity, err := validityOf(s)
+	if err != nil {
+		return err
+	}
+	request, err := s.ReadFile("FILE", s.Args[1], maxRequest)
+	if err != nil {
+		return err
+	}
+	signed, err := authority.Sign(text.PEM(request), is, validity)
+	if err != nil {
+		return s.Usagef("%.200s: %v", s.Args[1], err)
+	}
+	cert, _ := pairFiles(s.String("dir"), is)
+	if err := s.Absent(cert); err != nil {
+		return err
+	}
+	if err := transport.WriteNew(cert, signed); err != nil {
+		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+	}
+	return s.PrintFiles("certificates", []string{cert})
+}
+
+// examined is what `licet tls check` shows as JSON.
+type examined struct {
+	Role       string    `json:"role"`
+	ID         string    `json:"id"`
+	Site       string    `json:"site,omitempty"`
+	Access     string    `json:"access,omitempty"`
+	Subject    string    `json:"subject"`
+	Issuer     string    `json:"issuer"`
+	ValidFrom  time.Time `json:"valid_from"`
+	ValidUntil time.Time `json:"valid_until"`
+	Hosts      []string  `json:"hosts,omitempty"`
+}
+
+func tlsCheck(s *command.Session) error {
+	found, err := transport.Examine(transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
+	var refused *transport.CertificateError
+	switch {
+	case errors.As(err, &refused):
+		return command.Failf(command.ExitRefused, "`licet help tls check` says what a certificate must contain; `licet tls request` makes a request that asks for it.",
+			"Nodes will refuse this certificate: %v", err)
+	case err != nil:
+		return s.Usagef("%v", command.PathError(err))
+	}
+	e := examined{
+		Role: string(found.Identity.Role), ID: found.Identity.Name, Site: found.Identity.Site, Access: found.Identity.Access, Subject: found.Subject, Issuer: found.Issuer,
+		ValidFrom: found.NotBefore.UTC(), ValidUntil: found.NotAfter.UTC(), Hosts: found.Hosts,
+	}
+	return s.PrintOwn(e, func(p *command.Page) {
+		p.Line("%s %s", e.Role, e.ID)
+		p.Line("site      %s", cmp.Or(e.Site, "any"))
+		if e.Access != "" {
+			p.Line("at the API %s", command.Clean(e.Access))
+		}
+		p.Line("subject   %s", command.Clean(e.Subject))
+		p.Line("issuer    %s", command.Clean(e.Issuer))
+		p.Line("valid     %s to %s", e.ValidFrom.Format(time.RFC3339), e.ValidUntil.Format(time.RFC3339))
+		p.Line("hosts     %s", cmp.Or(command.Clean(strings.Join(e.Hosts, ", ")), "none: not for serving the API"))
+	})
+}

@@ -1,0 +1,103 @@
+package certs
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/transport"
+)
+
+func TestTLS(t *testing.T) {
+	t.Chdir(t.TempDir())
+	got := run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "bordeaux,lyon", "--clients", "backup", "--hosts", "localhost,127.0.0.1", "--dir", "tls")
+	if got.Out != "tls/ca.pem\ntls/gossip.key\ntls/bordeaux.pem\ntls/lyon.pem\ntls/client-backup.pem\n" {
+		t.Errorf("%+v", got)
+	}
+	ca, _ := os.ReadFile("tls/ca.pem")
+	run.Want(t, command.ExitUsage, "tls/ca.pem exists already", "tls", "init", "--nodes", "nice", "--dir", "tls")
+	run.Want(t, command.ExitOK, "tls/nice.pem", "tls", "node", "nice", "--dir", "tls")
+	run.Want(t, command.ExitUsage, "tls/nice.pem exists already", "tls", "node", "nice", "--dir", "tls")
+	if again, _ := os.ReadFile("tls/ca.pem"); string(again) != string(ca) {
+		t.Error("the authority was overwritten")
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	for name, role := range map[string]transport.Identity{
+		"bordeaux": {Role: transport.RoleNode, Name: "bordeaux"}, "nice": {Role: transport.RoleNode, Name: "nice"}, "client-backup": {Role: transport.RoleClient, Name: "backup"},
+	} {
+		if got := commandtest.Mode(t, filepath.Join("tls", name+"-key.pem")); got != 0o600 {
+			t.Errorf("the key of %s has mode %o", name, got)
+		}
+		text, err := os.ReadFile(filepath.Join("tls", name+".pem"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		block, _ := pem.Decode(text)
+		certificate, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := certificate.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
+			t.Error(err)
+		}
+		if id, err := transport.IdentityOf(certificate); err != nil || id != role {
+			t.Errorf("%s: %v, %v", name, id, err)
+		}
+	}
+	// One bad name of many, and nothing is there afterwards.
+	for _, args := range []string{"--nodes a,B", "--nodes a --clients x/y", "--nodes a --hosts x:1"} {
+		run.Want(t, command.ExitUsage, "", append([]string{"tls", "init", "--dir", "half"}, strings.Fields(args)...)...)
+		if _, err := os.Stat("half"); err == nil {
+			t.Errorf("%s left something behind", args)
+		}
+	}
+	commandtest.Write(t, "plain", "")
+	run.Want(t, command.ExitUsage, "plain/ca.pem: not a directory", "tls", "init", "--nodes", "a", "--dir", "plain")
+}
+
+// TestTLSFromElsewhere: requests that an authority signs, and what the check says of certificates.
+func TestTLSFromElsewhere(t *testing.T) {
+	t.Chdir(t.TempDir())
+	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "bordeaux", "--dir", "pki")
+	got := run.Want(t, command.ExitOK, "", "tls", "request", "lyon@east", "--hosts", "lyon.example", "--dir", "lyon")
+	if got.Out != "lyon/lyon.csr\nlyon/lyon-key.pem\n" || commandtest.Mode(t, "lyon/lyon-key.pem") != 0o600 {
+		t.Errorf("%+v", got)
+	}
+	run.Want(t, command.ExitUsage, "lyon/lyon.csr exists already", "tls", "request", "lyon", "--dir", "lyon")
+	run.Want(t, command.ExitUsage, "the request is for", "tls", "sign", "lyon", "lyon/lyon.csr", "--dir", "pki")
+	run.Want(t, command.ExitUsage, "the request is for", "tls", "sign", "paris", "lyon/lyon.csr", "--dir", "pki")
+	run.Want(t, command.ExitUsage, "holds no certificate request", "tls", "sign", "paris", "pki/ca.pem", "--dir", "pki")
+	run.Want(t, command.ExitOK, "pki/lyon.pem", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
+	run.Want(t, command.ExitUsage, "pki/lyon.pem exists already", "tls", "sign", "lyon@east", "lyon/lyon.csr", "--dir", "pki")
+
+	check := func(code int, contains string, args ...string) commandtest.Ran {
+		t.Helper()
+		return run.Want(t, code, contains, append([]string{"tls", "check", "--authority", "pki/ca.pem"}, args...)...)
+	}
+	checked := check(command.ExitOK, "node lyon\nsite      east\n", "pki/lyon.pem", "--key", "lyon/lyon-key.pem")
+	if !strings.Contains(checked.Out, "hosts     lyon.example") || !strings.Contains(checked.Out, "issuer    CN=licet") {
+		t.Errorf("%+v", checked)
+	}
+	check(command.ExitOK, "site      any", "pki/bordeaux.pem")
+	check(command.ExitOK, `"role":"node","id":"lyon","site":"east"`, "pki/lyon.pem", "-o", "json")
+	check(command.ExitUsage, "bordeaux-key.pem", "pki/lyon.pem", "--key", "pki/bordeaux-key.pem")
+	check(command.ExitRefused, "certificate carries no licet role", "pki/ca.pem")
+	check(command.ExitUsage, "holds no certificate", "lyon/lyon.csr")
+	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--dir", "other")
+	refused := check(command.ExitRefused, "Nodes will refuse this certificate: other/paris.pem: certificate does not lead to the cluster's authority", "other/paris.pem")
+	if !strings.Contains(refused.Err, "next: ") {
+		t.Errorf("%+v", refused)
+	}
+
+	run.Want(t, command.ExitOK, "tls/client-desk.csr", "tls", "request", "--client", "desk", "--dir", "tls")
+	run.Want(t, command.ExitOK, "pki/client-desk.pem", "tls", "sign", "--client", "desk", "tls/client-desk.csr", "--dir", "pki")
+	check(command.ExitOK, "client desk", "pki/client-desk.pem", "--key", "tls/client-desk-key.pem")
+	run.Want(t, command.ExitOK, "pki/client-printer.pem", "tls", "client", "printer", "--dir", "pki")
+	check(command.ExitOK, "client printer", "pki/client-printer.pem")
+}

@@ -1,0 +1,68 @@
+package datadir
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/licet/licet/backup"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// BackupSummary is what is said of a backup.
+type BackupSummary struct {
+	File string `json:"file"`
+	signed.BackupHeader
+	Bytes  uint64      `json:"bytes"`
+	SHA256 string      `json:"sha256"`
+	Clock  time.Time   `json:"clock"`
+	Counts []fsm.Count `json:"counts"`
+	// Seal says by whose key it was found sealed: verified if the key was given, otherwise own.
+	Seal string `json:"seal"`
+	// PrivateKey reports that it holds the cluster's private signing key.
+	PrivateKey bool `json:"private_key,omitempty"`
+}
+
+// Describe says what a backup holds.
+func Describe(name string, b *backup.Backup) BackupSummary {
+	v := b.State.View()
+	return BackupSummary{File: name, BackupHeader: b.BackupHeader, Bytes: b.Bytes, SHA256: b.SHA256, Clock: v.Clock().Wall(), Counts: v.Counts(), Seal: "own", PrivateKey: b.SigningKey != nil}
+}
+
+// OpenBackup reads a backup whole, and verifies it if keys were named.
+func OpenBackup(s *command.Session, file *os.File) (*backup.Backup, error) {
+	b, err := backup.Read(file)
+	switch {
+	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, fsm.ErrSnapshotVersion):
+		return nil, command.Failf(command.ExitRefused, "Use another copy of the backup, or the version of licet that wrote it.", "%.200s: %v", file.Name(), err)
+	case err != nil:
+		return nil, s.Usagef("%v", command.PathError(err))
+	}
+	if !s.IsSet("public-key") {
+		return b, nil
+	}
+	keys, err := readPublicKeys(s, s.String("public-key"))
+	if err != nil {
+		return nil, err
+	}
+	if err := b.Verify(keys); err != nil {
+		return nil, command.Failf(command.ExitRefused, "Do not restore it unless you know where it comes from.", "%.200s: %v", file.Name(), err)
+	}
+	return b, nil
+}
+
+// readPublicKeys reads one key or several.
+func readPublicKeys(s *command.Session, name string) (keys []ed25519.PublicKey, err error) {
+	text, err := s.ReadPEM("--public-key", name)
+	if err != nil {
+		return nil, err
+	}
+	if keys, err = client.ParsePublicKeys(text); err != nil {
+		return nil, s.Usagef("--public-key: %s: %v", name, err)
+	}
+	return keys, nil
+}

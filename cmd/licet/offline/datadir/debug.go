@@ -1,0 +1,313 @@
+// Package datadir looks into backups and the data directories of nodes that have stopped, and recovers a cluster from one.
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
+)
+
+// Debug is `licet debug`.
+func Debug() *cli.Command {
+	return command.Group("debug", "look into files without a cluster, and change nothing",
+		command.Verb{
+			Name: "backup", Usage: "check a backup, and show what it has", Args: []string{"FILE"}, Run: debugBackup,
+			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Usage: "check that a key in `FILE` sealed the backup (`licet keys --out FILE`)"}},
+			About: "Exit code 3: the backup is damaged, from a newer version, or not sealed by one of the keys.",
+		}.Command(),
+		command.Verb{
+			Name: "data", Usage: "show what the data directory of a stopped node has", Args: []string{"DIRECTORY"}, Run: debugData,
+			Flags: []cli.Flag{&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"}},
+			About: "You see its identity, members, snapshots, state and last log entries. The command changes nothing, and refuses a\n" +
+				"directory that a node uses. The last entries may not have been committed.",
+		}.Command(),
+	)
+}
+
+func debugBackup(s *command.Session) error {
+	file, err := os.Open(s.Args[0])
+	if err != nil {
+		return s.Usagef("FILE: %v", command.PathError(err))
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	b, err := OpenBackup(s, file)
+	if err != nil {
+		return err
+	}
+	summary := Describe(s.Args[0], b)
+	if s.IsSet("public-key") {
+		summary.Seal = "verified"
+	}
+	return s.PrintOwn(summary, func(p *command.Page) {
+		p.Fields("cluster", b.Cluster, "written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version), "at", noun.When(b.Created),
+			"index", noun.Number(b.Index), "term", noun.Number(b.Term), "state's clock", noun.When(summary.Clock), "digest", b.Digest, "sha256", b.SHA256,
+			"seal", map[string]string{"own": "fits; name --public-key to see whose it is", "verified": "by one of the keys named"}[summary.Seal])
+		showCounts(p, summary.Counts)
+	})
+}
+
+func showCounts(p *command.Page, counts []fsm.Count) {
+	p.Line("")
+	var rows [][]string
+	for _, c := range counts {
+		rows = append(rows, []string{c.Name, noun.Number(uint64(c.N))}) //nolint:gosec // G115: a count or a length is not negative
+	}
+	p.Table([]string{"HOLDS", "NUMBER"}, rows)
+}
+
+// dataSummary is what is said of a data directory.
+type dataSummary struct {
+	Directory string            `json:"directory"`
+	Node      string            `json:"node"`
+	Cluster   string            `json:"cluster,omitempty"`
+	Left      bool              `json:"left,omitempty"`
+	Term      uint64            `json:"term"`
+	VotedTerm uint64            `json:"voted_term,omitempty"`
+	VotedFor  string            `json:"voted_for,omitempty"`
+	First     uint64            `json:"first_index"`
+	Last      uint64            `json:"last_index"`
+	Index     uint64            `json:"index"`
+	Digest    string            `json:"digest"`
+	Clock     time.Time         `json:"clock"`
+	Members   []memberSummary   `json:"members"`
+	Snapshots []snapshotSummary `json:"snapshots"`
+	Counts    []fsm.Count       `json:"counts"`
+	Tokens    []tokenSummary    `json:"tokens,omitempty"`
+	Entries   []entrySummary    `json:"entries"`
+}
+
+type memberSummary struct {
+	ID      string `json:"id"`
+	Address string `json:"address"`
+	Role    string `json:"role"`
+}
+
+type snapshotSummary struct {
+	ID    string `json:"id"`
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term"`
+	Bytes int64  `json:"bytes"`
+	Fault string `json:"fault,omitempty"`
+}
+
+type entrySummary struct {
+	Index    uint64           `json:"index"`
+	Term     uint64           `json:"term"`
+	Type     string           `json:"type"`
+	Time     *time.Time       `json:"time,omitempty"`
+	Commands []commandSummary `json:"commands,omitempty"`
+}
+
+type commandSummary struct {
+	Kind      string `json:"kind"`
+	Actor     string `json:"actor,omitempty"`
+	RequestID string `json:"request_id,omitempty"`
+}
+
+func debugData(s *command.Session) error {
+	last := uint64(10)
+	if s.IsSet("last") {
+		var err error
+		if last, err = noun.Whole(s.String("last"), 0, 1000); err != nil {
+			return s.Usagef("--last: %v", err)
+		}
+	}
+	i, err := cluster.Inspect(s.Args[0], int(last))
+	if err != nil {
+		return badData(err, "If the node can't use it either, wipe it, start the node and run `licet cluster replace` with its id.")
+	}
+	d := summarise(s.Args[0], i)
+	return s.PrintOwn(d, func(p *command.Page) { showData(p, d) })
+}
+
+// badData is why a data directory can't be looked into; next is for one that is damaged.
+func badData(err error, next string) error {
+	switch {
+	case errors.Is(err, cluster.ErrInUse):
+		return command.Failf(command.ExitRefused, "Stop the node, or ask it while it runs: `licet status`.", "%v", err)
+	case errors.Is(err, cluster.ErrNoData):
+		return command.Failf(command.ExitUsage, "Name the directory that node.data_dir names.", "%.400s", err.Error())
+	}
+	return command.Failf(command.ExitInternal, next, "%v", err)
+}
+
+func summarise(dir string, i *cluster.Inspection) dataSummary {
+	d := dataSummary{
+		Directory: dir, Node: i.Node, Cluster: i.Cluster, Left: i.Left, Term: i.Term, VotedTerm: i.VotedTerm, VotedFor: i.VotedFor,
+		First: i.FirstIndex, Last: i.LastIndex, Index: i.View.Index(), Digest: i.View.Digest().String(), Clock: i.View.Clock().Wall(), Counts: i.View.Counts(), Tokens: tokensOf(i.View),
+	}
+	for _, m := range i.Members {
+		d.Members = append(d.Members, memberSummary{ID: m.ID, Address: m.Address, Role: memberRoleOf(m.Voter)})
+	}
+	for _, f := range i.Snapshots {
+		d.Snapshots = append(d.Snapshots, snapshotSummary{ID: f.ID, Index: f.Index, Term: f.Term, Bytes: f.Bytes, Fault: f.Fault})
+	}
+	for _, e := range i.Entries {
+		x := entrySummary{Index: e.Index, Term: e.Term, Type: e.Type}
+		if !e.Stamp.IsZero() {
+			x.Time = &e.Stamp
+		}
+		for _, c := range e.Commands {
+			x.Commands = append(x.Commands, commandSummary(c))
+		}
+		d.Entries = append(d.Entries, x)
+	}
+	return d
+}
+
+func memberRoleOf(voter bool) string {
+	if voter {
+		return "voter"
+	}
+	return "non-voter"
+}
+
+func showData(p *command.Page, d dataSummary) {
+	left := ""
+	if d.Left {
+		left = "the node left its cluster"
+	}
+	voted := ""
+	if d.VotedFor != "" {
+		voted = fmt.Sprintf("in term %d for %s", d.VotedTerm, d.VotedFor)
+	}
+	p.Fields("node", d.Node, "cluster", d.Cluster, "left", left, "term", noun.Number(d.Term), "voted", voted,
+		"log", fmt.Sprintf("entries %d to %d", d.First, d.Last), "state", fmt.Sprintf("at index %d", d.Index), "digest", d.Digest, "state's clock", noun.When(d.Clock))
+	var rows [][]string
+	for _, m := range d.Members {
+		rows = append(rows, []string{m.ID, m.Role, m.Address})
+	}
+	p.Line("")
+	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
+	rows = nil
+	for _, f := range d.Snapshots {
+		state := "whole"
+		if f.Fault != "" {
+			state = f.Fault
+		}
+		rows = append(rows, []string{f.ID, noun.Number(f.Index), command.Mebibytes(f.Bytes), state})
+	}
+	p.Line("")
+	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
+	showCounts(p, d.Counts)
+	showTokens(p, d.Tokens)
+	rows = nil
+	for _, e := range d.Entries {
+		at := ""
+		if e.Time != nil {
+			at = noun.When(*e.Time)
+		}
+		rows = append(rows, []string{noun.Number(e.Index), noun.Number(e.Term), at, entryText(e)})
+	}
+	p.Line("")
+	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
+}
+
+// entryText says what an entry is, of many commands the first ones.
+func entryText(e entrySummary) string {
+	if len(e.Commands) == 0 {
+		return e.Type
+	}
+	const shown = 3
+	var list []string
+	for _, c := range e.Commands[:min(shown, len(e.Commands))] {
+		text := c.Kind
+		if c.Actor != "" {
+			text += " by " + c.Actor + " (" + c.RequestID + ")"
+		}
+		list = append(list, text)
+	}
+	if n := len(e.Commands) - shown; n > 0 {
+		list = append(list, fmt.Sprintf("and %d more", n))
+	}
+	return strings.Join(list, ", ")
+}
+
+// Recover is `licet cluster recover`.
+func Recover() *cli.Command {
+	return command.Verb{
+		Name: "recover", Usage: "rebuild the cluster from one stopped node, if most nodes are lost for good", Run: clusterRecover,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration", Required: true},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "recover the cluster; without this flag, the command only shows what the node has and what may be lost"},
+		},
+		About: "Choose the node with the highest term, and among equals with the highest index. Writes that only the lost nodes had\n" +
+			"are lost, even confirmed ones.\n" +
+			"Without --accept-loss, the command changes nothing and ends with exit code 3. Keep the other nodes stopped. Afterwards\n" +
+			"empty the data directory of each, start it and run `licet cluster replace` with its id.",
+	}.Command()
+}
+
+func clusterRecover(s *command.Session) error {
+	c, err := server.LoadConfig(s, s.String("config"))
+	if err != nil {
+		return err
+	}
+	i, err := cluster.Inspect(c.Node.DataDir, 0)
+	if err != nil {
+		return badData(err, "Choose another node to recover from, or restore a backup into a new cluster.")
+	}
+	d := summarise(c.Node.DataDir, i)
+	if !s.Bool("accept-loss") {
+		if err := s.PrintOwn(d, func(p *command.Page) { showLoss(p, d) }); err != nil {
+			return err
+		}
+		return command.Failf(command.ExitRefused, "Compare with `licet debug data` on the other nodes that can still be read; then run it again with --accept-loss on the best one.", "nothing was changed")
+	}
+	if err := becomeOwner(c.Node.DataDir); err != nil {
+		return command.Failf(command.ExitInternal, "Run it as the user to whom the node's data belong.", "%v", err)
+	}
+	dropped, err := cluster.Recover(recoverOptions(c, hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: s.Err})))
+	if err != nil {
+		return command.Failf(command.ExitInternal, "Remove the cause, and run the command again.", "the node could not be recovered: %v", err)
+	}
+	return s.PrintOwn(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
+		p.Line("Node %s is now the only member of cluster %s. Start it.", d.Node, d.Cluster)
+		for _, id := range dropped {
+			p.Line("Node %s was left behind: wipe its data directory before it starts again, then run `licet cluster replace %s`.", id, id)
+		}
+	})
+}
+
+func recoverOptions(c config.Config, log hclog.Logger) cluster.Options {
+	return cluster.Options{
+		ID: c.Node.ID, DataDir: c.Node.DataDir, Advertise: c.Node.Advertise.String(), MaxClockSkew: c.Limits.MaxClockSkew,
+		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes), Log: log,
+	}
+}
+
+func showLoss(p *command.Page, d dataSummary) {
+	var others []string
+	for _, m := range d.Members {
+		if m.ID != d.Node {
+			others = append(others, m.ID)
+		}
+	}
+	p.Fields("node", d.Node, "cluster", d.Cluster, "term", noun.Number(d.Term), "log up to", noun.Number(d.Last), "state", fmt.Sprintf("index %d at %s", d.Index, noun.When(d.Clock)))
+	p.Line("")
+	p.Line("If this node is recovered:")
+	p.Line("- Writes that only %s had are lost, also those that were acknowledged: this node has nothing after index %d, %s.", orNobody(others), d.Last, noun.When(d.Clock))
+	p.Line("- If its directory is a copy, the original must never start again.")
+	p.Line("- Its last entries are taken as decided, also if no majority had them.")
+	p.Line("- Seats that the others gave out after that are free here, and may be out twice until their leases and borrows end.")
+	p.Line("- %s must not start again before their data directories are wiped; `licet cluster replace` brings each back.", orNobody(others))
+}
+
+func orNobody(ids []string) string {
+	if len(ids) == 0 {
+		return "no other member"
+	}
+	return strings.Join(ids, " and ")
+}

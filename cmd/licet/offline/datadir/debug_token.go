@@ -1,0 +1,52 @@
+package datadir
+
+import (
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
+)
+
+// tokenSummary is a token as a state has it, without its hash.
+type tokenSummary struct {
+	ID      uint64    `json:"id"`
+	Name    string    `json:"name"`
+	Role    fsm.Role  `json:"role"`
+	Scope   string    `json:"scope,omitempty"`
+	Created time.Time `json:"created"`
+	// Expires is absent if it does not.
+	Expires *time.Time `json:"expires,omitempty"`
+}
+
+// shownTokens are how many tokens of a state are shown.
+const shownTokens = 100
+
+func tokensOf(v *fsm.View) []tokenSummary {
+	var list []tokenSummary
+	for _, x := range v.Tokens(0, shownTokens) {
+		t := tokenSummary{
+			ID: x.ID, Name: x.Name, Role: x.Role, Scope: noun.Scope(apiv1.Token{Site: x.Scope.Site, Instance: x.Scope.Instance, Pools: x.Scope.Pools, User: x.Scope.User}),
+			Created: time.UnixMilli(x.CreatedMs).UTC(),
+		}
+		if x.ExpiryMs != 0 {
+			at := time.UnixMilli(x.ExpiryMs).UTC()
+			t.Expires = &at
+		}
+		list = append(list, t)
+	}
+	return list
+}
+
+func showTokens(p *command.Page, list []tokenSummary) {
+	if len(list) == 0 {
+		return
+	}
+	var rows [][]string
+	for _, x := range list {
+		rows = append(rows, []string{noun.Number(x.ID), x.Name, string(x.Role), x.Scope, noun.When(x.Created), noun.WhenOr(x.Expires, "never")})
+	}
+	p.Line("")
+	p.Table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "CREATED", "EXPIRES"}, rows)
+}

@@ -1,0 +1,25 @@
+package datadir
+
+import (
+	"os"
+	"syscall"
+)
+
+// becomeOwner has root go on as the user to whom a data directory belongs: the node's service could not read what root writes there.
+func becomeOwner(dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	is, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || os.Geteuid() != 0 || is.Uid == 0 {
+		return nil
+	}
+	if err := syscall.Setgroups(nil); err != nil {
+		return err
+	}
+	if err := syscall.Setgid(int(is.Gid)); err != nil {
+		return err
+	}
+	return syscall.Setuid(int(is.Uid))
+}

@@ -1,0 +1,150 @@
+// Package flexnet turns an options file of FlexNet into the file of a pool.
+package flexnet
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/seats"
+	"github.com/licet/licet/cmd/licet/yamlfile"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Import is `licet import`.
+func Import() *cli.Command {
+	return command.Group("import", "settings of other license servers",
+		command.Verb{
+			Name: "flexnet-options", Usage: "turn a FlexNet options file into a pool file", Args: []string{"FILE"}, Run: importFlexnet,
+			Flags: []cli.Flag{
+				&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
+				&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
+				&cli.StringFlag{Name: "size", Usage: "`N` seats at a time, as in your FlexNet license file"},
+				&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT` that the options file does not name; repeat the flag, or separate products with commas"},
+				&cli.StringFlag{Name: "domain", Usage: "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"},
+			},
+			About: "The command prints a file for `licet pool create`, and changes nothing in the cluster. Comments name the lines of the\n" +
+				"options file. FILE - reads standard input.\n" +
+				"Exit code 10: licet has no equivalent for some lines. Standard error lists them with the reason.",
+		}.Command(),
+	)
+}
+
+func importFlexnet(s *command.Session) error {
+	base := new(apiv1.PoolDefinition)
+	if err := seats.FlagPool(s, base); err != nil {
+		return err
+	}
+	if base.Name == "" || base.Contract == "" || base.Size == 0 {
+		return s.Usagef("some of --name, --contract and --size are missing")
+	}
+	for name, x := range base.Products {
+		if x.Cap != 0 {
+			return s.Usagef("--product: %s=%d: a cap is the options file's to say", name, x.Cap)
+		}
+	}
+	if s.IsSet("domain") && signed.CheckEmail("--domain", "joe@"+s.String("domain")) != nil {
+		return s.Usagef("--domain: %.80q is not a domain, such as acme.example", s.String("domain"))
+	}
+	text, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	if err != nil {
+		return err
+	}
+	f := readFlexnet(flexnetText(text), s.String("domain"), base)
+	if f.nameless != "" {
+		return s.Usagef("the file has login names such as %.60q, but licet needs e-mail addresses; --domain DOMAIN adds what is missing", f.nameless)
+	}
+	pool, err := f.pool(filepath.Base(s.Args[0]), base)
+	if err != nil {
+		return command.Failf(command.ExitRefused, "", "%s\n%v", s.Args[0], errors.Join(err, f.leftOut()))
+	}
+	if err := s.Write(pool); err != nil {
+		return err
+	}
+	noteFlexnet(s, f)
+	if len(f.faults) == 0 {
+		return nil
+	}
+	return command.Failf(command.ExitNotAll, "Check each line before you create the pool; docs/migration.md says what licet offers instead.", "%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], f.leftOut())
+}
+
+// noteFlexnet says what went without a loss.
+func noteFlexnet(s *command.Session, f *flexnet) {
+	if len(f.needless) > 0 {
+		s.Note("licet does not need these settings of the FlexNet server: %s", strings.Join(f.needless, ", "))
+	}
+	if f.windows != "" {
+		s.Note("the pool leaves Windows domains out of names: %s", f.windows)
+	}
+}
+
+// leftOut has all that was not translated, by line.
+func (f *flexnet) leftOut() error {
+	slices.SortStableFunc(f.faults, func(a, b fileFault) int { return a.line - b.line })
+	var errs []error
+	for _, fault := range f.faults {
+		errs = append(errs, fmt.Errorf("line %d: %s", fault.line, fault.text))
+	}
+	return errors.Join(errs...)
+}
+
+// pool is the pool's file, which reads as what is meant.
+func (f *flexnet) pool(name string, base *apiv1.PoolDefinition) ([]byte, error) {
+	meant := f.definition(base)
+	switch {
+	case len(f.features) == 0:
+		return nil, errors.New("the file names no feature; list the products of the pool with --product")
+	case len(meant.Products) == 0:
+		return nil, errors.New("nobody could use any product of this pool")
+	}
+	if err := checkLengths(meant); err != nil {
+		return nil, err
+	}
+	text := f.write(name, meant)
+	read, err := seats.PoolFile.Read("the pool's file", text)
+	if err != nil || len(text) > yamlfile.MaxBytes {
+		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
+	}
+	if !reflect.DeepEqual(read, meant) {
+		return nil, errors.New("licet wrote a pool file that it does not understand itself; please report this error")
+	}
+	return text, nil
+}
+
+// maxPoolList is how many entries a restriction or reservation may list.
+const maxPoolList = 1000
+
+// checkLengths refuses a pool that a cluster would refuse for its length.
+func checkLengths(d *apiv1.PoolDefinition) error {
+	if len(d.Products) > fsm.MaxPoolProducts {
+		return fmt.Errorf("the file has %d products, and a pool has %d at most; split the options file", len(d.Products), fsm.MaxPoolProducts)
+	}
+	errs := []error{checkLength("all products", d.Restriction, nil)}
+	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
+		errs = append(errs, checkLength(name, d.Products[name].Restriction, d.Products[name].Reservations))
+	}
+	return errors.Join(errs...)
+}
+
+func checkLength(what string, r *apiv1.Restriction, reservations []apiv1.Reservation) error {
+	longest := 0
+	if r != nil {
+		longest = max(len(r.IncludeEmails), len(r.ExcludeEmails))
+	}
+	for _, x := range reservations {
+		longest = max(longest, len(x.Users))
+	}
+	if longest > maxPoolList {
+		return fmt.Errorf("%s: the list has %d users, and licet allows %d; write the pool file yourself, and use domains instead of users", what, longest, maxPoolList)
+	}
+	return nil
+}

@@ -1,0 +1,219 @@
+package flexnet
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+const (
+	migrationPage = "../../../../docs/migration.md"
+	flexnetPart   = "\n## Turn a FlexNet options file into a pool\n"
+)
+
+// The example of docs/migration.md comes to what the page says. -update writes the page's answers anew.
+func TestMigrationPage(t *testing.T) {
+	text, err := os.ReadFile(migrationPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, example, _ := strings.Cut(string(text), flexnetPart)
+	fences := regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatchIndex(example, -1)
+	if len(fences) < 4 {
+		t.Fatalf("%d fences", len(fences))
+	}
+	fence := func(n int) string { return example[fences[n][4]:fences[n][5]] }
+	file := filepath.Join(t.TempDir(), "caddy.opt")
+	if err := os.WriteFile(file, []byte(fence(0)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	line, _, _ := strings.Cut(strings.TrimPrefix(fence(1), "licet "), " >")
+	got := run(t, nil, strings.Fields(strings.Replace(line, "caddy.opt", file, 1))...)
+	errs := strings.ReplaceAll(got.Err, file, "caddy.opt")
+	if *update {
+		example = example[:fences[2][4]] + got.Out + example[fences[2][5]:fences[3][4]] + errs + example[fences[3][5]:]
+		if err := os.WriteFile(migrationPage, []byte(before+flexnetPart+example), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	if got.Code != command.ExitNotAll || got.Out != fence(2) || errs != fence(3) {
+		t.Errorf("exit code %d\n%s%s", got.Code, got.Out, errs)
+	}
+}
+
+// imported is what lines come to: the pool's file without comments and head, and what could not be had.
+func imported(t *testing.T, text string) (pool, errs string, code int) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "a.opt")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--domain", "x.example")
+	pool = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(got.Out, "")
+	return strings.TrimPrefix(pool, "name: p\ncontract: c\nsize: 10\n"), got.Err, got.Code
+}
+
+func manyUsers(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint("u", i))
+	}
+	return names
+}
+
+func TestFlexnetOptions(t *testing.T) {
+	for name, tt := range map[string]struct {
+		text, want, errs string
+		code             int
+	}{
+		"words":                          {"\ufeff  include\tf1  user \"Joe\"\r\n#x \\\nINCLUDE f1 \\\n USER \\\n ann@a.example", "products:\n  f1:\n    restriction:\n      include_emails: [joe@x.example, ann@a.example]\n", "", command.ExitOK},
+		"all features":                   {"EXCLUDEALL USER joe\nLINGER f1 60\nLINGER f2 60", "linger: 60\nrestriction:\n  exclude_emails: [joe@x.example]\nproducts:\n  f1: {}\n  f2: {}\n", "", command.ExitOK},
+		"excluded goes first":            {"INCLUDE f1 USER a\nINCLUDE f1 USER b\nEXCLUDE f1 USER A", "products:\n  f1:\n    restriction:\n      include_emails: [b@x.example]\n      exclude_emails: [a@x.example]\n", "line 3: FlexNet has two users a and A, but licet treats them as one", command.ExitNotAll},
+		"case does not matter":           {"GROUPCASEINSENSITIVE ON\nGROUP g Joe\nINCLUDE f1 GROUP g\nMAX 2 f1 USER joe", "products:\n  f1:\n    cap: 2\n    restriction:\n      include_emails: [joe@x.example]\n", "", command.ExitOK},
+		"a limit for some":               {"INCLUDE f1 USER a\nINCLUDE f1 USER b\nMAX 2 f1 USER a", "products:\n  f1:\n    restriction:\n      include_emails: [a@x.example, b@x.example]\n", "line 3: this limit is for a only, but a cap counts for everybody", command.ExitNotAll},
+		"a limit for each":               {"MAX 2 f1 USER ALL_USERS", "products:\n  f1: {}\n", "line 1: ALL_USERS: licet cannot limit the seats of each user or group", command.ExitNotAll},
+		"a limit of none":                {"MAX 0 f1 USER a", "products:\n  f1:\n    restriction:\n      exclude_emails: [a@x.example]\n", "", command.ExitOK},
+		"a limit below what is reserved": {"INCLUDE f1 USER a\nRESERVE 3 f1 USER a\nMAX 2 f1 USER a", "products:\n  f1:\n    restriction:\n      include_emails: [a@x.example]\n    reservations:\n      - {name: a, seats: 3, users: [a@x.example]}\n", "line 3: reservations need 3 seats, more than this limit of 2", command.ExitNotAll},
+		"reserved beyond the size":       {"RESERVE 8 f1 USER a\nRESERVE 3 f2 USER a", "products:\n  f1:\n    reservations:\n      - {name: a, seats: 8, users: [a@x.example]}\n  f2: {}\n", "line 2: the pool has 2 seats left to reserve", command.ExitNotAll},
+		"reserved twice":                 {"GROUP g a b\nRESERVE 1 f1 GROUP g\nRESERVE 1 f1 USER b\nRESERVE 1 f1 GROUP g", "products:\n  f1:\n    reservations:\n      - {name: g, seats: 1, users: [a@x.example, b@x.example]}\n      - {name: b, seats: 1, users: [b@x.example]}\n", "line 3: b@x.example already belongs to the reservation g", command.ExitNotAll},
+		// Without its restriction f1 would be open to all.
+		"hosts alone":                {"INCLUDE f1 HOST h\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitNotAll},
+		"all are excluded":           {"INCLUDE f1 USER a\nEXCLUDE f1 USER a\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitNotAll},
+		"nobody":                     {"INCLUDEALL HOST h\nLINGER f1 5", "", "nobody could use any product of this pool\n       line 1: licet restricts users, and has no restriction by HOST", command.ExitRefused},
+		"nothing":                    {"# nothing", "", "the file names no feature; list the products of the pool with --product", command.ExitRefused},
+		"too many users":             {"GROUP g " + strings.Join(manyUsers(50_000), " ") + "\nINCLUDE f1 GROUP g", "", "f1: the list has 50000 users, and licet allows 1000", command.ExitRefused},
+		"borrowing":                  {"MAX_BORROW_HOURS f1 30\nBORROW_LOWWATER f1 2", "products:\n  f1:\n    max_checkout_days: 1\n    low_water: 2\n", "line 1: licet counts whole days, up to 3650; the pool turns 30 hours into 1", command.ExitNotAll},
+		"no borrowing":               {"BORROW_LOWWATER f1 2", "products:\n  f1:\n    low_water: 2\n", "line 1: users cannot borrow f1 until", command.ExitNotAll},
+		"idle people":                {"TIMEOUT f1 900\nTIMEOUTALL 900", "products:\n  f1: {}\n", "line 1: TIMEOUT: licet does not take seats from idle users; the application can return them\n       line 2: TIMEOUTALL: ", command.ExitNotAll},
+		"said anew":                  {"LINGER f1 5\nLINGER f1 7", "linger: 7\nproducts:\n  f1: {}\n", "line 1: line 2 sets the same option again", command.ExitNotAll},
+		"not understood":             {"LINGER f1 0\nRESERVE 1 f1 USER\nFROB x\nMAX x f1 USER a\nEXCLUDE f1 GROUP g\nEXCLUDE f1 COLOUR red", "products:\n  f1: {}\n", "line 2: the line has 4 words, and this option needs 5: RESERVE NUMBER FEATURE TYPE NAME\n       line 3: FlexNet options files have no keyword \"FROB\"", command.ExitNotAll},
+		"not understood, and closed": {"LINGER f1 0\nLINGER f2 0\nINCLUDE f1 USER John Smith", "products:\n  f2: {}\n", "line 3: the line has 5 words, and this option needs 4: INCLUDE FEATURE TYPE NAME", command.ExitNotAll},
+		"all closed":                 {"LINGER f1 0\nINCLUDEALL ann", "", "nobody could use any product of this pool", command.ExitRefused},
+		"the server's":               {"DEBUGLOG x\nLINGER f1 0", "products:\n  f1: {}\n", "note: licet does not need these settings of the FlexNet server: DEBUGLOG (line 1)", command.ExitOK},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if pool, errs, code := imported(t, tt.text); pool != tt.want || code != tt.code || !strings.Contains(errs, tt.errs) || tt.errs == "" && errs != "" {
+				t.Errorf("exit code %d, want %d\n%s%s", code, tt.code, pool, errs)
+			}
+		})
+	}
+}
+
+// Options files as people and their programs write them.
+func TestFlexnetOptionsAsTheyAre(t *testing.T) {
+	only := func(feature string, users ...string) string {
+		return "  " + feature + ":\n    restriction:\n      include_emails: [" + strings.Join(users, "@x.example, ") + "@x.example]\n"
+	}
+	for name, tt := range map[string]struct {
+		text, want string
+		// errs are lines of what has no equivalent; none: all has one.
+		errs []string
+	}{
+		"INCLUDEALL beside INCLUDE": {
+			"INCLUDEALL USER ann\nINCLUDE cad USER bob\nLINGER view 0", "products:\n" + only("cad", "ann", "bob") + only("view", "ann"), nil,
+		},
+		"EXCLUDEALL beside INCLUDE": {
+			"EXCLUDEALL USER ann\nINCLUDE cad USER ann\nINCLUDE view USER ann\nINCLUDE view USER bob", "restriction:\n  exclude_emails: [ann@x.example]\nproducts:\n" + only("view", "bob"),
+			[]string{"line 2: cad is left out"},
+		},
+		"INCLUDEALL of a host beside INCLUDE": {
+			"INCLUDEALL HOST h\nINCLUDE cad USER bob\nLINGER view 0", "products:\n" + only("cad", "bob"), []string{"line 1: licet restricts users, and has no restriction by HOST", "line 1: view is left out"},
+		},
+		"INTERNET, HOST_GROUP": {
+			"HOST_GROUP lab pc1 pc2\nEXCLUDE cad INTERNET 10.1.*.*\nRESERVE 2 cad HOST_GROUP lab", "products:\n  cad: {}\n",
+			[]string{"line 2: licet restricts users, and has no restriction by INTERNET", "line 3: licet restricts users, and has no restriction by HOST_GROUP"},
+		},
+		"Windows domains":       {"GROUP g ACME\\ann bob\nINCLUDE cad GROUP g\nRESERVE 1 cad USER acme\\Ann", "", []string{"line 3: FlexNet has two users ACME\\ann and acme\\Ann"}},
+		"two Windows domains":   {"INCLUDE cad USER LYON\\ann\nINCLUDE cad USER PARIS\\ann", "products:\n" + only("cad", "ann"), []string{`line 2: FlexNet has two users LYON\ann and PARIS\ann, but licet treats them as one`}},
+		"comments":              {"GROUP g ann bob # the \"team\" in Lyon\nINCLUDE cad GROUP g #all of them", "products:\n" + only("cad", "ann", "bob"), nil},
+		"comments in a group":   {"GROUP g ann \\ # first\n  # bob \\\n cid \\\n#dan\nINCLUDE cad GROUP g", "products:\n" + only("cad", "ann", "cid"), nil},
+		"a backslash too many":  {"GROUP g ann \\\n max \\\n max bob \\\nINCLUDE cad GROUP g", "products:\n" + only("cad", "ann", "max", "bob"), []string{"line 3: the line ends with a backslash"}},
+		"a group over lines":    {"USER_GROUP g ann\ngroup g bob\r\n\tGroup\tg\tcid\ninclude cad group g", "products:\n" + only("cad", "ann", "bob", "cid"), nil},
+		"a group's capitals":    {"GROUP Team ann\nINCLUDE cad GROUP team", "products:\n" + only("cad", "ann"), []string{"line 2: the file has no GROUP team; licet uses Team, which differs only in capitals"}},
+		"Word's quotes":         {"INCLUDE “cad” USER „ann“\nINCLUDE 'cad' USER ‘bob’\nINCLUDE cad USER “cid", "products:\n" + only("cad", "ann", "bob", "cid"), nil},
+		"Word's spaces":         {"INCLUDE\u00a0cad USER\u00a0ann–marie\u200b", "products:\n" + only("cad", "ann-marie"), nil},
+		"lines of an old Mac":   {"INCLUDE cad USER ann\rINCLUDE cad USER bob\r", "products:\n" + only("cad", "ann", "bob"), nil},
+		"UTF-16":                {"\xff\xfeT\x00I\x00M\x00E\x00O\x00U\x00T\x00 \x00f\x00 \x009\x00", "products:\n  f: {}\n", []string{"line 1: TIMEOUT"}},
+		"Latin letters":         {"INCLUDE cad USER ren\xe9", "products:\n" + only("cad", "rené"), nil},
+		"a slash":               {"INCLUDE PRO/II USER ann", "products:\n" + only("PRO_II", "ann"), []string{`line 1: "PRO/II" contains characters that a product name cannot have; the pool calls it PRO_II`}},
+		"a slash, and its like": {"INCLUDE a/b USER ann\nINCLUDE a_b USER bob", "products:\n" + only("a-b", "ann") + only("a_b", "bob"), []string{`line 1: "a/b" contains characters that a product name cannot have`}},
+		"a feature's capitals":  {"INCLUDE cad USER ann\nINCLUDE CAD USER bob", "products:\n" + only("cad", "ann", "bob"), []string{"line 2: CAD and cad differ only in capitals"}},
+		"a version":             {"INCLUDE cad:VERSION=2.0 USER ann\nINCLUDE \"cad version=2.0\" USER bob\nLINGER cad 0", "products:\n" + only("cad", "ann", "bob"), []string{"line 1: cad: FlexNet applies this option to some licenses only (VERSION=2.0)"}},
+		"a notice":              {"INCLUDE cad:NOTICE=\"ACME of Lyon\" USER ann", "products:\n" + only("cad", "ann"), []string{"line 1: cad: FlexNet applies this option to some licenses only (NOTICE=ACME of Lyon)"}},
+		// Whoever may have the old one is not to have the new one.
+		"two versions": {
+			"INCLUDE cad:VERSION=1.0 USER ann\nINCLUDE cad:VERSION=2.0 USER bob\nINCLUDE view USER ann", "products:\n" + only("view", "ann"),
+			[]string{"line 1: cad: the option is for some licenses only (VERSION=1.0)", "line 1: cad is left out", "line 2: cad: the option is for some licenses only (VERSION=2.0)"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pool, errs, code := imported(t, tt.text)
+			if tt.want != "" && pool != tt.want || (code == command.ExitOK) != (len(tt.errs) == 0) || strings.Count(errs, "line ") < len(tt.errs) {
+				t.Errorf("exit code %d\n%s%s", code, pool, errs)
+			}
+			for _, want := range tt.errs {
+				if !strings.Contains(errs, want) {
+					t.Errorf("%q is not in\n%s", want, errs)
+				}
+			}
+		})
+	}
+}
+
+// What the caller names is what the contract has.
+func TestFlexnetProductsThatAreNamed(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "a.opt")
+	if err := os.WriteFile(file, []byte("LINGER pro/ii 5\nLINGER CAD 5"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "PRO-II,cad,view")
+	if !strings.HasSuffix(got.Out, "products:\n  PRO-II: {}\n  cad: {}\n  view: {}\n") || got.Code != command.ExitNotAll {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestFlexnetCalls(t *testing.T) {
+	for args, want := range map[string]string{
+		"--name p --contract c":                            "--name, --contract and --size are missing",
+		"--name p --contract c --size 1":                   `the file has login names such as "joe"`,
+		"--name p --contract c --size 1 --domain @x":       "is not a domain",
+		"--name p --contract c --size 1 --product a+b":     `"a+b" is no name`,
+		"--name p --contract c --size 1 --domain x.y none": "one argument too many",
+	} {
+		file := filepath.Join(t.TempDir(), "a.opt")
+		if err := os.WriteFile(file, []byte("EXCLUDE f1 USER joe"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := run(t, nil, append([]string{"import", "flexnet-options", file}, strings.Fields(args)...)...); got.Code != command.ExitUsage || !strings.Contains(got.Err, want) {
+			t.Errorf("%s: %+v", args, got)
+		}
+	}
+}
+
+// Whatever stands in a file, the pool's file reads as it is meant, and what is not in it is told.
+func FuzzFlexnetOptions(f *testing.F) {
+	f.Add("INCLUDE cad USER joe\nMAX 3 cad USER joe\nRESERVE 1 cad USER joe\nTIMEOUTALL 900\nLINGER cad 60")
+	f.Add("GROUP g a \\\n b\nEXCLUDE \"true VERSION=1\" GROUP g\nINCLUDEALL USER null@x\nMAX_BORROW_HOURS 0x1f 48\nBORROW_LOWWATER 1e3 2")
+	base := &apiv1.PoolDefinition{Name: "p", Contract: "c", Size: 10}
+	f.Fuzz(func(t *testing.T, text string) {
+		read := readFlexnet(flexnetText([]byte(text)), "x.example", base)
+		pool, err := read.pool("a.opt", base)
+		if err != nil && strings.Contains(err.Error(), "please report it") {
+			t.Fatalf("%v\n%s", err, read.write("a.opt", read.definition(base)))
+		}
+		if (pool == nil) == (err == nil) {
+			t.Fatal("neither a pool nor an error, or both")
+		}
+		for _, fault := range read.faults {
+			if fault.line == 0 || fault.text == "" {
+				t.Fatalf("%+v", fault)
+			}
+		}
+	})
+}

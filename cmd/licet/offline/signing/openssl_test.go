@@ -1,0 +1,39 @@
+//go:build openssl
+
+package signing
+
+import (
+	"os/exec"
+	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+// TestOpenSSLKeys: openssl opens keys that licet protects, licet those of openssl, and openssl signs for licet.
+func TestOpenSSLKeys(t *testing.T) {
+	t.Chdir(t.TempDir())
+	openssl := func(args ...string) {
+		t.Helper()
+		if out, err := exec.CommandContext(t.Context(), "openssl", args...).CombinedOutput(); err != nil {
+			t.Fatalf("openssl %q: %v, %s", args, err, out)
+		}
+	}
+	secret := []string{passwordVariable + "=correct horse"}
+	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
+	if got := run(t, secret, "vendor", "keygen", "--password", "--dir", "ours"); got.Code != command.ExitOK {
+		t.Fatalf("%+v", got)
+	}
+	openssl("pkey", "-in", "ours/vendor.key", "-passin", "pass:correct horse", "-pubout", "-out", "ours.pub")
+	openssl("genpkey", "-algorithm", "ed25519", "-aes-256-cbc", "-pass", "pass:correct horse", "-out", "theirs.key")
+	openssl("pkey", "-in", "theirs.key", "-passin", "pass:correct horse", "-pubout", "-out", "theirs.pub")
+	for public, args := range map[string][]string{
+		"ours.pub":   {"--key", "ours.pub", "--sign-with", "openssl pkeyutl -sign -rawin -in /dev/stdin -inkey ours/vendor.key -passin env:" + passwordVariable},
+		"theirs.pub": {"--key", "theirs.key"},
+	} {
+		if got := run(t, secret, append([]string{"vendor", "sign", "contract.yaml", "--out", "signed"}, args...)...); got.Code != command.ExitOK {
+			t.Errorf("%s: %+v", public, got)
+		}
+		run.Want(t, command.ExitOK, "genuine", "vendor", "verify", "signed", "--public-key", public)
+	}
+}

@@ -1,0 +1,216 @@
+// Package signing has the vendor's tools, which make keys and sign contracts, and the command that verifies signed documents.
+package signing
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/yamlfile"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Vendor is `licet vendor`.
+func Vendor() *cli.Command {
+	return command.Group("vendor", "a vendor's keys and contracts; needs no cluster",
+		command.Verb{
+			Name: "keygen", Usage: "create a key pair to sign contracts", Run: vendorKeygen,
+			Flags: []cli.Flag{
+				&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: here)"},
+				&cli.BoolFlag{Name: "password", Usage: "protect vendor.key with a password, which licet asks for, or takes from " + passwordVariable},
+			},
+			About: "Keep vendor.key secret. Name vendor.pub in the configuration of the nodes. The command overwrites no file.",
+		}.Command(),
+		command.Verb{
+			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: vendorSign,
+			Flags: signerFlags(&cli.StringFlag{Name: "out", Usage: "write the signed contract to `FILE`"}),
+			About: contractFileHelp + "\n\n" + signerHelp,
+		}.Command(),
+		command.Verb{
+			Name: "verify", Usage: "check a signed contract, and show it", Args: []string{"FILE"}, Run: vendorVerify,
+			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Aliases: []string{"key"}, Usage: "`FILE` with the vendor's public key"}},
+			About: "Exit code 3: the contract is not genuine.",
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list a directory's signed contracts by their end", Args: []string{"[DIRECTORY]"}, Run: vendorList,
+			About: "The command reads the files that end in .contract, here or in DIRECTORY, and does not check their signatures.",
+		}.Command(),
+		command.Verb{
+			Name: "renew", Usage: "renew many contracts", Args: []string{"LIST"}, Run: vendorRenew,
+			Flags: signerFlags(&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the contracts (default: here)"}),
+			About: "Each line of LIST has the id of a contract and its new expiry, such as acme-2026,2027-12-31. The directory has\n" +
+				"the contracts' texts in files that end in .yaml. licet changes revision and expiry there, and writes each signed\n" +
+				"contract beside its text, into a file that ends in .contract. If one can't be renewed, none is.\n" + signerHelp,
+		}.Command(),
+		endorseVerb().Command(),
+	)
+}
+
+func vendorKeygen(s *command.Session) error {
+	dir := s.String("dir")
+	secret, public := filepath.Join(dir, "vendor.key"), filepath.Join(dir, "vendor.pub")
+	if err := s.Absent(secret, public); err != nil {
+		return err
+	}
+	pub, key, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return err
+	}
+	secretText, err := signed.EncodePrivateKey(key)
+	if err != nil {
+		return err
+	}
+	if s.Bool("password") {
+		password, err := newPassword(s)
+		if err != nil {
+			return err
+		}
+		if secretText, err = lock(secretText, password); err != nil {
+			return err
+		}
+	}
+	publicText, err := signed.EncodePublicKey(pub)
+	if err != nil {
+		return err
+	}
+	if err := command.MakeDirectory(dir); err != nil {
+		return err
+	}
+	if err := create(secret, secretText, 0o600); err != nil {
+		return err
+	}
+	if err := create(public, publicText, 0o644); err != nil {
+		return errors.Join(err, os.Remove(secret))
+	}
+	made := struct {
+		ID      string `json:"id"`
+		Private string `json:"private_key_file"`
+		Public  string `json:"public_key_file"`
+	}{signed.KeyID(pub), secret, public}
+	return s.PrintOwn(made, func(p *command.Page) {
+		p.Fields("key id", made.ID, "private key", secret+" (keep it secret, and keep a copy)", "public key", public+" (for cluster.vendor_keys)")
+	})
+}
+
+// create writes a file that must not exist.
+func create(name string, text []byte, mode fs.FileMode) error {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return command.Failf(command.ExitInternal, "", "%v", command.PathError(err))
+	}
+	_, err = f.Write(text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(command.Failf(command.ExitInternal, "", "%v", command.PathError(err)), os.Remove(name))
+	}
+	return nil
+}
+
+func vendorSign(s *command.Session) error {
+	if s.String("key") == "" {
+		return s.Usagef("--key is missing")
+	}
+	text, err := s.ReadFile("CONTRACT.yaml", s.Args[0], yamlfile.MaxBytes)
+	if err != nil {
+		return err
+	}
+	contract, cluster, faults := parseContract(s.Args[0], text)
+	if faults != nil {
+		return &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(), Next: "Correct the contract; `licet help vendor sign` shows its form."}
+	}
+	key, err := signerOf(s)
+	if err != nil {
+		return err
+	}
+	document, err := signBound(contract, cluster, key)
+	if err != nil {
+		return s.Usagef("%v", err)
+	}
+	if s.IsSet("out") {
+		if err := mayReplace(s, s.String("out"), contract, document); err != nil {
+			return err
+		}
+		return s.Save(s.String("out"), []byte(document+"\n"), command.PublicMode)
+	}
+	return s.Write([]byte(document + "\n"))
+}
+
+func vendorVerify(s *command.Session) error {
+	if s.String("public-key") == "" {
+		return s.Usagef("--public-key is missing")
+	}
+	text, err := s.ReadPEM("--public-key", s.String("public-key"))
+	if err != nil {
+		return err
+	}
+	key, err := signed.ParsePublicKey(text)
+	if err != nil {
+		return s.Usagef("--public-key: %s: %v", s.String("public-key"), err)
+	}
+	text, err = s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	if err != nil {
+		return err
+	}
+	document, binding, err := s.ContractIn(string(text))
+	if err != nil {
+		return err
+	}
+	if document == "" {
+		return command.Failf(command.ExitRefused, "Ask the vendor to send the document again.", "%s is empty", s.Args[0])
+	}
+	c, id, err := signed.VerifyContract(document, []ed25519.PublicKey{key})
+	if err != nil {
+		return command.Failf(command.ExitRefused, "Ask the vendor for the document, and for the public key that fits it.", "%s is not genuine: %s", s.Args[0], signed.Explain(err.Error()))
+	}
+	cluster := "any"
+	if binding != "" {
+		b, _, err := signed.VerifyBinding(binding, []ed25519.PublicKey{key})
+		if err == nil && b.Contract != c.ID {
+			err = fmt.Errorf("it is for contract %s", b.Contract)
+		}
+		if err != nil {
+			return command.Failf(command.ExitRefused, "Ask the vendor to sign the contract again.", "%s: its binding to a cluster is not genuine: %v", s.Args[0], err)
+		}
+		cluster = "with key " + signed.KeyID(b.PublicKey())
+	}
+	return s.PrintOwn(c.Content(), func(p *command.Page) { showDocument(p, c, id, cluster) })
+}
+
+func showDocument(p *command.Page, c *signed.Contract, keyID, cluster string) {
+	p.Fields("contract", c.ID, "revision", noun.Number(c.Revision), "customer", c.Customer, "e-mail", c.Email,
+		"start", noun.When(c.Start), "expiry", noun.When(c.Expiry), "grace", strconv.Itoa(int(c.GraceDays))+" days", "ends", noun.When(c.Ends()), "trial", noun.Trial(c.TrialDays),
+		"vendor key", keyID, "cluster", cluster, "signature", "genuine")
+	if len(c.Users) > 0 {
+		var rows [][]string
+		for _, area := range slices.Sorted(maps.Keys(c.Users)) {
+			rows = append(rows, []string{area, noun.Number(c.Users[area])})
+		}
+		p.Line("")
+		p.Table([]string{"AREA", "MAX"}, rows)
+	}
+	if len(c.Products) > 0 {
+		var rows [][]string
+		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
+			x := c.Products[name]
+			rows = append(rows, []string{name, string(x.Model), noun.Number(x.Quantity), noun.Number(x.Overdraft)})
+		}
+		p.Line("")
+		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)
+	}
+	for _, x := range c.Extra {
+		p.Line("%s", noun.Extra(x.Product, x.Quantity, x.Start, x.Expiry))
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
+		p.Line("%s", noun.Updates(name, c.Updates[name]))
+	}
+}

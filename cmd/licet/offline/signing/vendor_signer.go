@@ -1,0 +1,99 @@
+package signing
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// signerFlags say with which key a command signs for a vendor.
+func signerFlags(more ...cli.Flag) []cli.Flag {
+	return append([]cli.Flag{
+		&cli.StringFlag{Name: "key", Usage: "`FILE` with the vendor's private key; with --sign-with, the public key"},
+		&cli.StringFlag{Name: "sign-with", Usage: "have `COMMAND` sign, for a key in a hardware token or a key service"},
+	}, more...)
+}
+
+// signerHelp explains signerFlags.
+const signerHelp = "If the key has a password, licet asks for it, or takes it from " + passwordVariable + ".\n" +
+	"COMMAND reads the text to sign from standard input, and prints the 64 bytes of its Ed25519 signature, plain or in base64."
+
+// signerOf is the vendor's key.
+func signerOf(s *command.Session) (crypto.Signer, error) {
+	name := s.String("key")
+	if name == "" {
+		return nil, s.Usagef("--key is missing")
+	}
+	text, err := s.ReadPEM("--key", name)
+	if err != nil {
+		return nil, err
+	}
+	if command := s.String("sign-with"); s.IsSet("sign-with") {
+		public, err := signed.ParsePublicKey(text)
+		if err != nil {
+			return nil, s.Usagef("--key: %s: %v; with --sign-with, it has the public key", name, err)
+		}
+		return outsideKey{s, command, public}, nil
+	}
+	if text, err = unlockKey(s, name, text); err != nil {
+		return nil, err
+	}
+	key, err := signed.ParsePrivateKey(text)
+	if err != nil {
+		return nil, s.Usagef("--key: %s: %v", name, err)
+	}
+	return key, nil
+}
+
+// outsideKey is a private key that licet does not see: a command signs with it.
+type outsideKey struct {
+	s       *command.Session
+	command string
+	public  ed25519.PublicKey
+}
+
+// Public returns the public key.
+func (k outsideKey) Public() crypto.PublicKey { return k.public }
+
+// Sign has the command sign a message, and checks what it says.
+func (k outsideKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]byte, error) {
+	// A file, as openssl wants to know how long the text is.
+	text, err := os.CreateTemp("", "licet-to-sign-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = errors.Join(text.Close(), os.Remove(text.Name())) }()
+	if _, err := text.Write(message); err != nil {
+		return nil, err
+	}
+	if _, err := text.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	c := exec.CommandContext(k.s.Ctx(), "sh", "-c", k.command) //nolint:gosec // G204: whoever runs licet names the command.
+	c.Stdin, c.Stdout, c.Stderr, c.Env = text, &out, k.s.Err, k.s.Environ
+	if err := c.Run(); err != nil {
+		return nil, fmt.Errorf("--sign-with: the command failed: %w", err)
+	}
+	signature := out.Bytes()
+	if len(signature) != ed25519.SignatureSize {
+		if signature, err = base64.StdEncoding.DecodeString(string(bytes.TrimSpace(signature))); err != nil || len(signature) != ed25519.SignatureSize {
+			return nil, fmt.Errorf("--sign-with: the command printed %d bytes, which are no Ed25519 signature", out.Len())
+		}
+	}
+	if !ed25519.Verify(k.public, message, signature) {
+		return nil, fmt.Errorf("--sign-with: the signature is not by the key %s", signed.KeyID(k.public))
+	}
+	return signature, nil
+}

@@ -1,0 +1,198 @@
+package signing
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/contracts"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Verify is `licet verify`.
+func Verify() *cli.Command {
+	return command.Verb{
+		Name: "verify", Usage: "check a license key, a borrow token or a page of usage offline", Args: []string{"KEY"}, Run: verifySigned,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "public-key", Usage: "`FILE` with the cluster's public keys (`licet keys --out FILE`), or with the vendor's if KEY has a proof"},
+			&cli.StringFlag{Name: "user", Usage: "`USER` of the borrowed seats; a borrow token needs it"},
+			&cli.StringFlag{Name: "client", Usage: "`CLIENT` (host or device) of the borrowed seats; a borrow token needs it"},
+			&cli.StringFlag{Name: "mark", Usage: "keep the latest time in `FILE`, to notice a clock that was turned back by more than five minutes"},
+			&cli.StringFlag{Name: "at", Usage: "check for `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31"},
+		},
+		About: "KEY is the license key or the token, or a file with it; - reads standard input. The answer is valid, in grace or\n" +
+			"ended.\n" +
+			"Exit code 3: the key is not genuine, has ended, belongs to another user or client, or the clock was turned back.\n" +
+			"Only the cluster knows whether there is a newer key, or whether borrowed seats were returned.",
+	}.Command()
+}
+
+// verdict is what is said of a license key that is genuine.
+type verdict struct {
+	State client.Phase `json:"state"`
+	At    time.Time    `json:"at"`
+	Ends  time.Time    `json:"ends"`
+	*signed.LicenseKey
+}
+
+// borrowVerdict is what is said of a borrow token that is genuine.
+type borrowVerdict struct {
+	Valid bool      `json:"valid"`
+	At    time.Time `json:"at"`
+	*signed.Borrow
+}
+
+func verifySigned(s *command.Session) error {
+	v, at, err := verifierOf(s)
+	if err != nil {
+		return err
+	}
+	text, err := s.ReadGiven("KEY", s.Args[0])
+	if err != nil {
+		return err
+	}
+	key, err := s.Received("KEY", text, signed.LicenseKeyKind, signed.BorrowKind, signed.UsageKind)
+	if err != nil {
+		return err
+	}
+	switch borrow := strings.HasPrefix(key, signed.BorrowKind+"."); {
+	case borrow && (v.User == "" || v.Client == ""):
+		return s.Usagef("--user and --client are missing: a borrow token is for one user on one host or device")
+	case borrow:
+		return verifyBorrow(s, text, v, at)
+	case s.IsSet("user") || s.IsSet("client"):
+		return s.Usagef("--user and --client are only for borrow tokens")
+	case strings.HasPrefix(key, signed.UsageKind+"."):
+		return verifyUsage(s, text, v)
+	case key == "":
+		return command.Failf(command.ExitRefused, "Have it sent again.", "%s is empty", s.Args[0])
+	}
+	return verifyKey(s, text, v, at)
+}
+
+// verifierOf is what the flags ask for, and the time that counts.
+func verifierOf(s *command.Session) (*client.Verifier, time.Time, error) {
+	if s.IsSet("mark") && s.IsSet("at") {
+		return nil, time.Time{}, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
+	}
+	at, err := checkedAt(s)
+	if err != nil {
+		return nil, at, err
+	}
+	keys, err := trustedKeys(s)
+	v := &client.Verifier{Keys: keys, User: s.String("user"), Client: s.String("client"), Mark: noMark{}, Now: func() time.Time { return at }}
+	if mark := s.String("mark"); mark != "" {
+		v.Mark = client.FileMark(mark)
+	}
+	return v, at, err
+}
+
+// trustedKeys are those of --public-key.
+func trustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
+	file := s.String("public-key")
+	if file == "" {
+		return nil, s.Usagef("--public-key is missing")
+	}
+	public, err := s.ReadPEM("--public-key", file)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := client.ParsePublicKeys(public)
+	if err != nil {
+		return nil, s.Usagef("--public-key: %s: %v", file, err)
+	}
+	return keys, nil
+}
+
+// noMark keeps nothing: without --mark a time that has been is not known.
+type noMark struct{}
+
+func (noMark) Load() ([]byte, error) { return nil, nil }
+
+func (noMark) Store([]byte) error { return nil }
+
+func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
+	b, fault := v.VerifyBorrow(token)
+	if b == nil {
+		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet keys --out FILE`.", "the borrow token is not genuine: %v", fault)
+	}
+	said := borrowVerdict{fault == nil, at, b}
+	err := s.PrintOwn(said, func(p *command.Page) {
+		p.Fields("valid", fmt.Sprint(said.Valid), "lease", noun.Number(b.Lease), "pool", b.Pool, "product", b.Product, "user", b.User, "client", b.Client,
+			"count", noun.Number(b.Count), "cluster", b.Cluster, "issued", noun.When(b.Issued), "expiry", noun.When(b.Expiry))
+	})
+	if err == nil && fault != nil {
+		return command.Failf(command.ExitRefused, nextFor(fault, "Check out again."), "lease %d: %s", b.Lease, faultText(fault))
+	}
+	return err
+}
+
+func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
+	u, err := v.VerifyUsage(text)
+	if err != nil {
+		return command.Failf(command.ExitRefused, "Ask the customer for the page, and for the cluster's public keys: `licet contract usage`, `licet keys --out FILE`.", "the page is not genuine: %v", err)
+	}
+	return s.PrintOwn(u, func(p *command.Page) {
+		products := map[string]apiv1.PeakUsage{}
+		for name, x := range u.Products {
+			products[name] = apiv1.PeakUsage{Peak: x.Peak, Overdraft: x.Overdraft}
+		}
+		contracts.ShowUsage(p, apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, Products: products}, "signature", "genuine", "cluster", u.Cluster)
+	})
+}
+
+func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
+	k, phase, fault := v.VerifyLicenseKey(key)
+	if k == nil {
+		return command.Failf(command.ExitRefused, "Fetch the instance's key with `licet instance key`, and the public keys with `licet keys --out FILE`.", "the license key is not genuine: %s", signed.Explain(fault.Error()))
+	}
+	said := verdict{phase, at, k.Ends(), k}
+	if err := s.PrintOwn(said, func(p *command.Page) { showVerdict(p, said) }); err != nil {
+		return err
+	}
+	if fault != nil {
+		return command.Failf(command.ExitRefused, nextFor(fault, "Ask the vendor for a contract revision with a later expiry."), "instance %d: %s", k.Serial, faultText(fault))
+	}
+	return nil
+}
+
+// nextFor says what to do: first about a clock that is not trusted, as nothing else can be said before.
+func nextFor(fault error, otherwise string) string {
+	switch {
+	case errors.Is(fault, client.ErrClockTurnedBack):
+		return "Set the clock right. If it was once ahead by mistake, remove the mark."
+	case errors.Is(fault, client.ErrMarkUnreadable), errors.Is(fault, client.ErrMarkNotKept):
+		return "Look at the file of --mark and its directory. A mark that is damaged is begun anew once it is removed."
+	}
+	return otherwise
+}
+
+func faultText(fault error) string { return strings.ReplaceAll(fault.Error(), "\n", "; ") }
+
+func checkedAt(s *command.Session) (time.Time, error) {
+	if !s.IsSet("at") {
+		return time.Now().UTC(), nil
+	}
+	return s.TimeOf("at", false)
+}
+
+func showVerdict(p *command.Page, v verdict) {
+	p.Fields("state", string(v.State), "instance", noun.Number(v.Serial), "contract", v.Contract, "cluster", v.Cluster,
+		"key revision", noun.Number(v.Revision), "expiry", noun.When(v.Expiry), "grace", fmt.Sprintf("%d days", v.GraceDays), "ends", noun.When(v.Ends))
+	var rows [][]string
+	for _, area := range slices.Sorted(maps.Keys(v.Allocation)) {
+		rows = append(rows, []string{area, noun.Number(v.Allocation[area])})
+	}
+	p.Line("")
+	p.Table([]string{"AREA", "ALLOCATION"}, rows)
+}

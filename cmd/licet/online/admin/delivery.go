@@ -1,0 +1,148 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+const (
+	// testTime is how long a test waits for its notice to arrive; testPause how often it looks.
+	testTime  = time.Minute
+	testPause = 250 * time.Millisecond
+)
+
+func noticeDeliveries(s *command.Session) error {
+	wanted := client.DeliveryPage{State: s.String("state")}
+	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, wanted.State) {
+		return s.Usagef("--state: %.40q is none of %s", wanted.State, strings.Join(states, ", "))
+	}
+	if s.IsSet("notice") {
+		var err error
+		if wanted.Notice, err = noun.Whole(s.String("notice"), 1, noun.MaxExact); err != nil {
+			return s.Usagef("--notice: %v", err)
+		}
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DeliveryList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.DeliveryList], error) {
+			wanted.After = after
+			return c.Deliveries(s.Ctx(), wanted, o...)
+		}, func(l *apiv1.DeliveryList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, showDeliveries)
+}
+
+func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
+	p.Table(noun.Deliveries.List(list.Deliveries))
+}
+
+func noticeResend(s *command.Session) error {
+	dead := len(s.Args) == 1 && s.Args[0] == "dead"
+	var ids []uint64
+	for _, text := range s.Args {
+		if dead {
+			break
+		}
+		id, err := noun.Whole(text, 1, noun.MaxExact)
+		if err != nil {
+			return s.Usagef("DELIVERY: %v; dead stands alone, for all that were given up", err)
+		}
+		ids = append(ids, id)
+	}
+	if (dead || len(ids) > 1) && s.IsSet("request-id") {
+		return s.Usagef("--request-id is for one DELIVERY")
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
+		if dead {
+			for d, err := range c.AllDeliveries(ctx, client.DeliveryPage{State: "dead"}) {
+				if err != nil {
+					return nil, err
+				}
+				ids = append(ids, d.ID)
+			}
+		}
+		return resend(ctx, c, ids)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showDeliveries)
+}
+
+// resend sends deliveries again, one after the other, and joins the answers.
+func resend(ctx context.Context, c *client.Client, ids []uint64) (*client.Answer[apiv1.DeliveryList], error) {
+	all := &client.Answer[apiv1.DeliveryList]{Value: apiv1.DeliveryList{Deliveries: []apiv1.Delivery{}}}
+	for _, id := range ids {
+		a, err := c.ResendDelivery(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		all.Meta = a.Meta
+		all.Value.Deliveries = append(all.Value.Deliveries, a.Value)
+	}
+	var err error
+	all.Raw, err = json.Marshal(all.Value)
+	return all, err
+}
+
+func noticeTest(s *command.Session) error {
+	if err := signed.CheckEmail("ADDRESS", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	return testReceiver(s, apiv1.NoticeTest{Address: s.Args[0]})
+}
+
+// testReceiver sends a notice and waits for what comes of its first attempt.
+func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
+		sent, err := c.TestNotice(ctx, test)
+		if err != nil {
+			return nil, err
+		}
+		if sent.DryRun {
+			return &client.Answer[apiv1.DeliveryList]{Meta: sent.Meta}, nil
+		}
+		return arrival(ctx, c, sent.Value.ID)
+	})
+	if err != nil {
+		return err
+	}
+	if err := command.PrintAnswer(s, a, showDeliveries); err != nil {
+		return err
+	}
+	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
+		return command.Failf(command.ExitInternal, "Solve the problem that the reason names. licet tries again by itself; `licet notice deliveries` shows the result.", "the notice did not arrive: %s", list[0].Reason)
+	}
+	return nil
+}
+
+// arrival waits until a notice with one receiver has arrived, or an attempt has failed.
+func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
+	ctx, cancel := context.WithTimeout(ctx, testTime)
+	defer cancel()
+	for {
+		a, err := c.Deliveries(ctx, client.DeliveryPage{Notice: notice})
+		if err != nil {
+			return nil, err
+		}
+		if list := a.Value.Deliveries; len(list) == 1 && (list[0].State != "waiting" || list[0].Attempts > 0) {
+			return a, nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, command.Failf(command.ExitUnknown, "`licet notice deliveries --notice "+noun.Number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
+		case <-time.After(testPause):
+		}
+	}
+}

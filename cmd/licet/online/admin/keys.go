@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+// Keys is `licet keys`.
+func Keys() *cli.Command {
+	return command.Verb{
+		Name: "keys", Usage: "show the public keys of the vendor and the cluster", Run: showKeys,
+		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write the cluster's keys to `FILE` (PEM), for `licet verify`; - writes only them to the output"}),
+	}.Command()
+}
+
+func showKeys(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Keys], error) {
+		return c.Keys(s.Ctx(), o...)
+	})
+	if err != nil {
+		return err
+	}
+	file := s.String("out")
+	if s.IsSet("out") {
+		var text strings.Builder
+		for _, k := range a.Value.SigningKeys {
+			text.WriteString(strings.TrimSpace(k.Pem) + "\n")
+		}
+		if err := s.Save(file, []byte(text.String()), command.PublicMode); err != nil {
+			return err
+		}
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.Keys) {
+		p.Line("cluster %s\n", command.Clean(k.Cluster))
+		var rows [][]string
+		for _, key := range k.SigningKeys {
+			rows = append(rows, []string{key.ID, "license keys", command.PemLine(key.Pem)})
+		}
+		for _, key := range k.VendorKeys {
+			rows = append(rows, []string{key.ID, "contracts", command.PemLine(key.Pem)})
+		}
+		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
+		if len(k.SigningKeys) > 0 {
+			p.Line("\nTo sign contracts for this cluster alone, the vendor writes into them:\n  cluster_key: %s", command.Clean(command.PemLine(k.SigningKeys[0].Pem)))
+		}
+		if file != "" {
+			p.Line("\nThe keys that sign license keys are in %s.", command.Clean(file))
+		}
+	})
+}

@@ -1,0 +1,5 @@
+package admin
+
+import "github.com/licet/licet/cmd/licet/command/commandtest"
+
+var run = commandtest.Only(Backup, Restore, Cluster)

@@ -1,0 +1,46 @@
+package admin
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// Notice is `licet notice`.
+func Notice() *cli.Command {
+	return command.Group("notice", "notices that the cluster sends to people",
+		command.Verb{Name: "list", Usage: "list the notices, the oldest first", Flags: command.ViewFlags(), Run: noticeList}.Command(),
+		command.Verb{
+			Name: "deliveries", Usage: "show whether notices have arrived, and why not", Run: noticeDeliveries,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, delivered or dead"}, &cli.StringFlag{Name: "notice", Usage: "only those of `NOTICE`"}),
+			About: "If a delivery fails, licet tries again for a day, at growing intervals. Then the delivery is dead.\n" +
+				"`licet notice resend` sends it again.",
+		}.Command(),
+		command.Verb{
+			Name: "resend", Usage: "send deliveries again at once", Args: []string{"DELIVERY..."}, Flags: command.WriteFlags(), Run: noticeResend,
+			About: "DELIVERY is a number, or the word dead for all dead deliveries.",
+		}.Command(),
+		command.Verb{Name: "test", Usage: "send a test mail, and wait until it has arrived", Args: []string{"ADDRESS"}, Flags: command.WriteFlags(), Run: noticeTest}.Command(),
+	)
+}
+
+func noticeList(s *command.Session) error {
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.NoticeList], error) {
+			return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
+		}, func(l *apiv1.NoticeList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.NoticeList) {
+		var rows [][]string
+		for _, n := range list.Notices {
+			rows = append(rows, []string{noun.Number(n.ID), noun.When(n.Time), n.Kind, n.Contract, n.Address, n.Subject})
+		}
+		p.Table([]string{"NOTICE", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
+	})
+}

@@ -1,0 +1,219 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/health"
+)
+
+const (
+	// replaceWait is how long a replacement may take to join and catch up, unless --wait says otherwise.
+	replaceWait = 10 * time.Minute
+	// replaceLook is the pause between two looks at the members.
+	replaceLook = 500 * time.Millisecond
+	// strangerLooks is how many of them a node may take to join whose name the leader never heard: it joins by itself.
+	strangerLooks = 10
+)
+
+func replaceVerb() command.Verb {
+	return command.Verb{
+		Name: "replace", Usage: "bring back a node that lost its data, or replace it by a new node", Args: []string{"ID", "[NEW]"}, Run: clusterReplace,
+		Flags: []cli.Flag{&cli.StringFlag{Name: "wait", Usage: "wait up to `TIME` until the node has caught up (default 10m)"}},
+		About: "With ID alone: the node has lost its data, has left or was removed. Start it with its configuration, its certificate\n" +
+			"and an empty data directory. It joins again under the same name.\n" +
+			"With NEW: start the new node. When it has caught up, licet removes ID, which stops if it still runs. The number of\n" +
+			"voters never drops meanwhile.\n" +
+			"You can start the node before this command, or while it waits. You can repeat the command at any time.",
+	}
+}
+
+func clusterReplace(s *command.Session) error {
+	for i, id := range s.Args {
+		if !command.IsNodeID(id) {
+			return s.Usagef("%s: %.80q is not a node id: use a-z, 0-9 and, inside, -", []string{"ID", "NEW"}[i], id)
+		}
+	}
+	before := s.Args[0]
+	after := s.Args[len(s.Args)-1]
+	if len(s.Args) == 2 && before == after {
+		return s.Usagef("ID and NEW are both %s; name it once to bring it back with an empty data directory", before)
+	}
+	wait := replaceWait
+	if s.IsSet("wait") {
+		var err error
+		if wait, err = time.ParseDuration(s.String("wait")); err != nil || wait <= 0 {
+			return s.Usagef("--wait: %.40q is not a time, such as 10m", s.String("wait"))
+		}
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r := replacement{Session: s, client: c, before: before, after: after}
+	if before == after {
+		return r.comeBack(wait)
+	}
+	if err := r.run(wait); err != nil {
+		return err
+	}
+	return s.PrintOwn(map[string]string{"old": before, "new": after}, func(p *command.Page) {
+		p.Line("%s is in the place of %s.", after, before)
+	})
+}
+
+// replacement is one run of the verb.
+type replacement struct {
+	*command.Session
+	client        *client.Client
+	before, after string
+	said          string
+}
+
+func (r *replacement) run(wait time.Duration) error {
+	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
+	defer cancel()
+	old, err := r.caughtUp(ctx)
+	if err != nil || old == nil {
+		return err
+	}
+	if old.Leader {
+		r.say("moving leadership away from " + r.before)
+		if _, err := r.client.TransferLeadership(ctx, ""); err != nil {
+			return err
+		}
+	}
+	r.say("removing " + r.before)
+	_, err = r.client.RemoveMember(ctx, r.before)
+	if client.CodeOf(err) == apiv1.CodeMemberNotFound {
+		return nil
+	}
+	return err
+}
+
+// caughtUp waits until the new node can take the old one's place, and returns the old one; nil if it is gone.
+func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
+	for state := ""; ; {
+		a, err := r.client.Members(ctx)
+		if err == nil {
+			old, fresh := memberIn(a.Value, r.before), memberIn(a.Value, r.after)
+			if old == nil && fresh == nil {
+				return nil, command.Failf(command.ExitNotFound, "`licet cluster members` shows the members.", "neither %s nor %s is a member", r.before, r.after)
+			}
+			if state, err = standing(old, fresh, r.after); err != nil || state == "" {
+				return old, err
+			}
+			r.say(state)
+		}
+		if pauseFor(ctx, replaceLook) {
+			continue
+		}
+		var problem *client.Error
+		if state == "" && errors.As(err, &problem) {
+			return nil, err
+		}
+		return nil, command.Failf(command.ExitUnreachable, "Look at the log of "+r.after+", then run the same command again.", "%s was not removed: %s", r.before, state)
+	}
+}
+
+// standing says what the new node waits for, "" if nothing.
+func standing(old, fresh *apiv1.Member, id string) (string, error) {
+	votes := old == nil || old.Voter
+	switch {
+	case fresh == nil:
+		return "waiting for " + id + " to join", nil
+	case votes && fresh.Replica && !fresh.Voter && old != nil:
+		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.", "%s is a replica and never votes, but %s does", id, old.ID)
+	case !fresh.Healthy:
+		return fmt.Sprintf("waiting for %s to keep up", id), nil
+	case votes && !fresh.Voter && !fresh.Replica:
+		return fmt.Sprintf("waiting for %s to become a voter", id), nil
+	}
+	return "", nil
+}
+
+func memberIn(list apiv1.MemberList, id string) *apiv1.Member {
+	for i := range list.Members {
+		if list.Members[i].ID == id {
+			return &list.Members[i]
+		}
+	}
+	return nil
+}
+
+// say tells how it goes, each state once.
+func (r *replacement) say(state string) {
+	if state != r.said {
+		r.said = state
+		r.Note("%s", state)
+	}
+}
+
+// comeBack has a node come back under its name, and waits until it is a member with data.
+func (r *replacement) comeBack(wait time.Duration) error {
+	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
+	defer cancel()
+	id, done := r.after, r.after+" has its data: there is nothing to replace."
+	state := ""
+	for looks := 1; ; looks++ {
+		a, err := r.client.Members(ctx)
+		if err == nil {
+			m := memberIn(a.Value, id)
+			if state = returning(m, id); state == "" {
+				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", done) })
+			}
+			r.say(state)
+			done = id + " is back."
+			if m == nil || m.Index == nil || health.LostData(*m) {
+				_, err = r.client.ReplaceMember(ctx, id)
+			}
+		}
+		switch client.CodeOf(err) {
+		case apiv1.CodeMemberNotFound:
+			if looks >= strangerLooks {
+				return err
+			}
+		case apiv1.CodeMemberRefused, apiv1.CodeForbidden, apiv1.CodeUnauthorized, apiv1.CodeUnsupported:
+			return err
+		}
+		if !pauseFor(ctx, replaceLook) {
+			return command.Failf(command.ExitUnreachable, "Look at the log of "+id+", then run the same command again.", "%s is not back: %s", id, cmp.Or(state, "no node says who the members are"))
+		}
+	}
+}
+
+// returning says what a node waits for that is to come back, "" if nothing.
+func returning(m *apiv1.Member, id string) string {
+	switch {
+	case m == nil || m.Index == nil:
+		return "waiting for " + id + " to start with an empty data directory"
+	case health.LostData(*m):
+		return "waiting for " + id + " to be taken in"
+	case !m.Healthy:
+		return "waiting for " + id + " to keep up"
+	case !m.Voter && !m.Replica:
+		return "waiting for " + id + " to become a voter"
+	}
+	return ""
+}
+
+// pauseFor waits, or returns false if ctx ends first.
+func pauseFor(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

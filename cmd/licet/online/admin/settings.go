@@ -1,0 +1,90 @@
+package admin
+
+import (
+	"context"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
+)
+
+func settingsHelp() (text string) {
+	for _, x := range noun.SettingsChangeFields {
+		text += "\n  " + x.Name + ": " + x.Flag
+	}
+	return text
+}
+
+func settingsNames() (names []string) {
+	for _, x := range noun.SettingsChangeFields {
+		names = append(names, x.Name)
+	}
+	return names
+}
+
+// Settings is `licet settings`.
+func Settings() *cli.Command {
+	return command.Group("settings", "settings of the whole cluster",
+		command.Verb{Name: "show", Usage: "show the settings of the cluster", Flags: command.ViewFlags(), Run: settingsShow}.Command(),
+		command.Verb{
+			Name: "set", Usage: "change settings of the cluster", Args: []string{"NAME=VALUE..."}, Flags: command.WriteFlags(), Run: settingsSet,
+			About: "The settings are:" + settingsHelp(),
+		}.Command(),
+	)
+}
+
+func settingsShow(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Settings], error) {
+		return c.Settings(s.Ctx(), o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showSettings)
+}
+
+func settingsSet(s *command.Session) error {
+	var wanted apiv1.SettingsChange
+	for _, text := range s.Args {
+		name, value, ok := strings.Cut(text, "=")
+		if !ok {
+			return s.Usagef("%.60q is not of the form NAME=VALUE", text)
+		}
+		field := noun.SettingsChangeFields.Named(name)
+		if field == nil {
+			return s.Usagef("there is no setting %.60q; the settings are %s", name, strings.Join(settingsNames(), ", "))
+		}
+		if !field.In(&wanted).IsNil() {
+			return s.Usagef("%s is given twice", name)
+		}
+		parsed, err := field.Parse(name, value)
+		if err != nil {
+			return s.Usagef("%v", err)
+		}
+		field.Set(&wanted, parsed)
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
+		return c.UpdateSettings(ctx, wanted)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showSettings)
+}
+
+func showSettings(p *command.Page, x apiv1.Settings) {
+	if x.RetentionDays == 0 {
+		// An older node knows neither.
+		x.RetentionDays, x.PseudonymDays = fsm.ForEver, fsm.ForEver
+	}
+	var rows [][]string
+	for _, field := range noun.SettingsChangeFields {
+		rows = append(rows, []string{field.Name, noun.Text(field.Get(&x))})
+	}
+	p.Table([]string{"SETTING", "VALUE"}, rows)
+}

@@ -1,0 +1,284 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/contracts"
+	"github.com/licet/licet/cmd/licet/online/history"
+	"github.com/licet/licet/cmd/licet/role"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Token is `licet out`.
+func Token() *cli.Command {
+	out := func() cli.Flag {
+		return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
+	}
+	return command.Group("token", "API tokens and their roles",
+		command.Verb{
+			Name: "bootstrap", Usage: "create the first operator's token", Run: tokenBootstrap,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, out()),
+			About: "You need the token in a node's configuration (auth.operator_token_file), or an operator's certificate.\n" +
+				"This works only once. Afterwards it ends with exit code 3 (already_bootstrapped).",
+		}.Command(),
+		command.Verb{
+			Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
+			Flags: command.WriteFlags(role.Flags(
+				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
+				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 250,000)", DefaultText: ""},
+				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 25,000)", DefaultText: ""},
+				&cli.BoolFlag{Name: "read-only", Usage: "with the role instance: read accounts and ask about logins, but change nothing"},
+				out())...),
+			About: role.Help + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.",
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
+			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
+			About: "The last use of a token is exact to the hour.",
+		}.Command(),
+		command.Verb{
+			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"}, Flags: command.ViewFlags(), Run: tokenShow,
+		}.Command(),
+		command.Verb{Name: "self", Usage: "show who you are for the cluster, and your role", Flags: command.ReadFlags(), Run: tokenSelf}.Command(),
+		command.Verb{
+			Name: "limit", Usage: "change the limits of a client's token", Args: []string{"TOKEN"}, Run: tokenLimit,
+			Flags: command.WriteFlags(
+				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
+				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"}),
+			About: "What the token holds stays. What it took while it had no limit at all does not count.",
+		}.Command(),
+		command.Verb{
+			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: tokenRevoke,
+			About: "TOKEN is the number in `licet token list`. Nodes refuse the token at once. You can't revoke the last operator's token\n" +
+				"that never expires. The command lists what the token made, which stays.",
+		}.Command(),
+	)
+}
+
+func tokenBootstrap(s *command.Session) error {
+	if s.IsSet("name") {
+		if err := signed.CheckName("--name", s.String("name")); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.BootstrapTokens(ctx, s.String("name"))
+	})
+	return printToken(s, a, err)
+}
+
+func tokenCreate(s *command.Session) error {
+	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	if !s.IsSet("role") {
+		return s.Usagef("--role is missing")
+	}
+	role, scope, err := role.Read(s)
+	if err != nil {
+		return err
+	}
+	wanted := apiv1.TokenCreation{
+		Name: s.Args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User, ReadOnly: s.Bool("read-only"),
+		Customer: scope.Customer, Only: scope.Only, Names: scope.Names,
+	}
+	for flag, limit := range map[string]**uint64{"max-leases": &wanted.MaxLeases, "max-tickets": &wanted.MaxTickets} {
+		if s.IsSet(flag) {
+			n := s.Uint64(flag)
+			*limit = &n
+		}
+	}
+	if s.IsSet("expires") {
+		until, err := s.TimeOf("expires", true)
+		if err != nil {
+			return err
+		}
+		wanted.Expires = &until
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.CreateToken(ctx, wanted)
+	})
+	if err == nil && a.Value.Expires != nil && (wanted.Expires == nil || wanted.Expires.Sub(*a.Value.Expires) > time.Second) {
+		s.Note("the token expires at %s, together with the one that made it", noun.When(*a.Value.Expires))
+	}
+	if err == nil && scope.Customer != "" {
+		noteUnknownCustomer(s, scope.Customer)
+	}
+	return printToken(s, a, err)
+}
+
+// noteUnknownCustomer refuses nothing: the contract may be loaded later.
+func noteUnknownCustomer(s *command.Session, name string) {
+	all, err := contracts.AllContracts(s)
+	if err == nil && !slices.ContainsFunc(all.Value.Contracts, func(c apiv1.Contract) bool { return c.Customer == name }) {
+		s.Note("no contract is for %q, so the token reaches nothing yet; `licet contract list` shows the customers", name)
+	}
+}
+
+// printToken shows a token that was made: its secret once, in a file if --out is set.
+func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) error {
+	if err != nil {
+		return err
+	}
+	file := s.String("out")
+	if file != "" && a.Value.Token != "" {
+		if err := s.Save(file, []byte(a.Value.Token+"\n"), command.SecretMode); err != nil {
+			return command.Failf(command.ExitInternal, fmt.Sprintf("The token exists, but was not stored. Revoke it with `licet token revoke %d`, and create another one.", a.Value.ID), "%v", err)
+		}
+		shown := a.Value
+		shown.Token = ""
+		return s.PrintOwn(map[string]any{"token": shown, "file": file}, func(p *command.Page) {
+			showToken(p, shown)
+			p.Line("\nThe token is in %s.", command.Clean(file))
+		})
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
+		showToken(p, x)
+		if x.Token != "" {
+			p.Line("\ntoken (shown this once)\n%s", command.Clean(x.Token))
+		}
+	})
+}
+
+func tokenList(s *command.Session) error {
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+			if s.Bool("revoked") {
+				return c.RevokedTokens(s.Ctx(), client.NumberPage{After: after}, o...)
+			}
+			return c.Tokens(s.Ctx(), client.NumberPage{After: after}, o...)
+		}, func(l *apiv1.TokenList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
+		p.Table(noun.Tokens.List(list.Tokens))
+	})
+}
+
+func tokenShow(s *command.Session) error {
+	id, err := tokenNumber(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Token], error) {
+		return c.Token(s.Ctx(), id, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showToken)
+}
+
+func tokenSelf(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
+		return c.Principal(s.Ctx(), o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Principal) {
+		p.Fields("actor", x.Actor, "proved by", string(x.Kind), "role", x.Role, "scope",
+			noun.Scope(apiv1.Token{Site: x.Site, Instance: x.Instance, Pools: x.Pools, User: x.User, Customer: x.Customer, Only: x.Only, Names: x.Names}))
+		if x.Issuer != "" {
+			p.Fields("issuer", x.Issuer, "subject", x.Subject)
+		}
+		if x.Token != nil {
+			p.Line("")
+			showToken(p, *x.Token)
+		}
+	})
+}
+
+func tokenRevoke(s *command.Session) error {
+	id, err := tokenNumber(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.RevokeToken(ctx, id)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
+		p.Line("Token %d (%s, %s) is revoked.", x.ID, command.Clean(x.Name), command.Clean(string(x.Role)))
+		showMade(s, p, x)
+	})
+}
+
+// tokenNumber reads the number of a token. The token itself does not belong there, and is not repeated.
+func tokenNumber(s *command.Session) (uint64, error) {
+	if strings.HasPrefix(s.Args[0], "licet_") {
+		return 0, s.Usagef("TOKEN must be the number of a token, not the token itself. Other users of this machine can see it now: revoke it")
+	}
+	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	if err != nil {
+		return 0, s.Usagef("TOKEN: %v", err)
+	}
+	return n, nil
+}
+
+func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.Tokens.Details(x)...) }
+
+func tokenLimit(s *command.Session) error {
+	id, err := tokenNumber(s)
+	if err != nil {
+		return err
+	}
+	var limits apiv1.TokenLimits
+	for flag, limit := range map[string]**uint64{"max-leases": &limits.MaxLeases, "max-tickets": &limits.MaxTickets} {
+		if s.IsSet(flag) {
+			n, err := noun.Whole(s.String(flag), 0, fsm.MaxTokenLimit)
+			if err != nil {
+				return s.Usagef("--%s: %v", flag, err)
+			}
+			*limit = &n
+		}
+	}
+	if limits == (apiv1.TokenLimits{}) {
+		return s.Usagef("--max-leases or --max-tickets is missing")
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
+		return c.LimitToken(ctx, id, limits)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showToken)
+}
+
+// showMade lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
+func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
+	for _, made := range x.Made {
+		p.Line("It made token %d (%s, %s), which still works: `licet token revoke %[1]d`", made.ID, command.Clean(made.Name), command.Clean(made.Role))
+	}
+	var all apiv1.AuditList
+	actor := "token-" + noun.Number(x.ID)
+	for _, kind := range []string{"create_token", "put_webhook", "create_instance", "put_pool", "put_share", "note_access"} {
+		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
+		})
+		if err != nil {
+			s.Note("`licet audit list --actor %s` shows what it made", actor)
+			return
+		}
+		all.Rows = append(all.Rows, a.Value.Rows...)
+	}
+	if len(all.Rows) > 0 {
+		p.Line("\nWhat it made or took, up to 100 of each kind (`licet audit list --actor %s` shows all that it did):", actor)
+		history.ShowAuditList(p, all)
+	}
+}

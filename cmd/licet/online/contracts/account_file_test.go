@@ -1,0 +1,72 @@
+package contracts
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+func peopleFile(t *testing.T, text string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "people.csv")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// A3: a sync sends whom the file has as active, and names the areas in which nobody is.
+func TestSyncOfThoseWhoLeft(t *testing.T) {
+	for name, test := range map[string]struct {
+		file, flags, request, body string
+	}{
+		"some left":     {"name;area;state\nann;primary;active\nbob;primary;inactive\n", "", "/syncs", `[{"area":"primary","name":"ann"}]`},
+		"an area empty": {"name;area;state\nann;primary;active\nzoe;extranet;inactive\n", " --block-missing 3", "/syncs?areas=extranet&block_missing=3", `[{"area":"primary","name":"ann"}]`},
+		"all left":      {"name;area;state\nann;primary;No\n", " --block-missing 3", "/syncs?areas=primary&block_missing=3", `[]`},
+	} {
+		f := commandtest.NewFake(t, 200, `{"results":[],"active":{},"blocked":{},"missing":[],"missing_total":0}`)
+		got := run(t, commandtest.At(f.Server), strings.Fields("account sync 1 "+peopleFile(t, test.file)+test.flags)...)
+		if got.Code != command.ExitOK || fmt.Sprint(f.Asked) != "[POST /v1/instances/1"+test.request+"]" || f.Bodies[0] != `{"accounts":`+test.body+`}` {
+			t.Errorf("%s: %+v, %s %s", name, got, f.Asked, f.Bodies)
+		}
+	}
+	f := commandtest.NewFake(t, 200, "{}")
+	got := run(t, commandtest.At(f.Server), "account", "sync", "1", peopleFile(t, "name,area,state\nann,primary,active\n\nANN,primary,inactive\n"))
+	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 names an account that is in line 2, too") || len(f.Asked) > 0 {
+		t.Errorf("%+v", got)
+	}
+}
+
+// A long list leaves nothing behind after a dry run or a refusal.
+func TestStagedInVain(t *testing.T) {
+	var list strings.Builder
+	list.WriteString("name,area\n")
+	for n := range 5000 {
+		fmt.Fprintf(&list, "somebody-with-a-long-name-%05d,primary\n", n)
+	}
+	file := peopleFile(t, list.String())
+	for name, test := range map[string]struct {
+		status  int
+		flag    string
+		dropped bool
+	}{
+		"dry run": {200, " --dry-run", true},
+		"refused": {409, "", true},
+		"taken":   {200, "", false},
+	} {
+		f := commandtest.NewFake(t, test.status, `{"active":1,"blocked":0,"code":"import_refused","detail":"x"}`)
+		if test.flag != "" {
+			f.Header = map[string]string{"Licet-Dry-Run": "true"}
+		}
+		run(t, commandtest.At(f.Server), strings.Fields("account import 1 "+file+test.flag)...)
+		last := f.Asked[len(f.Asked)-1]
+		if strings.HasPrefix(last, "DELETE /v1/instances/1/stagings/list-") != test.dropped || strings.Contains(last, "dry_run") {
+			t.Errorf("%s ended with %s", name, last)
+		}
+	}
+}

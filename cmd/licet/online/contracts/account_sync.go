@@ -1,0 +1,208 @@
+package contracts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/accounts"
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+func accountSyncVerb() command.Verb {
+	return command.Verb{
+		Name: "sync", Usage: "update the accounts of an instance from a directory", Args: []string{"SERIAL", "[FILE]"}, Run: accountSync,
+		Flags: command.WriteFlags(append(directoryFlags(), &cli.StringFlag{Name: "block-missing", Usage: "block active accounts that are not listed, in the listed areas; refuse the sync if there are more than `N`"})...),
+		About: "FILE is a CSV or Excel file with the columns name and area; - reads standard input. With --ldap, licet reads the\n" +
+			"directory itself:\n" +
+			"  licet account sync SERIAL --ldap ldaps://dc.acme.example --base DC=acme,DC=example --area primary \\\n" +
+			"    --bind-dn DN --bind-password-file FILE\n" +
+			"Listed accounts for which no seat is free are created blocked. The next sync activates them as seats become free, the\n" +
+			"first blocked first.\n" +
+			"Accounts that are not listed stay as they are, unless you use --block-missing.",
+	}
+}
+
+func accountSync(s *command.Session) error {
+	if !s.IsSet("ldap") && (len(s.Args) < 2 || s.Args[1] == "") {
+		return s.Usagef("FILE is missing, or --ldap URL")
+	}
+	serial, err := serialOf(s)
+	if err != nil {
+		return err
+	}
+	missing := uint64(0)
+	if s.IsSet("block-missing") {
+		if missing, err = noun.Whole(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
+			return s.Usagef("--block-missing: %v", err)
+		}
+	}
+	list, emptied, err := listedPeople(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
+		options := []client.SyncOption{client.BlockMissing(uint32(missing)), client.EmptiedAreas(emptied...)} //nolint:gosec // G115: it was held to its bounds when it was read
+		a, err := sendSync(ctx, s, c, serial, list, options)
+		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
+			return a, err
+		}
+		s.Note("the node is of an earlier version, which does not recognise changed names")
+		for i := range list {
+			list[i].ExternalID = ""
+		}
+		return sendSync(ctx, s, c, serial, list, options)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Synced) { showSync(p, list, x, a.DryRun) })
+}
+
+// sendSync sends a list at once, or in parts if it is long.
+func sendSync(ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount, options []client.SyncOption) (*client.Answer[apiv1.Synced], error) {
+	if listBytes(list) <= maxWholeFile {
+		return c.SyncAccounts(ctx, serial, listedOf(list), options...)
+	}
+	return staged(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
+		return c.SyncStaged(ctx, serial, l, options...)
+	})
+}
+
+// staged sends a long list in parts, telling how far it is, and uses it. After a dry run or a refusal it leaves nothing of it behind.
+func staged[T any](ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount, use func(apiv1.StagedList) (*client.Answer[T], error)) (a *client.Answer[T], err error) {
+	shown := s.ProgressOf("accounts sent", int64(len(list)), plainNumber)
+	whole, err := c.Stage(ctx, serial, list, func(accounts int) { shown.Add(int64(accounts)) })
+	shown.Done()
+	if err == nil {
+		a, err = use(whole)
+	}
+	var e *client.Error
+	// Where the outcome is unknown, the request may still be on its way to the list.
+	if err == nil && a.DryRun || errors.As(err, &e) && e.Status >= 400 && e.Status < 500 {
+		_, _ = c.DropStaged(ctx, serial, whole.Staging) // otherwise the cluster forgets it in an hour
+	}
+	return a, err
+}
+
+func plainNumber(n int64) string { return strconv.FormatInt(n, 10) }
+
+// listedPeople is what a file or a directory lists, and the areas in which a file has only people who left.
+func listedPeople(s *command.Session) (list []apiv1.StagedAccount, emptied []string, err error) {
+	if s.IsSet("ldap") {
+		if len(s.Args) > 1 {
+			return nil, nil, s.Usagef("--ldap: a FILE is given, too; leave one of the two out")
+		}
+		list, err = askDirectory(s)
+		return list, nil, err
+	}
+	for _, f := range directoryFlags() {
+		if name := f.Names()[0]; s.IsSet(name) {
+			return nil, nil, s.Usagef("--%s goes with --ldap, which is missing", name)
+		}
+	}
+	return presentInFile(s)
+}
+
+// presentInFile is whom a file lists as active. Whoever else is in it has left, and is treated like those who are not in it (rule A3).
+func presentInFile(s *command.Session) (list []apiv1.StagedAccount, emptied []string, err error) {
+	all, err := readAccounts(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	lines, here := map[string]int{}, map[string]bool{}
+	var active []accounts.Account
+	for _, a := range all {
+		key := strings.ToLower(a.Name)
+		if first, again := lines[key]; again {
+			return nil, nil, &client.Error{
+				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict, Next: "List each account once, in any spelling.",
+				Detail: fmt.Sprintf("%s: line %d names an account that is in line %d, too: %s", s.Args[1], a.Line, first, a.Name),
+			}
+		}
+		lines[key] = a.Line
+		if !a.Blocked {
+			active = append(active, a)
+		}
+		here[a.Area] = here[a.Area] || !a.Blocked
+	}
+	for _, area := range slices.Sorted(maps.Keys(here)) {
+		if !here[area] {
+			emptied = append(emptied, area)
+		}
+	}
+	if left := len(all) - len(active); left > 0 && !s.IsSet("block-missing") {
+		s.Note("%d of %d people in the list are not active. licet treats them as if they were not in the list: --block-missing N blocks their accounts", left, len(all))
+		if len(active) > 0 {
+			emptied = nil // it is for --block-missing alone
+		}
+	}
+	return stagedOf(active), emptied, nil
+}
+
+// listBytes is about how long a list is as a request.
+func listBytes(list []apiv1.StagedAccount) (n int) {
+	for _, a := range list {
+		n += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)
+	}
+	return n
+}
+
+// showSync counts the results and names who could not be had, in a dry run all that would change.
+func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) {
+	head, named := "WITHOUT A SEAT", []string{"created_blocked", "still_blocked", "not_moved"}
+	if dryRun {
+		head, named = "WOULD CHANGE", []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
+	}
+	counts := map[string]int{}
+	var rows [][]string
+	for i, result := range x.Results {
+		if _, renamed := slices.BinarySearch(x.Renamed, uint32(i)); renamed && result == "unchanged" {
+			result = "renamed"
+		}
+		counts[result]++
+		if i < len(list) && slices.Contains(named, result) {
+			rows = append(rows, []string{list[i].Name, list[i].Area, result})
+		}
+	}
+	var fields []string
+	for _, result := range slices.Sorted(maps.Keys(counts)) {
+		fields = append(fields, result, fmt.Sprint(counts[result]))
+	}
+	if x.MissingTotal > 0 {
+		fields = append(fields, "blocked, not listed", noun.Number(x.MissingTotal))
+	}
+	for _, name := range x.Missing {
+		rows = append(rows, []string{name, "", "not_listed"})
+	}
+	p.Fields(fields...)
+	if len(rows) > 0 {
+		p.Line("")
+		p.Table([]string{head, "AREA", "RESULT"}, rows)
+	}
+}
+
+func directoryFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
+		&cli.StringFlag{Name: "base", Usage: "`DN` below which licet searches"},
+		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
+		&cli.StringSliceFlag{Name: "area", Usage: "`AREA[=FILTER]`: put these people into the area. If you repeat it, the first match counts"},
+		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the account's name (default mail)"},
+		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to log in with (default: anonymous)"},
+		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password of that DN"},
+		&cli.StringFlag{Name: "ldap-ca", Usage: "`FILE` with the authorities of the directory's certificate (default: the system's)"},
+		&cli.BoolFlag{Name: "ldap-insecure", Usage: "use ldap:// without TLS: others on the network can read and change names and password"},
+	}
+}

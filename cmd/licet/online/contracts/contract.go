@@ -1,0 +1,161 @@
+// Package contracts has the commands for contracts, and for the instances, accounts, shares and requests that belong to them.
+package contracts
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Contract is `licet contract`.
+func Contract() *cli.Command {
+	return command.Group("contract", "contracts of a vendor with a customer",
+		command.Verb{
+			Name: "apply", Usage: "import a signed contract, or a new revision of it", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: contractApply,
+			About: "FILE is the output of `licet vendor sign`; - reads standard input.",
+		}.Command(),
+		command.Verb{Name: "list", Usage: "list the contracts", Flags: command.ViewFlags(), Run: contractList}.Command(),
+		command.Verb{Name: "show", Usage: "show what a contract grants, and what is in use", Args: []string{"CONTRACT"}, Flags: command.ViewFlags(), Run: contractShow}.Command(),
+		command.Verb{Name: "totals", Usage: "count the accounts of a contract over all instances", Args: []string{"CONTRACT"}, Flags: command.ViewFlags(), Run: contractTotals}.Command(),
+		command.Verb{
+			Name: "usage", Usage: "show the seats used in a month, for a bill", Args: []string{"CONTRACT"}, Run: contractUsage,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "month", Usage: "`MONTH`, such as 2026-12 (default: the last one)"}, &cli.StringFlag{Name: "out", Usage: "also write it to `FILE`, signed by the cluster"}),
+			About: "PEAK is the highest number of seats in use at the same time, in all pools. OVERDRAFT says by how many it exceeded the\n" +
+				"contract. The page names no people. The vendor checks FILE with `licet verify`.",
+		}.Command(),
+		responsibleVerb().Command(),
+	)
+}
+
+func contractApply(s *command.Session) error {
+	saved, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
+	if err != nil {
+		return err
+	}
+	document, binding, err := s.ContractIn(string(saved))
+	if err != nil {
+		return err
+	}
+	if !signed.IsContract(document) {
+		return command.Usagef("Sign the contract first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
+			"%s: %s holds no signed contract; one starts with %q", s.Name(), s.Args[0], "licet-contract-")
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Contract], error) {
+		return c.PutContract(ctx, strings.TrimSpace(document+"\n"+binding))
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showContract)
+}
+
+func contractShow(s *command.Session) error {
+	if err := signed.CheckName("CONTRACT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
+		return c.Contract(s.Ctx(), s.Args[0], o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showContract)
+}
+
+// AllContracts reads all pages of the list of contracts.
+func AllContracts(s *command.Session) (*client.Answer[apiv1.ContractList], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
+		return command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+			return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
+		}, func(l *apiv1.ContractList) string { return l.Next })
+	})
+}
+
+func contractList(s *command.Session) error {
+	all, err := AllContracts(s)
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ContractList) {
+		p.Table(noun.Contracts.List(list.Contracts))
+	})
+}
+
+func showContract(p *command.Page, c apiv1.Contract) {
+	p.Fields(noun.Contracts.Details(c)...)
+	if len(c.Areas) > 0 {
+		p.Line("")
+		p.Table(noun.ContractAreas.List(noun.ContractAreasOf(c, nil)))
+	}
+	products := noun.ContractProductsOf(c)
+	if len(products) > 0 {
+		p.Line("")
+		p.Table(noun.ContractProducts.List(products))
+	}
+	for _, x := range products {
+		if x.Extra != nil {
+			for _, more := range *x.Extra {
+				p.Line("%s", noun.Extra(x.Name, more.Quantity, more.Start, more.Expiry))
+			}
+		}
+		if x.UpdatesUntil != nil {
+			p.Line("%s", noun.Updates(x.Name, *x.UpdatesUntil))
+		}
+	}
+}
+
+// contractUsage shows how many seats were in use in a month, and writes it as a signed page for the vendor.
+func contractUsage(s *command.Session) error {
+	var month time.Time
+	if s.IsSet("month") {
+		var err error
+		if month, err = time.Parse("2006-01", s.String("month")); err != nil {
+			return s.Usagef("--month: %.40q is not a month such as 2026-12", s.String("month"))
+		}
+	}
+	if err := signed.CheckName("CONTRACT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractUsage], error) {
+		return c.ContractUsage(s.Ctx(), s.Args[0], month, o...)
+	})
+	var e *client.Error
+	if errors.As(err, &e) && e.Code == apiv1.CodeBadRequest {
+		e.Next = "Name a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
+	}
+	if err != nil {
+		return err
+	}
+	if s.IsSet("out") {
+		page := strings.TrimSpace(a.Value.Document+"\n"+strings.Join(strings.Fields(a.Value.Proof), "\n")) + "\n"
+		if err := s.Save(s.String("out"), []byte(page), command.PublicMode); err != nil {
+			return err
+		}
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, u apiv1.ContractUsage) { ShowUsage(p, u) })
+}
+
+// ShowUsage shows a month of a contract, with more names and values at the top.
+func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
+	p.Fields(append([]string{"contract", u.Contract, "from", noun.When(u.From), "until", noun.When(u.Until)}, more...)...)
+	var rows [][]string
+	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
+		rows = append(rows, []string{name, noun.Number(u.Products[name].Peak), noun.Number(u.Products[name].Overdraft)})
+	}
+	p.Line("")
+	p.Table([]string{"PRODUCT", "PEAK", "OVERDRAFT"}, rows)
+	if u.SetBack != nil {
+		p.Line("On %s, a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", noun.When(*u.SetBack))
+	}
+}

@@ -1,0 +1,283 @@
+package contracts
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Instance is `licet out`.
+func Instance() *cli.Command {
+	out := func() cli.Flag {
+		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
+	}
+	allocate := func() cli.Flag {
+		return &cli.StringSliceFlag{Name: "allocate", Usage: "`AREA=NUMBER` of accounts; repeat the flag, or separate areas with commas"}
+	}
+	return command.Group("instance", "installations that use a contract",
+		command.Verb{
+			Name: "create", Usage: "create an instance and its license key", Args: []string{"CONTRACT", "NAME"}, Run: instanceCreate,
+			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceCreationFields, allocate(), out())...),
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the instances", Run: instanceList,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+		}.Command(),
+		command.Verb{Name: "show", Usage: "show an instance", Args: []string{"SERIAL"}, Flags: command.ViewFlags(), Run: instanceShow}.Command(),
+		command.Verb{
+			Name: "resize", Usage: "change an instance's allocation, site or note", Args: []string{"SERIAL"}, Run: instanceResize,
+			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
+			About: "Areas that you do not name stay as they are. You can always reduce an area.\n" +
+				"A new allocation makes a new license key, and the old key becomes stale.",
+		}.Command(),
+		command.Verb{
+			Name: "remove", Usage: "remove an instance for good", Args: []string{"SERIAL"}, Flags: command.WriteFlags(), Run: instanceWrite((*client.Client).RemoveInstance),
+			About: "The license key stops working, and the accounts are free for other instances at once.",
+		}.Command(),
+		command.Verb{Name: "key", Usage: "show the current license key of an instance", Args: []string{"SERIAL"}, Flags: command.ReadFlags(out(), command.ProofFlag()), Run: instanceKey}.Command(),
+		activateVerb().Command(),
+		command.Verb{
+			Name: "forget-report", Usage: "undo a report that was sent by mistake", Args: []string{"SERIAL"}, Flags: command.WriteFlags(), Run: instanceWrite((*client.Client).ForgetReport),
+			About: "Afterwards the instance can have its accounts in the cluster. To correct a number, report again instead.",
+		}.Command(),
+	)
+}
+
+func activateVerb() command.Verb {
+	return command.Verb{
+		Name: "activate", Usage: "activate an instance with its license key, and report its active accounts", Run: activate,
+		Flags: command.WriteFlags(
+			&cli.StringFlag{Name: "key", Usage: "the license key, or a `FILE` with it; - reads standard input"},
+			&cli.StringSliceFlag{Name: "active", Usage: "`AREA=NUMBER` of active accounts; repeat the flag, or separate areas with commas"}),
+		About: "If an instance has more active accounts than it may have, the answer says how many must go.\n" +
+			"Areas that you do not report keep the last reported number. You need no token: the license key is enough.",
+	}
+}
+
+func serialOf(s *command.Session) (uint64, error) {
+	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	if err != nil {
+		return 0, s.Usagef("SERIAL: %v", err)
+	}
+	return n, nil
+}
+
+// quantitiesOf reads a flag of the form AREA=NUMBER.
+func quantitiesOf(s *command.Session, flag string) (apiv1.Quantities, error) {
+	q := apiv1.Quantities{}
+	what := "area"
+	if flag == "product" {
+		what = flag
+	}
+	for _, text := range command.Items(s.StringSlice(flag)) {
+		area, count, ok := strings.Cut(text, "=")
+		if !ok {
+			return nil, s.Usagef("--%s: %.60q is not of the form %s=NUMBER", flag, text, strings.ToUpper(what))
+		}
+		if err := signed.CheckName(what, area); err != nil {
+			return nil, s.Usagef("--%s: %v", flag, err)
+		}
+		n, err := noun.Whole(count, 0, signed.MaxQuantity)
+		if err != nil {
+			return nil, s.Usagef("--%s: %s: %v", flag, area, err)
+		}
+		if _, twice := q[area]; twice {
+			return nil, s.Usagef("--%s: %s %s is given twice", flag, what, area)
+		}
+		q[area] = n
+	}
+	if len(q) == 0 && flag == "allocate" {
+		return nil, s.Usagef("--allocate AREA=NUMBER is missing")
+	}
+	return q, nil
+}
+
+func instanceCreate(s *command.Session) error {
+	for i, what := range []string{"CONTRACT", "NAME"} {
+		if err := signed.CheckName(what, s.Args[i]); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	allocation, err := quantitiesOf(s, "allocate")
+	wanted := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
+	if err == nil {
+		err = s.ReadFields(noun.InstanceCreationFields, &wanted)
+	}
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.CreateInstanceFor(ctx, wanted)
+	})
+	return printInstance(s, a, err)
+}
+
+func instanceResize(s *command.Session) error {
+	serial, err := serialOf(s)
+	if err != nil {
+		return err
+	}
+	var wanted apiv1.InstanceChange
+	if err := s.ReadFields(noun.InstanceChangeFields, &wanted); err != nil {
+		return err
+	}
+	if reflect.ValueOf(wanted).IsZero() || s.IsSet("allocate") {
+		if wanted.Allocation, err = quantitiesOf(s, "allocate"); err != nil {
+			return err
+		}
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.ChangeInstance(ctx, serial, wanted)
+	})
+	return printInstance(s, a, err)
+}
+
+// printInstance shows an instance after a write, its key going to a file if --out is set.
+func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err error) error {
+	if err != nil {
+		return err
+	}
+	file := s.String("out")
+	if file != "" && a.Value.Key != "" {
+		if err := s.Save(file, []byte(a.Value.Key+"\n"), command.SecretMode); err != nil {
+			return command.Failf(command.ExitInternal, fmt.Sprintf("The request itself was carried out. Get the key with `licet instance key %d`.", a.Value.Serial), "%v", err)
+		}
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Instance) {
+		showInstance(p, x)
+		switch {
+		case x.Key == "":
+		case file != "":
+			p.Line("\nThe license key is in %s.", command.Clean(file))
+		default:
+			p.Line("\nlicense key\n%s", command.Clean(x.Key))
+		}
+	})
+}
+
+// instanceWrite runs a write that needs nothing but the serial number.
+func instanceWrite(send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error)) func(*command.Session) error {
+	return func(s *command.Session) error {
+		serial, err := serialOf(s)
+		if err != nil {
+			return err
+		}
+		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+			return send(c, ctx, serial)
+		})
+		if err != nil {
+			return err
+		}
+		return command.PrintAnswer(s, a, showInstance)
+	}
+}
+
+func instanceShow(s *command.Session) error {
+	serial, err := serialOf(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Instance], error) {
+		return c.Instance(s.Ctx(), serial, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showInstance)
+}
+
+func instanceList(s *command.Session) error {
+	contract := s.String("contract")
+	if s.IsSet("contract") {
+		if err := signed.CheckName("--contract", contract); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
+			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
+		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.InstanceList) {
+		p.Table(noun.Instances.List(list.Instances))
+	})
+}
+
+func instanceKey(s *command.Session) error {
+	serial, err := serialOf(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseKey], error) {
+		return c.InstanceKey(s.Ctx(), serial, o...)
+	})
+	if err != nil {
+		return err
+	}
+	if s.Bool("proof") && a.Value.Proof == "" {
+		return command.Unproven("the license key")
+	}
+	text := s.WithProof(a.Value.Proof, a.Value.Key)
+	file := s.String("out")
+	if file != "" {
+		if err := s.Save(file, []byte(text+"\n"), command.SecretMode); err != nil {
+			return err
+		}
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.LicenseKey) {
+		if file != "" {
+			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, command.Clean(file))
+			return
+		}
+		p.Line("%s", text)
+	})
+}
+
+func activate(s *command.Session) error {
+	if s.String("key") == "" {
+		return s.Usagef("--key is missing")
+	}
+	var active apiv1.Quantities
+	if s.IsSet("active") {
+		var err error
+		if active, err = quantitiesOf(s, "active"); err != nil {
+			return err
+		}
+	}
+	key, err := s.ReadSigned("--key", s.String("key"), signed.LicenseKeyKind)
+	if err != nil {
+		return err
+	}
+	if key == "" {
+		return s.Usagef("--key: %s is empty", s.String("key"))
+	}
+	s.LicenseKey = key
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
+		return c.Activate(ctx, key, active)
+	})
+	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
+		s.Note("%s holds no license key; one begins with %s", s.String("key"), signed.LicenseKeyKind)
+	}
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showInstance)
+}
+
+func showInstance(p *command.Page, x apiv1.Instance) {
+	p.Fields(noun.Instances.Details(x)...)
+	p.Line("")
+	p.Table(noun.InstanceAreas.List(noun.AreasOf(x)))
+}

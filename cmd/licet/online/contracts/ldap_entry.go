@@ -1,0 +1,121 @@
+package contracts
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/names"
+)
+
+// listing is what entries of a directory come to: a list of accounts.
+type listing struct {
+	accounts []apiv1.StagedAccount
+	// faults are the entries that were left out, and why.
+	faults []string
+	// dns has whose name an account is, by the name as the cluster compares it.
+	dns map[string]string
+	// seen are the DNs that were looked at.
+	seen map[string]bool
+}
+
+// askDirectory has a directory list accounts, and says what it left out.
+func askDirectory(s *command.Session) ([]apiv1.StagedAccount, error) {
+	d, err := directoryOf(s)
+	if err != nil {
+		return nil, err
+	}
+	d.shown = s.ProgressOf("entries read", 0, plainNumber)
+	all, err := d.ask(s.Ctx())
+	d.shown.Done()
+	if err != nil {
+		return nil, err
+	}
+	l := listing{dns: map[string]string{}, seen: map[string]bool{}}
+	var elsewhere []string
+	for _, f := range all {
+		l.add(f, d.attribute)
+		elsewhere = append(elsewhere, f.referrals...)
+	}
+	noteAll(s, "entries were skipped", l.faults)
+	slices.Sort(elsewhere)
+	noteAll(s, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
+	if len(l.accounts) == 0 {
+		return nil, command.Failf(command.ExitRefused, "Nothing was changed. Check --base, --filter, --area and --name-attribute, and whether the DN of --bind-dn may read these entries; directories hide entries without an error.",
+			"the directory %s returned no accounts", d.host)
+	}
+	return l.accounts, nil
+}
+
+// noteAll tells a person the first of many things.
+func noteAll(s *command.Session, what string, all []string) {
+	if len(all) == 0 {
+		return
+	}
+	s.Note("%d %s", len(all), what)
+	for _, text := range all[:min(len(all), maxShownRows)] {
+		s.Note("  %s", text)
+	}
+	if more := len(all) - maxShownRows; more > 0 {
+		s.Note("  and %d more", more)
+	}
+}
+
+// add takes an area's entries. Who is in several areas belongs to the first.
+func (l *listing) add(f found, attribute string) {
+	for _, entry := range f.entries {
+		if l.seen[entry.DN] {
+			continue
+		}
+		l.seen[entry.DN] = true
+		name, err := nameOf(entry, attribute)
+		key := names.Key(name)
+		if first, twice := l.dns[key]; err == nil && twice {
+			err = fmt.Errorf("%[3]s has the same %[1]s: %[2]s", attribute, name, first)
+		}
+		if err != nil {
+			l.faults = append(l.faults, fmt.Sprintf("%s: %v", entry.DN, err))
+			continue
+		}
+		l.dns[key] = entry.DN
+		l.accounts = append(l.accounts, apiv1.StagedAccount{Name: name, Area: f.area, ExternalID: permanentID(entry)})
+	}
+}
+
+// nameOf is an entry's only value of an attribute, if it is a name of an account.
+func nameOf(entry *ldap.Entry, attribute string) (string, error) {
+	values := entry.GetEqualFoldAttributeValues(attribute)
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isID)
+	if len(values) == 0 && len(others) == 1 {
+		// Besides ids, only this one was asked for. Directories answer with a name of their own: with cn for commonName, and for 2.5.4.3.
+		values = others[0].Values
+	}
+	switch len(values) {
+	case 0:
+		return "", fmt.Errorf("the entry has no %s", attribute)
+	case 1:
+		name := names.Person(values[0])
+		return name, fsm.CheckAccountName(attribute, name)
+	}
+	return "", fmt.Errorf("%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute", attribute, len(values))
+}
+
+// idAttributes stay the same when an entry is renamed: that of RFC 4530, and Active Directory's.
+var idAttributes = []string{"entryUUID", "objectGUID"}
+
+func isID(a *ldap.EntryAttribute) bool {
+	return slices.ContainsFunc(idAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+}
+
+// permanentID is an entry's id as the directory's own exports write it; empty if it has none.
+func permanentID(entry *ldap.Entry) string {
+	if g := entry.GetEqualFoldRawAttributeValue("objectGUID"); len(g) == 16 {
+		return fmt.Sprintf("%x-%x-%x-%x-%x", []byte{g[3], g[2], g[1], g[0]}, []byte{g[5], g[4]}, []byte{g[7], g[6]}, g[8:10], g[10:])
+	}
+	return entry.GetEqualFoldAttributeValue("entryUUID")
+}

@@ -1,0 +1,127 @@
+package contracts
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Request is `licet note`.
+func Request() *cli.Command {
+	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a line of `TEXT`"} }
+	return command.Group("request", "a customer's requests to the vendor for more seats",
+		command.Verb{
+			Name: "open", Usage: "ask the vendor for more seats, or to move seats between areas", Args: []string{"CONTRACT"}, Run: requestOpen,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"}, &cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
+				&cli.StringFlag{Name: "seats", Usage: "`NUMBER` of seats, in an area at least 5 unless you move them"},
+				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"}, note()),
+			About: "The request stays open until a new contract revision answers it, or somebody rejects or withdraws it.",
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the requests, the oldest first", Run: requestList,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+		}.Command(),
+		command.Verb{Name: "show", Usage: "show a request", Args: []string{"REQUEST"}, Flags: command.ViewFlags(), Run: requestShow}.Command(),
+		command.Verb{Name: "reject", Usage: "reject an open request", Args: []string{"REQUEST"}, Flags: command.WriteFlags(note()), Run: requestClose("rejected")}.Command(),
+		command.Verb{Name: "withdraw", Usage: "withdraw an open request", Args: []string{"REQUEST"}, Flags: command.WriteFlags(note()), Run: requestClose("withdrawn")}.Command(),
+	)
+}
+
+func requestOpen(s *command.Session) error {
+	if err := signed.CheckName("CONTRACT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	area, product := s.String("area"), s.String("product")
+	switch err := signed.CheckName("--product", product); {
+	case s.IsSet("area") == s.IsSet("product"):
+		return s.Usagef("name either --area or --product")
+	case s.IsSet("area"):
+		if _, err := areaFlag(s); err != nil {
+			return err
+		}
+	case err != nil:
+		return s.Usagef("%v", err)
+	}
+	seats, err := noun.Whole(s.String("seats"), 1, signed.MaxQuantity)
+	if err != nil {
+		return s.Usagef("--seats: %v", err)
+	}
+	opening := apiv1.LicenseRequestOpening{Contract: s.Args[0], Area: area, Product: product, Seats: seats, From: s.String("from"), Note: s.String("note")}
+	if s.IsSet("from") {
+		if err := signed.CheckName("--from", opening.From); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
+		return c.OpenRequest(ctx, opening)
+	})
+	return printRequest(s, a, err)
+}
+
+// requestID reads the number of a request.
+func requestID(s *command.Session) (uint64, error) {
+	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
+	if err != nil {
+		return 0, s.Usagef("REQUEST: %v", err)
+	}
+	return n, nil
+}
+
+func requestClose(as string) func(*command.Session) error {
+	return func(s *command.Session) error {
+		id, err := requestID(s)
+		if err != nil {
+			return err
+		}
+		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
+			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: as, Note: s.String("note")})
+		})
+		return printRequest(s, a, err)
+	}
+}
+
+func requestShow(s *command.Session) error {
+	id, err := requestID(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequest], error) {
+		return c.LicenseRequest(s.Ctx(), id, o...)
+	})
+	return printRequest(s, a, err)
+}
+
+func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest], err error) error {
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
+		p.Fields(noun.Requests.Details(r)...)
+	})
+}
+
+func requestList(s *command.Session) error {
+	contract := s.String("contract")
+	if s.IsSet("contract") {
+		if err := signed.CheckName("--contract", contract); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequestList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.LicenseRequestList], error) {
+			return c.LicenseRequests(s.Ctx(), contract, client.NumberPage{After: after}, o...)
+		}, func(l *apiv1.LicenseRequestList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.LicenseRequestList) {
+		p.Table(noun.Requests.List(list.Requests))
+	})
+}

@@ -1,0 +1,55 @@
+package contracts
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+)
+
+func responsibleVerb() command.Verb {
+	return command.Verb{
+		Name: "responsible", Usage: "show or change the address that gets a contract's notices", Args: []string{"CONTRACT"}, Run: contractResponsible,
+		Flags: command.WriteFlags(&cli.StringFlag{Name: "set", Usage: "send notices to `ADDRESS`"}, &cli.BoolFlag{Name: "own", Usage: "use the address in the contract again"}),
+		About: "Without --set or --own, the command shows the address.",
+	}
+}
+
+func contractResponsible(s *command.Session) error {
+	if err := signed.CheckName("CONTRACT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	address := s.String("set")
+	if s.IsSet("set") {
+		if err := signed.CheckEmail("--set", address); err != nil {
+			return s.Usagef("%v", err)
+		}
+		if s.Bool("own") {
+			return s.Usagef("--set and --own exclude each other")
+		}
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Responsible], error) {
+		switch {
+		case address != "":
+			return c.SetResponsible(ctx, s.Args[0], address)
+		case s.Bool("own"):
+			return c.ResetResponsible(ctx, s.Args[0])
+		}
+		return c.Responsible(ctx, s.Args[0])
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Responsible) {
+		whose := "the contract's own"
+		if r.Overridden {
+			whose = "set by an operator"
+		}
+		p.Fields("contract", r.Contract, "address", r.Address)
+		p.Line("It is %s.", whose)
+	})
+}

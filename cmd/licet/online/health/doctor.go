@@ -1,0 +1,248 @@
+package health
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/console"
+)
+
+// Doctor is `licet doctor`.
+func Doctor() *cli.Command {
+	return command.Verb{
+		Name: "doctor", Usage: "check the cluster, or with --config also this machine and its node",
+		About: "Each check prints ok, warn or fail, and then what to do. Exit code 1: at least one check failed.\n" +
+			"Without --config, the command checks the cluster at --endpoints:\n" +
+			"  cluster     fails if no node answers, there is no leader, or nodes contradict each other\n" +
+			"  node        fails if an endpoint does not answer; warns if a node is not ready or has a problem\n" +
+			"  replicas    fails if two nodes have different states at the same index; warns if a node is behind\n" +
+			"  members     warns if a member is missing\n" +
+			"  quorum      warns if one more failure would stop writes\n" +
+			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
+			"  versions    warns if nodes run different versions\n" +
+			"  contracts   warns if the vendor key of a contract was revoked, or the vendor's programs refuse its seats\n" +
+			"  names       warns if a person has two accounts in an instance, or a pool both includes and excludes somebody\n" +
+			"With --config, it first checks the node of this machine, whether the node runs or not. Run it as the node's user:\n" +
+			"  config        fails if the configuration, or a file that it names, is wrong\n" +
+			"  certificates  fails if one does not fit or has ended; warns 14 days before its end\n" +
+			"  data          fails if the directory belongs to another node, or to one that left the cluster\n" +
+			"  space         fails below 100 MiB; warns below 1 GiB or a tenth\n" +
+			"  disk          fails if writing 4 KiB usually takes more than 200 ms; warns above 20 ms\n" +
+			"  ports         fails if another program has a port, or the running node can't be reached\n" +
+			"  peers         fails if another node does not answer, expects another number of nodes, or has another cluster\n" +
+			"  clocks        fails if clocks differ by more than limits.max_clock_skew\n" +
+			"licet asks other nodes with the node's certificate, so you need no token. Unless you name --endpoints, it also finds\n" +
+			"the cluster with the configuration, and uses the token in auth.operator_token_file.\n" +
+			"The command writes one file into the data directory, to measure the disk, and removes it.\n" +
+			"With -o json the output is {\"checks\": [{\"result\", \"check\", \"detail\", \"next\"}]}.",
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of this machine's node"},
+			&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"},
+		},
+		Run: runDoctor,
+	}.Command()
+}
+
+// grade is what a check came to.
+type grade string
+
+const (
+	fine   grade = "ok"
+	warned grade = "warn"
+	failed grade = "fail"
+)
+
+// checked is one line of a report.
+type checked struct {
+	Result grade  `json:"result"`
+	Check  string `json:"check"`
+	Detail string `json:"detail"`
+	Next   string `json:"next,omitempty"`
+}
+
+// doctor collects what checks came to.
+type doctor struct {
+	*command.Session
+	Checks []checked `json:"checks"`
+	// unborn is true if neither this machine's node nor any that it names belongs to a cluster yet.
+	unborn bool
+}
+
+func (d *doctor) ok(check, format string, args ...any) {
+	d.Checks = append(d.Checks, checked{fine, check, fmt.Sprintf(format, args...), ""})
+}
+
+func (d *doctor) warn(check, next, format string, args ...any) {
+	d.Checks = append(d.Checks, checked{warned, check, fmt.Sprintf(format, args...), next})
+}
+
+func (d *doctor) fail(check, next, format string, args ...any) {
+	d.Checks = append(d.Checks, checked{failed, check, fmt.Sprintf(format, args...), next})
+}
+
+// took reports what a group of checks found: each of it is a warning, and nothing is fine.
+func (d *doctor) took(check string, f findings, format string, args ...any) {
+	for _, wrong := range f.wrong {
+		d.warn(check, wrong.next, "%s", wrong.what)
+	}
+	if len(f.wrong) == 0 {
+		d.ok(check, format, args...)
+	}
+}
+
+func runDoctor(s *command.Session) error {
+	if s.String("config") == "" && len(s.StringSlice("set")) > 0 {
+		return s.Usagef("--set changes the configuration that --config names; --config is missing")
+	}
+	d := &doctor{Session: s}
+	o, err := s.ClientOptions()
+	if err != nil {
+		return err
+	}
+	if s.String("config") != "" {
+		d.examineNode(&o)
+	}
+	if d.unborn {
+		d.warn("cluster", "Start all nodes. They form the cluster when they find each other.", "there is none yet: the nodes have not formed one")
+	} else {
+		d.examineCluster(o)
+	}
+	bad := d.count(failed)
+	if err := s.PrintOwn(map[string]any{"checks": d.Checks}, d.show); err != nil || bad == 0 {
+		return err
+	}
+	return &command.Failure{
+		Exit: command.ExitInternal, Code: "unhealthy", Detail: fmt.Sprintf("%d of %d checks failed.", bad, len(d.Checks)),
+		Next: "Follow the advice below each line that says fail, from the top. Then run the command again.",
+	}
+}
+
+func (d *doctor) count(v grade) (n int) {
+	for _, c := range d.Checks {
+		if c.Result == v {
+			n++
+		}
+	}
+	return n
+}
+
+func (d *doctor) show(p *command.Page) {
+	for _, c := range d.Checks {
+		p.Line("%-4s  %-13s %s", c.Result, c.Check, command.Clean(c.Detail))
+		if c.Next != "" {
+			p.Line("      next: %s", command.Clean(c.Next))
+		}
+	}
+	p.Line("\n%d checks: %d ok, %d warnings, %d failed", len(d.Checks), d.count(fine), d.count(warned), d.count(failed))
+}
+
+// examineCluster asks the nodes at the endpoints, and what they say of the others.
+func (d *doctor) examineCluster(o client.Options) {
+	c, err := client.New(o)
+	if err != nil {
+		d.fail("cluster", "Name nodes' addresses with --endpoints.", "%v", err)
+		return
+	}
+	defer c.Close()
+	nodes := AskAll(d.Ctx(), c, c.Endpoints())
+	members := membersOf(d.Ctx(), c, nodes)
+	nodes = append(nodes, AskAll(d.Ctx(), c, unasked(nodes, members))...)
+	whole := examine(nodes, members)
+	if whole.code != command.ExitOK {
+		d.fail("cluster", whole.next, "%s", whole.summary)
+	} else {
+		d.ok("cluster", "%s", whole.summary)
+	}
+	d.examineParts(c, nodes, members)
+}
+
+// examineParts looks at each node that was asked, at the members, and at what the cluster holds.
+func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.Member) {
+	d.examineAnswers(nodes)
+	if members == nil {
+		d.warn("members", "Solve the problem above first.", "no node knows the members, so licet could not check quorum, versions and clocks")
+		return
+	}
+	var absent, quorum, clocks findings
+	absent.absent(nodes, members)
+	if slices.ContainsFunc(members, LostData) && len(absent.wrong) == 0 {
+		absent.add("Solve the problem above.", "all %d are there, and not all have their data", len(members))
+	}
+	d.took("members", absent, "all %d are there", len(members))
+	quorum.quorum(members)
+	d.took("quorum", quorum, "%s", quorumText(len(voters(members))))
+	clocks.clocks(allowedSkew(nodes), members)
+	d.took("clocks", clocks, "%d members within %s of each other", len(members), worstClock(members))
+	versions := versionsOf(members)
+	if len(versions) > 1 {
+		d.warn("versions", "Finish the upgrade of all nodes.", "the members run %s", strings.Join(versions, ", "))
+	} else {
+		d.ok("versions", "all members run %s", strings.Join(versions, ""))
+	}
+	d.examineContracts(c)
+	d.examineTokens(c)
+	d.examineSetback(nodes)
+	d.examineNames(c)
+}
+
+// examineAnswers reports each node by what it says of itself.
+func (d *doctor) examineAnswers(nodes []Asked) {
+	var all findings
+	contradiction := all.compare(nodes)
+	for _, wrong := range all.wrong {
+		if contradiction {
+			d.fail("replicas", wrong.next, "%s", wrong.what)
+		} else {
+			d.warn("replicas", wrong.next, "%s", wrong.what)
+		}
+	}
+	for _, x := range nodes {
+		if x.Value == nil {
+			e, _ := command.AsFailure(x.err)
+			d.fail("node", e.Next, "%s", describeSilence(x.Endpoint, e.Detail))
+			continue
+		}
+		var f findings
+		f.readiness(x.Value)
+		f.vitals(x.Value, time.Now())
+		d.took("node", f, "%s is ready, %s", x.Value.ID, strings.Join(strengths(x), ", "))
+	}
+}
+
+// within bounds a part of the examination.
+func (d *doctor) within(limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(d.Ctx(), limit)
+}
+
+// loadForDoctor is loadConfig whose error becomes a line.
+func (d *doctor) loadForDoctor(file string) (config.Config, bool) {
+	c, err := server.LoadConfig(d.Session, file)
+	if err == nil {
+		d.ok("config", "%s is right, and so are the files that it names: node %s", file, c.Node.ID)
+		return c, true
+	}
+	f, _ := command.AsFailure(err)
+	d.fail("config", f.Next, "%s", strings.ReplaceAll(f.Detail, "\n", "; "))
+	return c, false
+}
+
+// ForConsole is the doctor for a client that reaches one node only.
+func ForConsole(ctx context.Context, c *client.Client) (checks []console.Check) {
+	d := &doctor{Session: &command.Session{Context: &cli.Context{Context: ctx}}}
+	nodes := AskAll(ctx, c, c.Endpoints())
+	d.examineParts(c, nodes, membersOf(ctx, c, nodes))
+	for _, x := range d.Checks {
+		checks = append(checks, console.Check{Result: string(x.Result), Detail: x.Check + ": " + x.Detail, Next: x.Next})
+	}
+	return checks
+}

@@ -1,0 +1,120 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
+)
+
+func voters(members []apiv1.Member) (list []string) {
+	for _, m := range members {
+		if m.Voter {
+			list = append(list, m.ID)
+		}
+	}
+	return list
+}
+
+func quorumText(voters int) string {
+	switch spare := voters - (voters/2 + 1); {
+	case voters == 1:
+		return "one voter, alone: if it fails, nothing can be written"
+	case spare == 0:
+		return fmt.Sprintf("%d voters are well; none may fail", voters)
+	default:
+		return fmt.Sprintf("%d voters are well; %d may fail", voters, spare)
+	}
+}
+
+// worstClock is how far two members' clocks are apart at most.
+func worstClock(members []apiv1.Member) string {
+	var least, most int64
+	for _, m := range members {
+		if m.ClockOffsetMs != nil {
+			least, most = min(least, *m.ClockOffsetMs), max(most, *m.ClockOffsetMs)
+		}
+	}
+	return noun.Span(time.Duration(most-least) * time.Millisecond)
+}
+
+func versionsOf(members []apiv1.Member) (list []string) {
+	for _, m := range members {
+		if m.Version != "" && !slices.Contains(list, m.Version) {
+			list = append(list, m.Version)
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// strengths say what a node is well by.
+func strengths(x Asked) (list []string) {
+	v := x.Value
+	list = append(list, string(v.Role))
+	if v.Disk != nil {
+		list = append(list, amountOf(v.Disk.FreeBytes)+" of disk left")
+	}
+	if v.CertificateEnds != nil {
+		list = append(list, "its certificate "+until(v.CertificateEnds))
+	}
+	return list
+}
+
+// examineContracts warns of contracts whose vendor key was revoked, and of those whose seats the cluster can't prove. Who may not read contracts is told nothing.
+func (d *doctor) examineContracts(c *client.Client) {
+	all, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+		return c.Contracts(d.Ctx(), client.ContractPage{After: after})
+	}, func(l *apiv1.ContractList) string { return l.Next })
+	if err != nil {
+		return
+	}
+	for _, x := range all.Value.Contracts {
+		if x.VendorKeyRevoked && !x.Ended {
+			d.warn("contracts", "Ask the vendor whether the contract is genuine, and for a copy signed with a valid key. The revision can stay the same.",
+				"contract %s is signed by vendor key %s, which was revoked", x.ID, x.VendorKey)
+		}
+		if x.Unproven && !x.Ended {
+			d.warn("contracts", "Send the vendor this cluster's key, and ask for the contract with it: `licet keys` shows the key.",
+				"contract %s is for the cluster with key %s, and nothing leads from there to this cluster's key, so the vendor's programs refuse its seats", x.ID, x.ClusterKey)
+		}
+	}
+}
+
+// setbackAge is for how long a cluster that has gone back is worth a warning: seats that it does not know of have ended by then, but for long borrows.
+const setbackAge = 31 * 24 * time.Hour
+
+func (d *doctor) examineSetback(nodes []Asked) {
+	for _, x := range nodes {
+		if x.Value == nil || x.Value.SetBack == nil || time.Since(*x.Value.SetBack) > setbackAge {
+			continue
+		}
+		d.warn("data", "Find out which node was started with an older disk or backup of its data. `licet audit list --kind note_setback` shows who noticed.",
+			"on %s, a program noticed that the cluster had gone on from an older copy of its data; seats may have been lent twice", noun.When(*x.Value.SetBack))
+		return
+	}
+}
+
+// examineTokens warns of API tokens that expire within 30 days.
+func (d *doctor) examineTokens(c *client.Client) {
+	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+		return c.Tokens(d.Ctx(), client.NumberPage{After: after})
+	}, func(l *apiv1.TokenList) uint64 { return l.Next })
+	if err != nil {
+		return
+	}
+	for _, x := range all.Value.Tokens {
+		if x.Expires == nil || x.State != apiv1.TokenStateActive {
+			continue
+		}
+		from, warns := (&fsm.Token{CreatedMs: x.Created.UnixMilli(), ExpiryMs: x.Expires.UnixMilli()}).WarnsFrom()
+		if warns && time.Now().UnixMilli() >= from && time.Until(*x.Expires) < 30*24*time.Hour {
+			d.warn("tokens", "Make a new one with `licet token create`, hand it out, and revoke this one.", "token %d (%s) expires at %s", x.ID, x.Name, noun.When(*x.Expires))
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package health
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/noun"
+	"github.com/licet/licet/transport"
+)
+
+const (
+	// surveyTimeout bounds the wait for other nodes.
+	surveyTimeout = 3 * time.Second
+	// spaceLeast is the space in bytes below which a node should not be started.
+	spaceLeast = 100 << 20
+)
+
+// examineNode examines the node of a configuration on this machine, whether it runs or not. It has the cluster
+// asked where that node and those that it knows serve, unless the command line says where.
+func (d *doctor) examineNode(o *client.Options) {
+	c, ok := d.loadForDoctor(d.String("config"))
+	if !ok {
+		return
+	}
+	d.examineHTTPCertificate(c.HTTP)
+	if err := server.CheckAPIHost(c.HTTP); err != nil {
+		d.warn("certificates", server.HostRemedy(c.Node.ID), "%v", err)
+	}
+	d.examineDirectory(c)
+	d.examineDisk(c.Node.DataDir)
+	certificates, err := transport.LoadCertificates(transport.Files{CA: c.TLS.CA, Certificate: c.TLS.Cert, Key: c.TLS.Key})
+	if err != nil {
+		d.fail("certificates", "Issue a new certificate: `licet tls node "+c.Node.ID+"`, or whatever your authority has.", "%v", err)
+		return
+	}
+	d.examineCertificate(c, certificates)
+	known := d.examineNodes(c, certificates)
+	if len(known) == 0 {
+		known = []string{c.HTTP.Advertise}
+	}
+	if given, _ := d.Setting("endpoints", "LICET_ENDPOINTS"); given == "" {
+		o.Endpoints = known
+	}
+	if o.CA == nil && c.HTTP.Cert == c.TLS.Cert {
+		o.CA, _ = os.ReadFile(c.TLS.CA) // it was read with the certificates
+	}
+	if o.Token == "" {
+		// A file that is no token was reported with the configuration.
+		o.Token, _ = server.ReadSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, server.MinToken)
+	}
+}
+
+func (d *doctor) examineHTTPCertificate(c config.HTTP) {
+	if c.Cert == "" {
+		return
+	}
+	ends := server.APICertificateEnd(c)
+	switch left := time.Until(ends); {
+	case ends.IsZero():
+		d.fail("certificates", "Correct http.cert and http.key.", "%s and %s do not fit together", c.Cert, c.Key)
+	case left <= 0:
+		d.fail("certificates", "Issue a new one for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
+	case left < certificateSoon:
+		d.warn("certificates", "Issue a new one for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
+	default:
+		d.ok("certificates", "%s (the API's) %s", c.Cert, ending(ends, time.Now()))
+	}
+}
+
+func (d *doctor) examineCertificate(c config.Config, certificates *transport.Certificates) {
+	ends := certificates.NotAfter()
+	switch name := certificates.Identity().Name; {
+	case name != c.Node.ID:
+		d.fail("certificates", "Correct tls.cert or node.id.", "%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
+	case time.Until(ends) < certificateSoon:
+		d.warn("certificates", "Issue a new one and put it in its place.", "%s, or what it chains to, %s", c.TLS.Cert, ending(ends, time.Now()))
+	default:
+		d.ok("certificates", "%s fits its key and chains to %s; it %s", c.TLS.Cert, c.TLS.CA, ending(ends, time.Now()))
+	}
+}
+
+func (d *doctor) examineDirectory(c config.Config) {
+	is, err := cluster.DirectoryOf(c.Node.DataDir)
+	switch {
+	case err != nil:
+		d.fail("data", "Check the owner and mode of the directory. If the file is damaged, "+comeBack(c), "%s: %v", c.Node.DataDir, err)
+	case is.Node == "":
+		d.ok("data", "%s holds no node's data yet", c.Node.DataDir)
+	case is.Node != c.Node.ID:
+		d.fail("data", "Correct node.id or node.data_dir.", "%s has the data of node %s, not of %s", c.Node.DataDir, is.Node, c.Node.ID)
+	case c.Cluster.Rejoin && (is.Left || is.Copy):
+		d.warn("data", "Start the node while the others run.", "%s is a copy or a former member's: the node will rejoin as a new member", c.Node.DataDir)
+	case is.Copy && !is.Left:
+		d.fail("data", "If the original is gone, set cluster.rejoin to true, start the node and run `licet cluster replace "+is.Node+"`.", "%s is a copy of another directory", c.Node.DataDir)
+	case is.Left:
+		d.fail("data", "To come back, "+comeBack(c), "node %s left its cluster, was removed or was replaced", is.Node)
+	case is.Cluster == "":
+		d.ok("data", "%s is node %s's, and has no data of a cluster yet", c.Node.DataDir, is.Node)
+	default:
+		d.ok("data", "%s has the data of node %s, cluster %s", c.Node.DataDir, is.Node, is.Cluster)
+	}
+}
+
+// comeBack says how a node comes back whose data are of no use.
+func comeBack(c config.Config) string {
+	return fmt.Sprintf("wipe the directory, start the node and run `licet cluster replace %s`.", c.Node.ID)
+}
+
+// examineNodes asks this node and those that it names, and returns where those that answer serve clients.
+func (d *doctor) examineNodes(c config.Config, certificates *transport.Certificates) (serving []string) {
+	ctx, cancel := d.within(surveyTimeout)
+	defer cancel()
+	own := c.Node.Advertise.String()
+	list, err := cluster.Survey(ctx, certificates, append([]string{own}, without(server.Addresses(c.Cluster.Peers), own)...))
+	if err != nil {
+		d.warn("peers", "", "closing connections: %v", err)
+	}
+	d.unborn = belongsNowhere(c.Node.DataDir, list)
+	for i, s := range list {
+		if s.Err == nil && s.HTTP != "" {
+			serving = append(serving, apiOf(s, c.HTTP.Listen))
+		}
+		if i == 0 {
+			d.examinePorts(c, s)
+			continue
+		}
+		d.examinePeer(c, s)
+	}
+	d.examineIdentities(c, list)
+	return serving
+}
+
+// apiOf is where this machine reaches a node's API. A container may advertise the port that its host publishes on the loopback address; the
+// other containers reach it under its name, at the port that they listen on themselves.
+func apiOf(s cluster.Surveyed, listen config.HostPort) string {
+	local := func(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+	at, err := url.Parse(s.HTTP)
+	host := config.HostPort(s.Address).Host()
+	if err != nil || !local(at.Hostname()) || local(host) || local(listen.Host()) {
+		return s.HTTP
+	}
+	return at.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
+}
+
+// belongsNowhere reports that neither the owner of a directory nor any of the nodes belongs to a cluster.
+func belongsNowhere(dir string, list []cluster.Surveyed) bool {
+	own, err := cluster.DirectoryOf(dir)
+	return err == nil && own.Cluster == "" && !slices.ContainsFunc(list, func(s cluster.Surveyed) bool { return s.Formed })
+}
+
+func (d *doctor) examinePeer(c config.Config, s cluster.Surveyed) {
+	limit := c.Limits.MaxClockSkew
+	switch apart := s.ClockDifference.Abs(); {
+	case s.Err != nil && d.unborn:
+		d.warn("peers", "Start this node, too.", "%s does not answer yet: %s", s.Address, status.Convert(s.Err).Message())
+	case s.Err != nil:
+		d.fail("peers", "Start the node. If it runs, open its node port in the firewall, and check that both nodes have certificates of the same authority.", "%s: %s", s.Address, status.Convert(s.Err).Message())
+	case apart > limit:
+		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
+	case apart > limit/clockShare:
+		d.warn("clocks", "Check the time service of both (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
+	default:
+		d.ok("peers", "%s answers at %s, version %s, clock %s", s.Node, s.Address, s.Version, noun.Offset(s.ClockDifference.Milliseconds()))
+	}
+}
+
+// examineIdentities compares who belongs to which cluster.
+func (d *doctor) examineIdentities(c config.Config, list []cluster.Surveyed) {
+	own, err := cluster.DirectoryOf(c.Node.DataDir)
+	if err != nil {
+		return
+	}
+	named := map[string]string{}
+	if own.Cluster != "" {
+		named[own.Cluster] = c.Node.ID
+	}
+	lost := own.Cluster == "" && slices.ContainsFunc(list, func(s cluster.Surveyed) bool { return s.Formed && s.Member })
+	if lost {
+		d.fail("data", "Make sure that the node runs. Then run `licet cluster replace "+c.Node.ID+"`.", "node %s is a member of the cluster, and has lost its data: %s holds none", c.Node.ID, c.Node.DataDir)
+	}
+	for _, s := range list {
+		if s.Err != nil {
+			continue
+		}
+		if s.Formed {
+			named[s.Cluster] = s.Node
+		} else if s.Expect != c.Cluster.Expect {
+			d.fail("peers", "Set the same cluster.expect on all nodes.", "%s expects %d nodes, this one %d", s.Node, s.Expect, c.Cluster.Expect)
+		}
+	}
+	if len(named) > 1 {
+		d.fail("peers", "Check cluster.peers: these are nodes of different clusters.", "there are %d clusters: of %s", len(named), strings.Join(sortedValues(named), ", "))
+	}
+}
+
+func sortedValues(m map[string]string) (list []string) {
+	for _, v := range m {
+		list = append(list, v)
+	}
+	slices.Sort(list)
+	return list
+}
+
+func without(list []string, one string) []string {
+	return slices.DeleteFunc(list, func(x string) bool { return x == one })
+}
+
+// examinePorts sees that a node that runs has its ports, and that one that does not will get them.
+func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
+	if self.Err == nil {
+		d.ok("ports", "node %s runs, version %s, and answers at %s", self.Node, self.Version, self.Address)
+		if self.Node != c.Node.ID {
+			d.fail("ports", "Correct node.advertise: another node has this address.", "%s answers as node %s, not as %s", self.Address, self.Node, c.Node.ID)
+		}
+		d.reachable("gossip.advertise", c.Gossip.Advertise)
+		return
+	}
+	for _, p := range []struct {
+		key     string
+		address config.HostPort
+		packets bool
+	}{{"node.listen", c.Node.Listen, false}, {"http.listen", c.HTTP.Listen, false}, {"gossip.listen", c.Gossip.Listen, true}} {
+		if err := free(d.Ctx(), p.address.String(), p.packets); err != nil {
+			d.fail("ports", "`ss -ltnup` shows which process has it. Stop that, or choose another port; if it is this very node, see its log, as it does not answer at "+self.Address+".", "%s: %v", p.key, err)
+			continue
+		}
+		d.ok("ports", "%s %s is free: the node does not run", p.key, p.address)
+	}
+}
+
+func (d *doctor) reachable(key string, address config.HostPort) {
+	ctx, cancel := d.within(surveyTimeout)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address.String())
+	if err != nil {
+		d.fail("ports", "Open the port in the firewall, for UDP and TCP.", "%s: %v", key, err)
+		return
+	}
+	_ = conn.Close() // nothing was sent
+	d.ok("ports", "%s %s takes connections", key, address)
+}
+
+// free reports why a port can't be listened on; packets asks for UDP, too.
+func free(ctx context.Context, address string, packets bool) error {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	if err := l.Close(); err != nil || !packets {
+		return err
+	}
+	p, err := new(net.ListenConfig).ListenPacket(ctx, "udp", address)
+	if err != nil {
+		return err
+	}
+	return p.Close()
+}

@@ -1,0 +1,10 @@
+package health
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+var run = commandtest.Only(Status, Alive, Ready, Doctor, func() *cli.Command { return command.Group("cluster", "", Members()) })

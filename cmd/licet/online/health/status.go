@@ -1,0 +1,200 @@
+// Package health has the commands that tell whether a cluster and a node are well, and what to do if not.
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// statusTimeout bounds the wait for each node: one that is down must not hide the others. Once one has answered, the others have stragglerTimeout.
+const (
+	statusTimeout    = 3 * time.Second
+	stragglerTimeout = time.Second
+)
+
+// Status is `licet status`.
+func Status() *cli.Command {
+	return command.Verb{
+		Name: "status", Usage: "show the state of every node, what is wrong and what to do", Run: showStatus,
+		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "ask all members, not only the endpoints"}),
+		About: "Exit code 6: no leader was found. Exit code 1: nodes contradict each other.\n" +
+			"With -o json the output is {\"nodes\": [...]}. Each entry has the endpoint, and its status or the problem.",
+	}.Command()
+}
+
+// Asked is what became of asking one node.
+type Asked struct {
+	Endpoint string          `json:"endpoint"`
+	Status   json.RawMessage `json:"status,omitempty"`
+	Problem  json.RawMessage `json:"problem,omitempty"`
+	Value    *apiv1.NodeStatus
+	err      error
+}
+
+func showStatus(s *command.Session) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	nodes := AskAll(s.Ctx(), c, c.Endpoints())
+	members := membersOf(s.Ctx(), c, nodes)
+	if s.Bool("all") {
+		nodes = append(nodes, AskAll(s.Ctx(), c, unasked(nodes, members))...)
+	}
+	found := examine(nodes, members)
+	err = s.PrintOwn(map[string]any{"nodes": nodes}, func(p *command.Page) { showNodes(p, nodes, found) })
+	if err != nil || found.code == command.ExitOK {
+		return err
+	}
+	return &command.Failure{Exit: found.code, Code: found.word, Detail: found.summary, Next: found.next}
+}
+
+// AskAll asks nodes side by side; the result is in the order of the endpoints.
+func AskAll(ctx context.Context, c *client.Client, endpoints []string) []Asked {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	nodes := make([]Asked, len(endpoints))
+	var asked sync.WaitGroup
+	var first sync.Once
+	for i, endpoint := range endpoints {
+		asked.Go(func() {
+			if nodes[i] = askOne(ctx, c, endpoint); nodes[i].Value != nil {
+				first.Do(func() { time.AfterFunc(stragglerTimeout, func() { end(context.DeadlineExceeded) }) })
+			}
+		})
+	}
+	asked.Wait()
+	return nodes
+}
+
+func askOne(ctx context.Context, c *client.Client, endpoint string) Asked {
+	x := Asked{Endpoint: endpoint}
+	one, err := c.At(endpoint)
+	if err == nil {
+		var a *client.Answer[apiv1.NodeStatus]
+		if a, err = one.Status(ctx); err == nil {
+			x.Status, x.Value = a.Raw, &a.Value
+			return x
+		}
+	}
+	_, x.Problem = command.AsFailure(err)
+	x.err = err
+	return x
+}
+
+// membersOf asks nodes that have just answered who should be there; nil if nobody knows.
+func membersOf(ctx context.Context, c *client.Client, nodes []Asked) []apiv1.Member {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	for _, x := range nodes {
+		if x.Value == nil || x.Value.Leader == "" {
+			continue
+		}
+		one, err := c.At(x.Endpoint)
+		if err != nil {
+			continue
+		}
+		if a, err := one.Members(ctx); err == nil {
+			return a.Value.Members
+		}
+	}
+	return nil
+}
+
+// unasked are the addresses of members that no endpoint answered for.
+func unasked(nodes []Asked, members []apiv1.Member) []string {
+	var more []string
+	for _, m := range members {
+		asked := slices.ContainsFunc(nodes, func(x Asked) bool {
+			return strings.TrimRight(m.HTTP, "/") == x.Endpoint || x.Value != nil && x.Value.ID == m.ID
+		})
+		if !asked && m.HTTP != "" {
+			more = append(more, m.HTTP)
+		}
+	}
+	return more
+}
+
+func showNodes(p *command.Page, nodes []Asked, found findings) {
+	var rows [][]string
+	for _, x := range nodes {
+		if x.Value == nil {
+			rows = append(rows, []string{"", x.Endpoint, "", "", "", "", "", "", "no"})
+			continue
+		}
+		v := x.Value
+		rows = append(rows, []string{
+			v.ID, x.Endpoint, v.Site, string(v.Role), v.Leader, noun.Number(v.Consensus.Term), noun.Number(v.State.Index), short(v.State.Digest), noun.YesNo(v.Ready),
+		})
+	}
+	p.Table([]string{"NODE", "ENDPOINT", "SITE", "ROLE", "LEADER", "TERM", "INDEX", "DIGEST", "READY"}, rows)
+	showVitals(p, nodes)
+	p.Line("\n%s", command.Clean(found.summary))
+	found.show(p)
+}
+
+// show tells what is wrong and what to do.
+func (f *findings) show(p *command.Page) {
+	for _, wrong := range f.wrong {
+		p.Line("- %s", command.Clean(wrong.what))
+		p.Line("  next: %s", command.Clean(wrong.next))
+	}
+}
+
+// showVitals shows what a node is healthy by, of the nodes that answered.
+func showVitals(p *command.Page, nodes []Asked) {
+	var rows [][]string
+	for _, x := range nodes {
+		if v := x.Value; v != nil {
+			behind := v.Consensus.CommitIndex - min(v.Consensus.CommitIndex, v.Consensus.AppliedIndex)
+			rows = append(rows, []string{
+				v.ID, v.Version, noun.Number(behind), noun.Contact(v.Consensus.LastContactMs), strconv.Itoa(v.Queue.Waiting), trust(v.Clock), space(v.Disk), until(v.CertificateEnds),
+			})
+		}
+	}
+	if rows != nil {
+		p.Line("")
+		p.Table([]string{"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK", "DISK FREE", "CERTIFICATE"}, rows)
+	}
+}
+
+func trust(c *apiv1.ClockStatus) string {
+	switch {
+	case c == nil:
+		return ""
+	case c.Believed:
+		return "believed"
+	}
+	return "not believed"
+}
+
+func space(d *apiv1.DiskSpace) string {
+	if d == nil {
+		return ""
+	}
+	return amountOf(d.FreeBytes) + " (" + shareOf(d) + ")"
+}
+
+func until(ends *time.Time) string {
+	if ends == nil {
+		return ""
+	}
+	return ending(*ends, time.Now())
+}
+
+func short(digest string) string { return digest[:min(12, len(digest))] }

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package health
+
+import "os"
+
+// syncData forces a file to disk.
+func syncData(f *os.File) error { return f.Sync() }

@@ -1,0 +1,180 @@
+// Package history has the commands that read what has happened: the audit trail, events, reports, and what is known of a person.
+package history
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// Audit is `licet audit`.
+func Audit() *cli.Command {
+	return command.Group("audit", "the audit trail: every decision, its reason, and proof that nobody altered it",
+		command.Verb{
+			Name: "list", Usage: "list the newest decisions, or search for some", Run: auditList,
+			Flags: command.ViewFlags(
+				&cli.StringFlag{Name: "limit", Usage: "show at most `N` rows, 1 to 1000"},
+				&cli.StringFlag{Name: "after", Usage: "only rows after row `N`"},
+				&cli.StringFlag{Name: "before", Usage: "only rows before row `N`"},
+				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"},
+				&cli.StringFlag{Name: "actor", Usage: "only writes of `ACTOR`"},
+				&cli.StringFlag{Name: "kind", Usage: "only writes of `KIND`, such as create_instance"},
+				&cli.StringFlag{Name: "outcome", Usage: "only writes with `OUTCOME`: ok, or a code such as contract_exhausted"},
+				&cli.StringFlag{Name: "request-id", Usage: "only the write with request `ID`"}),
+			About: "Each write is a row: who asked for what, and the outcome. If the cluster has forgotten old rows, they come from the\n" +
+				"files of the node that answers. A note then says which rows it does not have.",
+		}.Command(),
+		command.Verb{
+			Name: "show", Usage: "show a decision, and the reason of a refusal", Args: []string{"SEQ|REQUEST-ID"}, Flags: command.ReadFlags(), Run: auditShow,
+			About: "SEQ is the number of a row. Everything else is a request id.",
+		}.Command(),
+		auditVerifyVerb().Command(),
+		auditExportVerb().Command(),
+	)
+}
+
+func auditList(s *command.Session) error {
+	wanted, err := auditPage(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		return c.SearchAudit(s.Ctx(), wanted, o...)
+	})
+	if err != nil {
+		return err
+	}
+	if err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.AuditList) {
+		ShowAuditList(p, x)
+		s.Caveats(p, missingRows(a)...)
+	}); err != nil {
+		return err
+	}
+	auditNotes(s, a, wanted)
+	return nil
+}
+
+func auditPage(s *command.Session) (page client.AuditPage, err error) {
+	page = client.AuditPage{Actor: s.String("actor"), Kind: s.String("kind"), Outcome: s.String("outcome"), RequestID: s.String("request-id")}
+	numbers := map[string]func(uint64){
+		"limit":  func(n uint64) { page.Limit = int(min(n, 1<<30)) },
+		"after":  func(n uint64) { page.After = &n },
+		"before": func(n uint64) { page.Before = n },
+	}
+	for _, flag := range slices.Sorted(maps.Keys(numbers)) {
+		if !s.IsSet(flag) {
+			continue
+		}
+		least := uint64(1)
+		if flag == "after" {
+			least = 0
+		}
+		n, err := noun.Whole(s.String(flag), least, noun.MaxExact)
+		if err != nil {
+			return page, s.Usagef("--%s: %v", flag, err)
+		}
+		numbers[flag](n)
+	}
+	for _, flag := range []string{"actor", "kind", "outcome", "request-id"} {
+		if s.IsSet(flag) && s.String(flag) == "" {
+			return page, s.Usagef("--%s is empty", flag)
+		}
+	}
+	if s.IsSet("from") {
+		page.From, err = s.TimeOf("from", false)
+	}
+	return page, err
+}
+
+func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
+	for _, m := range a.Value.Missing {
+		notes = append(notes, fmt.Sprintf("node %s does not have the rows %d to %d; unless they were deleted for their age, another node may", a.Node, m.From, m.To))
+	}
+	return notes
+}
+
+// auditNotes says where rows came from, and how to see more.
+func auditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
+	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
+		s.Note("no row fits; `licet audit list` shows how kinds and outcomes are spelled")
+	}
+	if len(a.Value.Rows) > 0 && a.Value.Rows[0].Source == apiv1.AuditSourceFile {
+		s.Note("rows before %d come from the files of node %s", a.Value.Oldest, a.Node)
+	}
+	forward := s.IsSet("after") || s.IsSet("from")
+	if a.Value.Previous > 0 && !forward {
+		s.Note("--before %d shows older rows", a.Value.Previous)
+	}
+	if a.Value.Next > 0 && forward {
+		s.Note("--after %d shows newer rows", a.Value.Next)
+	}
+}
+
+// ShowAuditList shows rows of the audit trail as a table.
+func ShowAuditList(p *command.Page, x apiv1.AuditList) {
+	header := []string{"ROW", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME"}
+	if p.Sheet || slices.ContainsFunc(x.Rows, func(row apiv1.AuditRow) bool { return row.ActorName != "" }) {
+		header = append(header, "TOKEN")
+	}
+	var rows [][]string
+	for _, row := range x.Rows {
+		rows = append(rows, []string{noun.Number(row.Seq), noun.When(row.Time), row.Actor, row.Kind, string(row.Subject), row.Outcome, row.ActorName}[:len(header)])
+	}
+	p.Table(header, rows)
+}
+
+func auditShow(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditRow], error) {
+		if seq, err := noun.Whole(s.Args[0], 1, noun.MaxExact); err == nil {
+			return c.AuditRow(s.Ctx(), seq, o...)
+		}
+		if err := client.CheckRequestID(s.Args[0]); err != nil {
+			return nil, s.Usagef("SEQ|REQUEST-ID: this is neither the number of a row nor a request id: %v", err)
+		}
+		seq, err := findRequest(s.Ctx(), c, s.Args[0], o)
+		if err != nil {
+			return nil, err
+		}
+		return c.AuditRow(s.Ctx(), seq, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showAuditRow)
+}
+
+// findRequest looks for the newest row with a request id.
+func findRequest(ctx context.Context, c *client.Client, id string, o []client.ReadOption) (uint64, error) {
+	a, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
+	if err != nil {
+		return 0, err
+	}
+	if len(a.Value.Rows) == 0 {
+		said := append([]string{fmt.Sprintf("node %s knows no write with request id %s", a.Node, id)}, missingRows(a)...)
+		return 0, command.Failf(command.ExitNotFound, "Ask the other nodes. Each has its own files with old rows.", "%s", strings.Join(said, "; "))
+	}
+	return a.Value.Rows[0].Seq, nil
+}
+
+func showAuditRow(p *command.Page, x apiv1.AuditRow) {
+	p.Fields("row", noun.Number(x.Seq), "time", noun.When(x.Time), "index", noun.Number(x.Index), "actor", x.Actor, "token", x.ActorName, "request id", x.RequestID,
+		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "chain", x.Chain, "source", string(x.Source))
+	if x.Detail == "" {
+		return
+	}
+	p.Line("")
+	p.Line("%s", command.Clean(x.Detail))
+	for _, name := range slices.Sorted(maps.Keys(x.Facts)) {
+		p.Line("  %s: %s", command.Clean(name), command.Clean(x.Facts[name].String()))
+	}
+	p.Line("next: %s", command.Clean(x.Next))
+}

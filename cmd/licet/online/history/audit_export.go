@@ -1,0 +1,253 @@
+package history
+
+import (
+	"bufio"
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/noun"
+	"github.com/licet/licet/trail"
+)
+
+// exportRows is how many rows are asked for at once.
+const exportRows = 1000
+
+func auditExportVerb() command.Verb {
+	return command.Verb{
+		Name: "export", Usage: "write the audit trail to a file, as JSON lines", Run: auditExport,
+		Flags: command.ReadFlags(
+			&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
+			&cli.StringFlag{Name: "after", Usage: "only rows after row `N`"},
+			&cli.StringFlag{Name: "from", Usage: "only rows from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"},
+			&cli.StringFlag{Name: "to", Usage: "only rows before `TIME`, or up to the end of a date"},
+			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+		About: "Each line is one decision: seq, time, index, actor, request_id, kind, outcome, the numbers of a refusal (facts), the\n" +
+			"request without secrets (subject), the hash (chain), and the original (row). The export ends with the newest row at\n" +
+			"its start.\n" +
+			"`licet audit verify --file FILE` checks the file.",
+	}
+}
+
+// export writes rows as they come.
+type export struct {
+	out      io.Writer
+	lines    trail.Copy
+	from, to time.Time
+	buffer   []byte
+	// first and last are the rows that were written.
+	first, last uint64
+	// missing is how many of the rows asked for are not there; completeFrom is the time after the last of them.
+	missing      uint64
+	completeFrom time.Time
+	err          error
+}
+
+// row takes a row, and says whether those behind it are wanted.
+func (e *export) row(w *fsm.Write, before *trail.Hash) (more bool) {
+	at := time.UnixMilli(w.WallMs)
+	if at.Before(e.from) {
+		e.lines.Next = w.Seq + 1
+		return true
+	}
+	if next := max(e.lines.Next, 1); w.Seq > next {
+		e.missing, e.completeFrom = e.missing+w.Seq-next, at
+	}
+	if !e.to.IsZero() && !at.Before(e.to) {
+		return false
+	}
+	e.buffer = e.buffer[:0]
+	if gap := e.lines.Next != 0 && w.Seq > e.lines.Next; e.first == 0 && !gap && before != nil {
+		e.buffer = e.lines.Header(e.buffer, w.Seq, *before)
+	}
+	if e.buffer, e.err = e.lines.Row(e.buffer, w, before); e.err != nil {
+		return false
+	}
+	if e.first == 0 {
+		e.first = w.Seq
+	}
+	e.last = w.Seq
+	_, e.err = e.out.Write(e.buffer)
+	return e.err == nil
+}
+
+func auditExport(s *command.Session) error {
+	e, after, err := newExport(s)
+	if err != nil {
+		return err
+	}
+	dir := s.String("dir")
+	if dir != "" {
+		if dir, err = trailIn(dir); err != nil {
+			return s.Usagef("--dir: %v", command.PathError(err))
+		}
+	}
+	out := &command.Saving{Writer: s.Out}
+	if name := s.String("out"); name != "" {
+		if out, err = s.SaveTo(name, command.SecretMode); err != nil {
+			return command.NotSaved(name, err)
+		}
+		defer out.Discard()
+	}
+	sink := &command.Disk{Writer: out}
+	buffered := bufio.NewWriterSize(sink, 64<<10)
+	e.out = buffered
+	if dir != "" {
+		err = trail.Walk(dir, after, e.row)
+	} else {
+		err = clusterRows(s, after, e)
+	}
+	if err = errors.Join(err, e.err); err == nil {
+		if err = buffered.Flush(); err == nil {
+			sink.Err = out.Commit()
+		}
+	}
+	switch {
+	case sink.Err != nil:
+		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another place.", "the rows could not be written: %v", command.PathError(sink.Err))
+	case err != nil && dir != "":
+		return command.Failf(command.ExitInternal, "", "the files can't be read: %v", command.PathError(err))
+	case err != nil:
+		return err
+	}
+	e.tell(s)
+	return nil
+}
+
+// tell says what was exported, and what could not be.
+func (e *export) tell(s *command.Session) {
+	if e.first == 0 {
+		s.Note("there are no such rows")
+	} else {
+		s.Note("rows %d to %d were exported", e.first, e.last)
+	}
+	if e.missing > 0 {
+		s.Note("%d rows from before %s are missing; unless they were deleted for their age, another node may have them", e.missing, noun.When(e.completeFrom))
+	}
+}
+
+func newExport(s *command.Session) (e *export, after uint64, err error) {
+	e = new(export)
+	if s.IsSet("after") {
+		if after, err = noun.Whole(s.String("after"), 0, noun.MaxExact-1); err != nil {
+			return nil, 0, s.Usagef("--after: %v", err)
+		}
+		e.lines.Next = after + 1
+	}
+	if s.IsSet("from") {
+		if e.from, err = s.TimeOf("from", false); err != nil {
+			return nil, 0, err
+		}
+	}
+	if s.IsSet("to") {
+		if e.to, err = s.TimeOf("to", true); err != nil {
+			return nil, 0, err
+		}
+		if !e.from.Before(e.to) {
+			return nil, 0, s.Usagef("--from, --to: the first must be before the second")
+		}
+	}
+	return e, after, nil
+}
+
+// clusterRows has the rows of the cluster visited that come after one, up to the one that is the newest now, as trail.Walk does with files.
+func clusterRows(s *command.Session, after uint64, e *export) error {
+	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		after = e.skip(s.Ctx(), c, after, o)
+		before, last := chainBefore(s, c, after), uint64(0)
+		for {
+			a, err := c.Audit(s.Ctx(), client.AuditPage{After: &after, Limit: exportRows, Whole: true}, o...)
+			if err != nil {
+				return nil, err
+			}
+			if last == 0 {
+				last = a.Value.Last
+			}
+			var more bool
+			if before, after, more, err = visitPage(a, before, after, last, e.row); err != nil || !more {
+				return a, err
+			}
+			if a.Value.Next > after {
+				before, after = nil, a.Value.Next
+			}
+			if a.Value.Next == 0 || after >= last {
+				return a, nil
+			}
+		}
+	})
+	return err
+}
+
+// skip is the row after which --from begins. A node that can't tell sends all rows, and the earlier ones are passed over.
+func (e *export) skip(ctx context.Context, c *client.Client, after uint64, o []client.ReadOption) uint64 {
+	if e.from.IsZero() {
+		return after
+	}
+	a, err := c.Audit(ctx, client.AuditPage{From: e.from, Limit: 1}, o...)
+	if err != nil || a.Value.Previous <= after+1 {
+		return after
+	}
+	e.lines.Next = a.Value.Previous
+	return a.Value.Previous - 1
+}
+
+// visitPage visits the rows of a page up to the last one, behind the row after, at which the chain is before. It returns the same of the
+// row that it came to, and whether those behind it are wanted.
+func visitPage(a *client.Answer[apiv1.AuditList], before *trail.Hash, after, last uint64, visit func(*fsm.Write, *trail.Hash) bool) (*trail.Hash, uint64, bool, error) {
+	for i := range a.Value.Rows {
+		row := &a.Value.Rows[i]
+		w, err := wholeRow(row)
+		if err != nil {
+			return nil, 0, false, command.Failf(command.ExitInternal, "Check that client and nodes are of versions that fit.", "row %d, of node %s: %v", row.Seq, a.Node, err)
+		}
+		if w.Seq > last || !visit(w, chainAfter(before, after, w)) {
+			return nil, 0, false, nil
+		}
+		before, after = &w.Chain, w.Seq
+	}
+	return before, after, true, nil
+}
+
+// chainAfter is the chain before a row, if the row that before belongs to is the one before it.
+func chainAfter(before *trail.Hash, after uint64, w *fsm.Write) *trail.Hash {
+	if w.Seq == after+1 {
+		return before
+	}
+	return nil
+}
+
+// chainBefore is the chain at a row, nil if nobody has it any more.
+func chainBefore(s *command.Session, c *client.Client, row uint64) *trail.Hash {
+	if row == 0 {
+		return new(trail.Hash)
+	}
+	a, err := c.AuditRow(s.Ctx(), row)
+	if err != nil {
+		return nil
+	}
+	chain, err := hex.DecodeString(a.Value.Chain)
+	if err != nil || len(chain) != len(trail.Hash{}) {
+		return nil
+	}
+	return (*trail.Hash)(chain)
+}
+
+// wholeRow is a row as the chain has it; what is told beside it must be the same.
+func wholeRow(row *apiv1.AuditRow) (*fsm.Write, error) {
+	if len(row.Row) == 0 {
+		return nil, errors.New("the node does not give whole rows; its version is older")
+	}
+	w, err := trail.DecodeRow(row.Row)
+	if err == nil && w.Seq != row.Seq {
+		err = errors.New("it holds another row")
+	}
+	return w, err
+}

@@ -1,0 +1,375 @@
+package history
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+	"github.com/licet/licet/trail"
+)
+
+func auditVerifyVerb() command.Verb {
+	return command.Verb{
+		Name: "verify", Usage: "check that nobody altered the audit trail", Run: auditVerify,
+		Flags: []cli.Flag{
+			&cli.StringSliceFlag{Name: "dir", Usage: "data `DIRECTORY` of a node, or a copy of its directory audit; repeat the flag to compare several"},
+			&cli.StringSliceFlag{Name: "file", Usage: "`FILE` with exported or copied rows; repeat the flag for files that follow each other"},
+			&cli.StringFlag{Name: "public-key", Usage: "check the nodes' signatures, with the keys in `FILE` (`licet keys --out FILE`)"},
+			&cli.StringFlag{Name: "checkpoints", Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere"},
+			&cli.BoolFlag{Name: "server", Usage: "also compare with the nodes in --endpoints"},
+		},
+		About: "Every row has the hash of all rows before it. The command follows this chain through the files of nodes (--dir), which\n" +
+			"may run meanwhile, or through exported files and running copies (--file). It names every row that is altered, missing\n" +
+			"or out of order.\n" +
+			"Somebody who can write the files could also build a new chain, or cut off the newest rows. Against that, each node\n" +
+			"signs its chain every hour and when it stops, into audit/checkpoints. --public-key checks these signatures. Somebody\n" +
+			"who controls a node can sign, too, so keep copies of the checkpoints elsewhere. --server finds rows that were cut off.\n" +
+			"From syslog, write only the text of the messages into the file, each once.\n" +
+			"Exit codes:\n" +
+			"  0  whole: every row follows from the one before\n" +
+			"  3  damaged: a row is altered, missing, repeated, out of order, or differs between nodes or from a checkpoint\n" +
+			"  4  incomplete: nothing is wrong, but a node took a snapshot instead of some rows, or the last row is unfinished\n" +
+			"  6  unverified: nothing is wrong, but a node of --endpoints did not answer\n" +
+			"After a crash, a node rewrites an unfinished last row by itself. If more is wrong, it first keeps a copy of the file,\n" +
+			"whose name ends in .damaged.",
+	}
+}
+
+// verdictOfTrail is what is said of the audit trail.
+type verdictOfTrail struct {
+	State string `json:"state"`
+	*trail.Sum
+	// Nodes are what the cluster's nodes say, if they were asked.
+	Nodes []nodeChain `json:"nodes,omitempty"`
+	// anchored: the files were held against checkpoints.
+	anchored bool
+}
+
+// nodeChain is the end of the trail as a node has it.
+type nodeChain struct {
+	Endpoint string `json:"endpoint"`
+	Node     string `json:"node,omitempty"`
+	Last     uint64 `json:"last"`
+	Chain    string `json:"chain,omitempty"`
+	// Oldest is the oldest row that its state has.
+	Oldest  uint64 `json:"oldest"`
+	Problem string `json:"problem,omitempty"`
+
+	client *client.Client
+}
+
+func auditVerify(s *command.Session) error {
+	if len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0 && !s.Bool("server") {
+		return s.Usagef("--dir, --file or --server is missing")
+	}
+	var dirs []string
+	for _, dir := range s.StringSlice("dir") {
+		found, err := trailIn(dir)
+		if err != nil {
+			return s.Usagef("--dir: %v", command.PathError(err))
+		}
+		dirs = append(dirs, found)
+	}
+	for _, file := range s.StringSlice("file") {
+		info, err := os.Stat(file)
+		if err == nil && !info.Mode().IsRegular() {
+			err = fmt.Errorf("%s is not a regular file", file)
+		}
+		if err != nil {
+			return s.Usagef("--file: %v", command.PathError(err))
+		}
+		dirs = append(dirs, file)
+	}
+	anchors, err := readAnchors(s)
+	if err != nil {
+		return err
+	}
+	sum, err := trail.Verify(dirs, anchors)
+	if err != nil {
+		return command.Failf(command.ExitInternal, "", "the files can't be verified: %v", command.PathError(err))
+	}
+	v := verdictOfTrail{Sum: sum, anchored: anchors != nil}
+	if s.Bool("server") {
+		if v.Nodes, err = nodeChains(s); err != nil {
+			return err
+		}
+		for i := range v.Nodes {
+			defer v.Nodes[i].client.Close() //nolint:revive // all of them, at the end
+		}
+		if err := v.compare(s); err != nil {
+			return err
+		}
+	}
+	return sayVerdict(s, &v)
+}
+
+// readAnchors are nil without --public-key.
+func readAnchors(s *command.Session) (*trail.Anchors, error) {
+	file, kept := s.String("public-key"), s.String("checkpoints")
+	switch {
+	case file == "" && kept != "":
+		return nil, s.Usagef("--checkpoints takes --public-key, too")
+	case file == "":
+		return nil, nil
+	case len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0:
+		return nil, s.Usagef("--public-key: there are no files to hold against checkpoints without --dir or --file")
+	}
+	text, err := s.ReadPEM("--public-key", file)
+	if err != nil {
+		return nil, err
+	}
+	a := new(trail.Anchors)
+	if a.Keys, err = client.ParsePublicKeys(text); err != nil {
+		return nil, s.Usagef("--public-key: %s: %v", file, err)
+	}
+	if kept == "" {
+		return a, nil
+	}
+	text, err = s.ReadFile("--checkpoints", kept, trail.MaxCheckpointFile)
+	if err != nil {
+		return nil, err
+	}
+	if a.Kept = trail.SplitCheckpoints(string(text)); len(a.Kept) == 0 {
+		return nil, s.Usagef("--checkpoints: %s is empty", kept)
+	}
+	return a, nil
+}
+
+// trailIn finds the files in a data directory, or in what already is that of the trail.
+func trailIn(dir string) (string, error) {
+	below := trail.Directory(dir)
+	if info, err := os.Stat(below); err == nil && info.IsDir() {
+		return below, nil
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrInvalid) {
+		return "", err
+	}
+	files, err := filepath.Glob(filepath.Join(dir, "*.jsonl"))
+	if _, readErr := os.ReadDir(dir); readErr != nil {
+		err = readErr
+	}
+	if err == nil && len(files) == 0 {
+		err = fmt.Errorf("%s holds no files of an audit trail", dir)
+	}
+	return dir, err
+}
+
+// nodeChains asks each endpoint for itself.
+func nodeChains(s *command.Session) ([]nodeChain, error) {
+	o, err := s.ClientOptions()
+	if err != nil {
+		return nil, err
+	}
+	var list []nodeChain
+	var last error
+	answered := false
+	for _, endpoint := range o.Endpoints {
+		one := o
+		one.Endpoints = []string{endpoint}
+		c, err := client.New(one)
+		if err != nil {
+			return nil, s.Usagef("%v", err)
+		}
+		n := nodeChain{Endpoint: endpoint, client: c}
+		if a, err := c.Audit(s.Ctx(), client.AuditPage{Limit: 1}, client.Stale()); err != nil {
+			n.Problem, last = err.Error(), err
+		} else {
+			n.Node, n.Last, n.Chain, n.Oldest, answered = a.Node, a.Value.Last, a.Value.Chain, a.Value.Oldest, true
+		}
+		list = append(list, n)
+	}
+	if !answered {
+		return nil, last
+	}
+	return list, nil
+}
+
+// chainAt is the chain after a row as a node has it; false if it no longer has the row, or can't say, which is then its problem.
+func (n *nodeChain) chainAt(s *command.Session, row uint64) (string, bool) {
+	if row == n.Last {
+		return n.Chain, true
+	}
+	a, err := n.client.AuditRow(s.Ctx(), row, client.Stale())
+	if err != nil {
+		if client.CodeOf(err) != apiv1.CodeAuditRowNotFound {
+			n.Problem = err.Error()
+		}
+		return "", false
+	}
+	return a.Value.Chain, true
+}
+
+// compare holds directories and nodes against the first node that answered, at the last row that both have.
+func (v *verdictOfTrail) compare(s *command.Session) error {
+	var first *nodeChain
+	for i := range v.Nodes {
+		n := &v.Nodes[i]
+		switch {
+		case n.Problem != "":
+		case first == nil:
+			first = n
+		default:
+			v.compareNodes(s, first, n)
+		}
+	}
+	for _, r := range v.Reports {
+		if err := v.compareFiles(s, first, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *verdictOfTrail) compareNodes(s *command.Session, first, n *nodeChain) {
+	row := min(first.Last, n.Last)
+	if row == 0 {
+		return
+	}
+	one, known := first.chainAt(s, row)
+	other, alsoKnown := n.chainAt(s, row)
+	switch {
+	case known && alsoKnown:
+		v.conflict(row, "node "+first.Node, one, "node "+n.Node, other)
+	case first.Problem == "" && n.Problem == "":
+		n.Problem = fmt.Sprintf("It can't be compared with node %s: row %d, the last of one, is no longer on the other.", first.Node, row)
+	}
+}
+
+func (v *verdictOfTrail) compareFiles(s *command.Session, first *nodeChain, r *trail.Report) error {
+	row := min(first.Last, r.Last)
+	if row == 0 {
+		return nil
+	}
+	gap := r.Last+1 < first.Oldest && r.Last == v.Last
+	if gap {
+		v.Gaps = append(v.Gaps, trail.Gap{From: r.Last + 1, To: first.Oldest - 1})
+	}
+	ours, known, err := trail.ChainAt(r.Dir, row)
+	if err != nil || !known {
+		return err
+	}
+	theirs, known := first.chainAt(s, row)
+	switch {
+	case known:
+		v.conflict(row, r.Dir, hex.EncodeToString(ours[:]), "node "+first.Node, theirs)
+	case !gap && first.Problem == "":
+		first.Problem = fmt.Sprintf("It can't be compared with %s: it no longer has row %d.", r.Dir, row)
+	}
+	return nil
+}
+
+// unverified are the nodes that did not say what they have.
+func (v *verdictOfTrail) unverified() (list []string) {
+	for _, n := range v.Nodes {
+		if n.Problem != "" {
+			list = append(list, n.Endpoint)
+		}
+	}
+	return list
+}
+
+func (v *verdictOfTrail) conflict(row uint64, a, chainA, b, chainB string) {
+	if chainA != chainB {
+		v.Conflicts = append(v.Conflicts, trail.Fault{Row: row, Text: fmt.Sprintf("up to row %d %s and %s hold different rows: their chains are %.16s… and %.16s…", row, a, b, chainA, chainB)})
+	}
+}
+
+func sayVerdict(s *command.Session, v *verdictOfTrail) error {
+	v.State = "whole"
+	switch {
+	case v.Damaged():
+		v.State = "damaged"
+	case len(v.unverified()) > 0:
+		v.State = "unverified"
+	case v.Incomplete():
+		v.State = "incomplete"
+	}
+	if err := s.PrintOwn(v, func(p *command.Page) { showTrailVerdict(p, v) }); err != nil {
+		return err
+	}
+	switch v.State {
+	case "damaged":
+		return command.Failf(command.ExitRefused, "Keep a copy of the files. Other nodes' directories show which rows are right: name them with further --dir.", "the audit trail is damaged")
+	case "unverified":
+		return command.Failf(command.ExitUnreachable, "Try again when they answer, or name with --endpoints those that are to be asked.",
+			"not all was verified: %s did not say what they have", strings.Join(v.unverified(), ", "))
+	case "incomplete":
+		return command.Failf(command.ExitNotFound, "Name the directories of the other nodes with further --dir: they fill the gaps, if they have the rows.", "the audit trail is right as far as it goes, but rows are not there")
+	}
+	return nil
+}
+
+func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
+	var rows [][]string
+	for _, r := range v.Reports {
+		rows = append(rows, []string{r.Dir, r.Node, noun.Number(r.First), noun.Number(r.Last), noun.Number(r.Rows), noun.Number(uint64(len(r.Gaps))), noun.Number(uint64(len(r.Damage) + r.MoreDamage))}) //nolint:gosec // G115: a count or a length is not negative
+	}
+	if len(rows) > 0 {
+		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS", "GAPS", "DAMAGE"}, rows)
+	}
+	rows = nil
+	for _, n := range v.Nodes {
+		rows = append(rows, []string{n.Endpoint, n.Node, noun.Number(n.Last), n.Chain, n.Problem})
+	}
+	if len(rows) > 0 {
+		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN", "PROBLEM"}, rows)
+	}
+	for _, r := range v.Reports {
+		showReport(p, r)
+		if !v.anchored && r.Erased+r.Cut > 0 {
+			p.Line("note: %s: only --public-key proves that it was the cluster that deleted or erased", command.Clean(r.Dir))
+		}
+		if v.anchored {
+			showSigned(p, r)
+		}
+	}
+	for _, c := range v.Conflicts {
+		p.Line("damage: %s", command.Clean(c.String()))
+	}
+	for _, g := range v.Gaps {
+		p.Line("gap: %s are in none of the files", g)
+	}
+	p.Line("%s", v.State)
+}
+
+func showSigned(p *command.Page, r *trail.Report) {
+	if r.Signed == nil {
+		p.Line("note: %s: no checkpoint certifies its rows", command.Clean(r.Dir))
+		return
+	}
+	p.Line("signed: %s: up to row %d, by node %s at %s (checkpoints: %d)",
+		command.Clean(r.Dir), r.Signed.Row, r.Signed.Node, noun.When(r.Signed.Issued), r.Signed.Checkpoints)
+}
+
+func showReport(p *command.Page, r *trail.Report) {
+	for _, f := range r.Damage {
+		p.Line("damage: %s: %s", command.Clean(r.Dir), command.Clean(f.String()))
+	}
+	if r.MoreDamage > 0 {
+		p.Line("damage: %s: %d more", command.Clean(r.Dir), r.MoreDamage)
+	}
+	for _, g := range r.Gaps {
+		p.Line("gap: %s: the node never had the %s", command.Clean(r.Dir), g)
+	}
+	if r.Cut > 0 {
+		p.Line("note: %s: the rows up to %d were deleted, as their time was over", command.Clean(r.Dir), r.Cut)
+	}
+	if r.Erased > 0 {
+		p.Line("note: %s: names were erased from %d rows", command.Clean(r.Dir), r.Erased)
+	}
+	if r.Unfinished > 0 {
+		p.Line("note: %s: row %d is unfinished; the node completes it when it goes on", command.Clean(r.Dir), r.Unfinished)
+	}
+	for _, name := range r.Aside {
+		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Clean(r.Dir), command.Clean(name))
+	}
+}

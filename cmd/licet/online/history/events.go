@@ -1,0 +1,99 @@
+package history
+
+import (
+	"encoding/json"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// Events is `licet events`.
+func Events() *cli.Command {
+	return command.Verb{
+		Name: "events", Usage: "show decisions as they happen", Run: showEvents,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "pool", Usage: "only events of `POOL`"},
+			&cli.StringFlag{Name: "user", Usage: "only seats of `USER`"},
+			&cli.StringFlag{Name: "ticket", Usage: "only ticket `N`"},
+			&cli.StringFlag{Name: "actor", Usage: "only writes of `ACTOR`"},
+			&cli.StringFlag{Name: "kind", Usage: "only writes of `KIND`, such as create_instance"},
+			&cli.StringFlag{Name: "outcome", Usage: "only writes with `OUTCOME`: ok, or a code such as pool_full"},
+			&cli.StringFlag{Name: "since", Usage: "begin after event `N`, 0 for the first (default: now)"},
+		},
+		About: "Each event is a row of `licet audit list`. You get every event once and in order, even if nodes fail. Stop with\n" +
+			"Ctrl-C.\n" +
+			"With -o json, each line is one event; docs/developers.md explains the fields.",
+	}.Command()
+}
+
+func showEvents(s *command.Session) error {
+	f := client.EventFilter{Pool: s.String("pool"), User: s.String("user"), Actor: s.String("actor"), Kind: s.String("kind"), Outcome: s.String("outcome")}
+	for _, flag := range []string{"pool", "user", "actor", "kind", "outcome"} {
+		if s.IsSet(flag) && s.String(flag) == "" {
+			return s.Usagef("--%s is empty", flag)
+		}
+	}
+	for _, x := range []struct {
+		flag  string
+		least uint64
+		take  func(uint64)
+	}{{"ticket", 1, func(n uint64) { f.Ticket = n }}, {"since", 0, func(n uint64) { f.After = &n }}} {
+		if !s.IsSet(x.flag) {
+			continue
+		}
+		n, err := noun.Whole(s.String(x.flag), x.least, noun.MaxExact)
+		if err != nil {
+			return s.Usagef("--%s: %v", x.flag, err)
+		}
+		x.take(n)
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for row, err := range c.Events(s.Ctx(), f) {
+		if err != nil {
+			return err
+		}
+		if err := writeEvent(s, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeEvent prints an event at once. Columns are of a fixed width, as nobody knows what comes.
+func writeEvent(s *command.Session, x apiv1.AuditRow) error {
+	return s.PrintOwn(x, func(p *command.Page) {
+		p.Line("%-8d %s  %-18s %-12s %s", x.Seq, noun.When(x.Time), command.Clean(x.Event), command.Clean(x.Actor), command.Clean(aboutEvent(x)))
+	})
+}
+
+// aboutEvent says in short what an event is about: the denial's reason, or what was asked, with the number of what was given. Of what nobody
+// asked for, or the trail does not keep, it is what came of it.
+func aboutEvent(x apiv1.AuditRow) string {
+	var got struct {
+		Lease  struct{ ID string } `json:"lease"`
+		Ticket struct{ ID string } `json:"ticket"`
+	}
+	if x.Event == "checkout_granted" || x.Event == "checkout_queued" {
+		// Of a later version's answer, what was asked is shown alone.
+		_ = json.Unmarshal(x.Result, &got)
+	}
+	switch {
+	case x.Detail != "":
+		return x.Detail
+	case got.Lease.ID != "":
+		return "lease " + got.Lease.ID + " " + string(x.Subject)
+	case got.Ticket.ID != "":
+		return "ticket " + got.Ticket.ID + " " + string(x.Subject)
+	case len(x.Subject) <= len("{}"):
+		return string(x.Result)
+	}
+	return string(x.Subject)
+}

@@ -1,0 +1,122 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/noun"
+)
+
+// erasePatience is how long the command waits for the nodes to clear their disks. They go on without it.
+const erasePatience = 10 * time.Minute
+
+// Person is `licet person`.
+func Person() *cli.Command {
+	return command.Group("person", "what is stored about a person",
+		command.Verb{
+			Name: "show", Usage: "collect all that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
+			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. docs/privacy.md explains it.",
+		}.Command(),
+		command.Verb{
+			Name: "forget", Usage: "erase a person's name on all nodes", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: personForget,
+			About: "This deletes the person's accounts, and takes the name out of lists, tokens, notices and the audit trail. You can't\n" +
+				"undo it; try --dry-run first. Run it for each name that the person has had.\n" +
+				"The command waits for the nodes in --endpoints, and lists the backups that may still hold the name.",
+		}.Command(),
+	)
+}
+
+func personShow(s *command.Session) error {
+	name := cmp.Or(s.String("out"), "-")
+	out, err := s.SaveTo(name, command.SecretMode)
+	if err != nil {
+		return command.NotSaved(name, err)
+	}
+	defer out.Discard()
+	sink := &command.Disk{Writer: out}
+	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
+		return c.Person(s.Ctx(), s.Args[0], sink, o...)
+	})
+	if err == nil {
+		sink.Err = out.Commit()
+	}
+	if sink.Err != nil {
+		return command.NotSaved(name, sink.Err)
+	}
+	if err != nil {
+		return err
+	}
+	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
+		p.Line("What is stored about %s is in %s.", command.Clean(s.Args[0]), command.Clean(name))
+	})
+}
+
+func personForget(s *command.Session) error {
+	var cleared []string
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
+		a, err := c.ForgetPerson(ctx, s.Args[0])
+		if err == nil && !a.DryRun {
+			cleared = awaitErasure(s.Ctx(), c, a.Index)
+		}
+		return a, err
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PersonForgotten) {
+		p.Fields("forgotten", s.Args[0], "records", noun.Number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		if len(x.OtherNames) > 0 {
+			p.Line("\nThe person's accounts have further names. Forget each of them, too: %s", command.Clean(strings.Join(x.OtherNames, ", ")))
+		}
+		if x.Records == 0 {
+			p.Line("\nNo account, list or token had this name. If you expected one, check the spelling.")
+		}
+		p.Line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
+		var rows [][]string
+		for _, b := range x.Backups {
+			rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
+		}
+		if len(rows) == 0 {
+			p.Line("The cluster knows of no backup.")
+			return
+		}
+		p.Line("These backups may still hold it. Take a new one, and delete them:\n")
+		p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
+	})
+}
+
+// awaitErasure returns the nodes that have cleared their disks up to an index, once all that know a leader have.
+func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared []string) {
+	ctx, cancel := context.WithTimeout(ctx, erasePatience)
+	defer cancel()
+	for {
+		waits := false
+		for _, x := range health.AskAll(ctx, c, c.Endpoints()) {
+			switch {
+			case x.Value == nil || slices.Contains(cleared, x.Value.ID):
+			case x.Value.Erased >= index:
+				cleared = append(cleared, x.Value.ID)
+			case x.Value.Leader != "":
+				waits = true
+			}
+		}
+		if slices.Sort(cleared); !waits {
+			return cleared
+		}
+		select {
+		case <-ctx.Done():
+			return cleared
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,209 @@
+package history
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+	reports "github.com/licet/licet/report"
+	"github.com/licet/licet/report/remote"
+	"github.com/licet/licet/trail"
+)
+
+// questionOf reads the flags of a report.
+func questionOf(s *command.Session) (q reports.Question, err error) {
+	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names")}
+	by, per := reports.Choices(q.Kind)
+	var errs [6]error
+	q.Span, errs[0] = spanOf(s)
+	if by != nil {
+		q.By, errs[1] = oneOf(s, "by", slices.DeleteFunc(by, func(word string) bool { return word == "all" })...)
+	}
+	if per != nil {
+		q.Per, errs[2] = oneOf(s, "per", per...)
+	}
+	q.Within, errs[3] = durationOf(s, "within", reports.UsualWithin)
+	q.Idle, errs[4] = durationOf(s, "idle", reports.UsualIdle)
+	// It is read when there is something to draw; what is wrong with it is said before.
+	_, errs[5] = pictureFormat(s)
+	if err := cmp.Or(errs[:]...); err != nil || q.Kind != "what-if" {
+		return q, err
+	}
+	if q.Pool == "" {
+		return q, s.Usagef("--pool is missing")
+	}
+	text := usualMore
+	if s.IsSet("seats") {
+		text = s.String("seats")
+	}
+	if q.More, err = reports.Scenarios(text); err != nil {
+		return q, s.Usagef("--seats: %v", err)
+	}
+	return q, nil
+}
+
+func spanOf(s *command.Session) (x reports.Span, err error) {
+	x = reports.Span{Pool: s.String("pool"), Product: s.String("product")}
+	for _, flag := range []string{"pool", "product"} {
+		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
+			return x, s.Usagef("%v", err)
+		}
+	}
+	for flag, at := range map[string]*time.Time{"from": &x.From, "to": &x.To} {
+		if s.IsSet(flag) {
+			if *at, err = s.TimeOf(flag, flag == "to"); err != nil {
+				return x, err
+			}
+		}
+	}
+	if s.IsSet("to") && !x.From.Before(x.To) {
+		return x, s.Usagef("--from must be before --to")
+	}
+	return x, nil
+}
+
+// reportFaults say what to do about a question without an answer.
+var reportFaults = map[string]struct {
+	exit int
+	next string
+}{
+	reports.NoRows:     {command.ExitNotFound, "Name a later time, or other files."},
+	reports.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
+	reports.TooLong:    {command.ExitUsage, "Choose --by day, a pool, or a shorter time with --from and --to."},
+	reports.NoReplay:   {command.ExitRefused, "Choose another number of seats, pool or time."},
+	reports.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the trail is whole."},
+}
+
+// reporting is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
+func reporting(show func(*command.Session, reports.Question, *reports.Answer) error) func(*command.Session) error {
+	return func(s *command.Session) error {
+		q, err := questionOf(s)
+		if err != nil {
+			return err
+		}
+		a, err := answerTo(s, q)
+		switch fault, known := errors.AsType[*reports.Fault](err); {
+		case s.Ctx().Err() != nil:
+			return command.Failf(command.ExitInternal, "Ask for a shorter time with --from, or for one pool.", "the report was stopped")
+		case known:
+			return command.Failf(cmp.Or(reportFaults[fault.Code].exit, command.ExitInternal), reportFaults[fault.Code].next, "%v", fault)
+		case client.CodeOf(err) == apiv1.CodeRouteNotFound:
+			return command.Failf(command.ExitNotFound, "Ask a node that is upgraded, or use `licet audit export` and --file.", "this node's version makes no reports")
+		case err != nil:
+			return err
+		}
+		return show(s, q, a)
+	}
+}
+
+func answerTo(s *command.Session, q reports.Question) (a *reports.Answer, err error) {
+	path, err := trailPath(s)
+	if err != nil {
+		return nil, err
+	}
+	if path != "" {
+		verified := make(chan error, 1)
+		go func() { verified <- mustBeWhole(path) }()
+		select {
+		case err = <-verified:
+		case <-s.Ctx().Done():
+			err = s.Ctx().Err()
+		}
+		if err != nil {
+			return nil, err
+		}
+		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
+	}
+	shown, done := s.ProgressOf("history read", 0, func(n int64) string { return fmt.Sprint(n, " %") }), 0
+	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
+		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
+			// A report that is there at once needs no progress.
+			if percent > done && (percent < 100 || done > 0) {
+				shown.Add(int64(percent - done))
+				done = percent
+			}
+		}, o...)
+		return nil, err
+	})
+	if done > 0 {
+		shown.Done()
+	}
+	return a, err
+}
+
+// printReport prints a report with what its numbers lack.
+func printReport[T any](s *command.Session, a *reports.Answer, value map[string]any, columns noun.Table[T], rows []T) error {
+	if value["from"] = a.From; len(a.Notes) > 0 {
+		value["notes"] = a.Notes
+	}
+	return s.PrintOwn(value, func(p *command.Page) {
+		p.Table(columns.List(rows))
+		s.Caveats(p, a.Notes...)
+	})
+}
+
+// mustBeWhole refuses files that were altered or cut off: figures out of them would be wrong, and nobody would notice.
+func mustBeWhole(path string) error {
+	sum, err := trail.Verify([]string{path}, nil)
+	switch {
+	case err != nil:
+		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.PathError(err))
+	case sum.Damaged():
+		return command.Failf(command.ExitRefused, "`licet audit verify` shows all that is wrong. Use another node's files, or ask the cluster.",
+			"%s: the audit trail was altered or cut off: %s", path, sum.Reports[0].Damage[0])
+	}
+	return nil
+}
+
+// trailPath is where the files are that are to be read; empty if the cluster is to be asked.
+func trailPath(s *command.Session) (string, error) {
+	dir, file := s.String("dir"), s.String("file")
+	switch {
+	case dir != "" && file != "":
+		return "", s.Usagef("use either --dir or --file")
+	case file != "":
+		if _, err := os.Stat(file); err != nil {
+			return "", s.Usagef("--file: %v", command.PathError(err))
+		}
+		return file, nil
+	case dir == "":
+		return "", nil
+	}
+	path, err := trailIn(dir)
+	if err != nil {
+		return "", s.Usagef("--dir: %v", command.PathError(err))
+	}
+	return path, nil
+}
+
+// oneOf reads a flag that is one of a few words, the first of which it is without.
+func oneOf(s *command.Session, flag string, words ...string) (string, error) {
+	if !s.IsSet(flag) {
+		return words[0], nil
+	}
+	if word := s.String(flag); slices.Contains(words, word) {
+		return word, nil
+	}
+	return "", s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(words, ", "))
+}
+
+// durationOf reads a flag that is a time that passes.
+func durationOf(s *command.Session, flag string, usual time.Duration) (time.Duration, error) {
+	if !s.IsSet(flag) {
+		return usual, nil
+	}
+	d, err := time.ParseDuration(s.String(flag))
+	if err != nil || d <= 0 || d > 366*24*time.Hour {
+		return 0, s.Usagef("--%s: %.40q is not a duration such as 30m or 12h", flag, s.String(flag))
+	}
+	return d, nil
+}

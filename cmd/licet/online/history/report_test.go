@@ -1,0 +1,137 @@
+package history
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"image/png"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/cmd/licet/command"
+)
+
+const reportsPage = "../../../../docs/reports.md"
+
+// Each example of docs/reports.md says what the program says. -update writes the page anew.
+func TestReportsPage(t *testing.T) {
+	page, err := os.ReadFile(reportsPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	trail, examples := officeFile(t), regexp.MustCompile("(?s)```sh\n(licet [^\n]*)\n```\n\n```text\n(.*?)```")
+	if n := len(examples.FindAll(page, -1)); n < 5 {
+		t.Fatalf("%d examples found: the pattern no longer fits the page", n)
+	}
+	var pictures []string
+	next := examples.ReplaceAllStringFunc(string(page), func(example string) string {
+		parts := examples.FindStringSubmatch(example)
+		args := append(strings.Fields(parts[1])[1:], "--file", trail)
+		for i, word := range args {
+			if args[max(i-1, 0)] == "--picture" {
+				args[i] = filepath.Join(t.TempDir(), word)
+				pictures = append(pictures, args[i])
+			}
+		}
+		got := run(t, nil, args...)
+		if got.Code != command.ExitOK || got.Err != "" {
+			t.Errorf("%s: %+v", parts[1], got)
+		}
+		if !*update && got.Out != parts[2] {
+			t.Errorf("%s says\n%s\nand the page\n%s", parts[1], got.Out, parts[2])
+		}
+		return strings.Replace(example, "```text\n"+parts[2], "```text\n"+got.Out, 1)
+	})
+	if *update {
+		if err := os.WriteFile(reportsPage, []byte(next), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(pictures) == 0 {
+		t.Error("no example draws a picture")
+	}
+}
+
+// Figures out of a trail that somebody altered or cut off would be wrong, and nobody would notice.
+func TestReportsRefuseWhatWasAltered(t *testing.T) {
+	rows, err := os.ReadFile(officeFile(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.SplitAfter(string(rows), "\n")
+	file := filepath.Join(t.TempDir(), "altered")
+	for what, altered := range map[string][]string{
+		"a row is missing": slices.Delete(slices.Clone(lines), 50, 51),
+		"a row is another": slices.Replace(slices.Clone(lines), 50, 51, strings.Replace(lines[50], `"time":"2026`, `"time":"2025`, 1)),
+	} {
+		if err := os.WriteFile(file, []byte(strings.Join(altered, "")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := run(t, nil, "report", "usage", "--file", file); got.Code != command.ExitRefused || got.Out != "" || !strings.Contains(got.Err, "the audit trail was altered or cut off") {
+			t.Errorf("%s: %+v", what, got)
+		}
+	}
+}
+
+// Each report that draws does so in both forms, for one pool and for several lines.
+func TestReportPictures(t *testing.T) {
+	trail := officeFile(t)
+	for _, report := range []string{
+		"usage", "usage --per product --by hour --from 2026-08-05", "usage --per site", "denials", "denials --by user", "denials --by day",
+		"forecast", "forecast --to 2026-07-05", "what-if --pool design --seats 1",
+	} {
+		for _, form := range []string{"svg", "png"} {
+			file := filepath.Join(t.TempDir(), "picture."+form)
+			got := run(t, nil, append([]string{"report"}, strings.Fields(report+" --picture "+file+" --file "+trail)...)...)
+			if got.Code != command.ExitOK || got.Err != "" {
+				t.Errorf("%s: %+v", report, got)
+				continue
+			}
+			if err := readPicture(file); err != nil {
+				t.Errorf("%s, %s: %v", report, form, err)
+			}
+		}
+	}
+}
+
+func readPicture(name string) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	if strings.HasSuffix(name, ".png") {
+		_, err = png.Decode(file)
+		return err
+	}
+	for d := xml.NewDecoder(file); ; {
+		if _, err := d.Token(); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// Each form of a report says what its numbers lack.
+func TestReportsOfAYoungTrail(t *testing.T) {
+	whole, err := os.ReadFile(officeFile(t))
+	young, picture := filepath.Join(t.TempDir(), "young.jsonl"), filepath.Join(t.TempDir(), "use.svg")
+	_, half, _ := bytes.Cut(whole[len(whole)*9/10:], []byte("\n"))
+	if err := errors.Join(err, os.WriteFile(young, half, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	as := func(form string) string { return run(t, nil, "report", "usage", "--file", young, "-o", form).Out }
+	table := run(t, nil, "report", "usage", "--file", young, "--picture", picture)
+	drawn, err := os.ReadFile(picture)
+	for form, text := range map[string]string{"table": table.Err, "json": as("json"), "csv": as("csv"), "picture": string(drawn)} {
+		if !strings.Contains(text, "so more may have been in use") {
+			t.Errorf("%s: %v, %.500s", form, err, text)
+		}
+	}
+}

@@ -1,0 +1,223 @@
+package seats
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// maxPatience is the longest time that licet checkout --wait takes.
+const maxPatience = 7 * 24 * time.Hour
+
+func askFlags() []cli.Flag {
+	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, and work offline"})
+}
+
+// seatFlags are those of a checkout that is no borrow.
+func seatFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats; an e-mail address if the pool's restrictions name addresses"},
+		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device"},
+		&cli.StringFlag{Name: "count", Usage: "take `N` seats, all or none (default 1)"},
+		&cli.StringFlag{Name: "ttl", Usage: "keep the seats for `SECONDS` without a renewal (default: as the pool says)"},
+		&cli.StringFlag{Name: "project", Usage: "`PROJECT` that connects, for mono and team products"},
+		&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
+	}
+}
+
+// Checkout is `licet checkout`.
+func Checkout() *cli.Command {
+	return command.Verb{
+		Name: "checkout", Usage: "take seats of a product, or queue for them", Args: []string{"POOL", "PRODUCT"}, Run: checkout,
+		Flags: command.WriteFlags(append(askFlags(),
+			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
+			&cli.StringFlag{Name: "wait", Usage: "join the queue, wait up to `TIME` (such as 10m) for seats, and take them"},
+			&cli.StringFlag{Name: "out", Usage: "write the secret handle, or the token of borrowed seats, to `FILE`, which only you can read"}, command.ProofFlag())...),
+		About: "The answer has a secret handle. You need it to renew or return the lease: store it with --out, and name the file with\n" +
+			"--handle-file later, or put the handle into LICET_HANDLE. Without the handle, only an operator can end the lease.\n" +
+			"Exit code 7: there are no free seats, and you have a ticket in the queue.",
+	}.Command()
+}
+
+// Explain is `licet explain`.
+func Explain() *cli.Command {
+	return command.Verb{
+		Name: "explain", Usage: "show why a checkout would be granted or denied", Args: []string{"POOL", "PRODUCT"}, Run: explain,
+		Flags: command.ReadFlags(askFlags()...), About: "The command checks every condition and changes nothing. The first condition that fails is the reason of the denial.",
+	}.Command()
+}
+
+// checkoutOf reads a checkout from arguments and flags.
+func checkoutOf(s *command.Session) (ask apiv1.Checkout, err error) {
+	for i, what := range []string{"POOL", "PRODUCT"} {
+		if err := signed.CheckName(what, s.Args[i]); err != nil {
+			return ask, s.Usagef("%v", err)
+		}
+	}
+	ask = apiv1.Checkout{Pool: s.Args[0], Product: s.Args[1], User: s.String("user"), Client: s.String("client"), Project: s.String("project")}
+	for _, flag := range []string{"user", "client"} {
+		if s.String(flag) == "" {
+			return ask, s.Usagef("--%s is missing", flag)
+		}
+	}
+	numbers := map[string]uint64{"count": signed.MaxQuantity, "ttl": 30 * 24 * 3600, "borrow-days": 3650}
+	for flag, most := range numbers {
+		numbers[flag] = 0
+		if s.IsSet(flag) {
+			if numbers[flag], err = noun.Whole(s.String(flag), 1, most); err != nil {
+				return ask, s.Usagef("--%s: %v", flag, err)
+			}
+		}
+	}
+	ask.Count, ask.TTL, ask.BorrowDays = numbers["count"], uint32(numbers["ttl"]), uint32(numbers["borrow-days"]) //nolint:gosec // G115: it was held to its bounds when it was read
+	if s.IsSet("groups") {
+		ask.Groups = strings.Split(s.String("groups"), ",")
+	}
+	return ask, nil
+}
+
+func checkout(s *command.Session) error {
+	ask, err := checkoutOf(s)
+	if err != nil {
+		return err
+	}
+	var patience time.Duration
+	if s.IsSet("wait") {
+		if patience, err = patienceOf(s); err != nil {
+			return err
+		}
+	}
+	ask.Queue = s.Bool("queue") || patience > 0
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
+		a, err := c.Checkout(ctx, ask)
+		if err != nil || a.Value.Ticket == nil || patience == 0 || a.DryRun {
+			return a, err
+		}
+		return waitAndClaim(s, c, a, patience)
+	})
+	if err != nil {
+		return err
+	}
+	return printDone(s, a)
+}
+
+// patienceOf is how long to wait for a seat.
+func patienceOf(s *command.Session) (time.Duration, error) {
+	patience, err := time.ParseDuration(s.String("wait"))
+	if err != nil || patience <= 0 || patience > maxPatience {
+		return 0, s.Usagef("--wait: %.40q is not a time up to %s, such as 30s or 10m", s.String("wait"), maxPatience)
+	}
+	return patience, nil
+}
+
+// waitAndClaim keeps a ticket until its seats are offered, and claims them. When the time is up, the
+// answer is that of before.
+func waitAndClaim(s *command.Session, c *client.Client, a *client.Answer[apiv1.CheckoutDone], patience time.Duration) (*client.Answer[apiv1.CheckoutDone], error) {
+	ctx, cancel := context.WithTimeout(s.Ctx(), patience)
+	defer cancel()
+	done, err := c.Await(ctx, *a.Value.Ticket)
+	if err != nil && ctx.Err() != nil && s.Ctx().Err() == nil {
+		return a, nil // that the time is up is no error: the ticket is there
+	}
+	return done, err
+}
+
+// secretOf is the secret that came with a lease or ticket, and what it is.
+func secretOf(s *command.Session, x apiv1.CheckoutDone) (secret, what string) {
+	switch {
+	case x.Lease != nil && x.Lease.Borrow:
+		return s.WithProof(x.Lease.Proof, x.Lease.Token), "token"
+	case x.Lease != nil:
+		return command.Clean(x.Lease.Handle), "handle"
+	case x.Ticket != nil:
+		return command.Clean(x.Ticket.Handle), "handle"
+	}
+	return "", ""
+}
+
+// printDone shows what a checkout came to, its secrets going to a file if --out is set.
+func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
+	secret, what := secretOf(s, a.Value)
+	// Who claims an offer has the handle already, maybe in a file.
+	file, held := s.String("out"), s.String("handle-file")
+	if file != "" && secret != "" {
+		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
+			return command.Failf(command.ExitInternal, "Run the same command again with --request-id "+a.RequestID+": its answer has the "+what+" again.", "%v", err)
+		}
+	}
+	err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.CheckoutDone) {
+		if x.Lease != nil {
+			showLease(p, *x.Lease)
+		} else if x.Ticket != nil {
+			showTicket(p, *x.Ticket)
+		}
+		switch {
+		case secret == "":
+		case file != "":
+			p.Line("\nThe %s is in %s.", what, command.Clean(file))
+		case held != "":
+			p.Line("\nThe %s is in %s, as before.", what, command.Clean(held))
+		default:
+			p.Line("\n%s\n%s", what, secret)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return wantedSeats(s, a, file)
+}
+
+// wantedSeats says what is still missing after a checkout: the seats, or the proof that was asked for.
+func wantedSeats(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file string) error {
+	if x := a.Value.Lease; x != nil && x.Token != "" && x.Proof == "" && s.Bool("proof") {
+		return command.Unproven("the token of lease " + noun.Number(x.ID))
+	}
+	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
+		return command.Failf(command.ExitQueued, fmt.Sprintf("Wait with `licet queue wait %d`, and claim the seats with `licet queue claim %d --handle-file %s`.", t.ID, t.ID, cmp.Or(command.Clean(file), "FILE")),
+			"there are no seats yet: ticket %d waits, %d ahead of it%s", t.ID, t.Ahead, clause(noun.Estimate(*t)))
+	}
+	return nil
+}
+
+// clause appends what is known.
+func clause(text string) string {
+	if text == "" {
+		return ""
+	}
+	return ", " + text
+}
+
+func explain(s *command.Session) error {
+	ask, err := checkoutOf(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
+		return c.Explain(s.Ctx(), ask, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Explanation) {
+		rows := make([][]string, len(x.Conditions))
+		for i, c := range x.Conditions {
+			rows[i] = []string{c.Name, strings.ReplaceAll(string(c.Outcome), "_", " "), string(c.Code), c.Detail}
+		}
+		p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
+		if x.Granted {
+			p.Line("\nThe checkout would be granted.")
+		} else {
+			p.Line("\nThe checkout would be denied.")
+		}
+	})
+}

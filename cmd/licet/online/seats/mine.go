@@ -1,0 +1,95 @@
+package seats
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// Mine is `licet mine`.
+func Mine() *cli.Command {
+	return command.Verb{
+		Name: "mine", Usage: "show your own seats, or give one back", Run: mine,
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "free", Usage: "show which programs have a seat free for you"},
+			&cli.StringFlag{Name: "return", Usage: "give back your `LEASE`"},
+			&cli.StringFlag{Name: "leave", Usage: "stop waiting with your `TICKET`"},
+		},
+		About: "You need no handle, but a token that names you: one of OpenID Connect, or a client's token for one user.",
+	}.Command()
+}
+
+func mine(s *command.Session) error {
+	given := slices.DeleteFunc([]string{"free", "return", "leave"}, func(name string) bool { return !s.IsSet(name) })
+	switch {
+	case len(given) > 1:
+		return s.Usagef("use only one of --free, --return and --leave")
+	case s.Bool("free"):
+		return mineFree(s)
+	case len(given) == 0 || given[0] == "free":
+		return mineList(s)
+	}
+	id, err := strconv.ParseUint(s.String(given[0]), 10, 53)
+	if err != nil || id == 0 {
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet mine` lists", given[0], s.String(given[0]))
+	}
+	if given[0] == "return" {
+		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+			return c.ReturnMine(ctx, id)
+		})
+		return printEnded(s, a, err)
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
+		return c.LeaveMine(ctx, id)
+	})
+	return printLeft(s, a, err)
+}
+
+func mineList(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MySeats], error) {
+		return c.MySeats(s.Ctx(), o...)
+	})
+	if err != nil {
+		return err
+	}
+	if a.Value.More {
+		s.Note("you have more than these")
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, own apiv1.MySeats) {
+		var rows [][]string
+		for _, x := range own.Leases {
+			rows = append(rows, []string{noun.Number(x.ID), "", x.Pool, x.Product, x.Client, noun.LeaseState(x), "", noun.When(x.Since)})
+		}
+		for _, x := range own.Tickets {
+			rows = append(rows, []string{"", noun.Number(x.ID), x.Pool, x.Product, x.Client, string(x.State), noun.Position(x).Code, noun.When(x.Since)})
+		}
+		p.Table([]string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT", "STATE", "POSITION", "SINCE"}, rows)
+	})
+}
+
+func mineFree(s *command.Session) error {
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MyPoolList], error) {
+		return command.Pages(func(after string) (*client.Answer[apiv1.MyPoolList], error) {
+			return c.MyPools(s.Ctx(), after, 0, o...)
+		}, func(l *apiv1.MyPoolList) string { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.MyPoolList) {
+		var rows [][]string
+		for _, pool := range list.Pools {
+			for _, x := range pool.Products {
+				rows = append(rows, []string{pool.Name, x.Name, map[bool]string{true: "yes", false: "no"}[x.Free], noun.Number(x.Used), noun.Number(x.Waiting)})
+			}
+		}
+		p.Table([]string{"POOL", "PRODUCT", "FREE", "IN USE", "WAITING"}, rows)
+	})
+}

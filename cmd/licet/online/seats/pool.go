@@ -1,0 +1,347 @@
+// Package seats has the commands for pools, and for taking seats, waiting for them and giving them back.
+package seats
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/yamlfile"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// poolExample is what `licet pool example` prints.
+//
+//go:embed pool.yaml
+var poolExample string
+
+// PoolFile is the file of a pool.
+var PoolFile = yamlfile.Format[apiv1.PoolDefinition]{What: "a pool", Fields: noun.PoolDefinitionFields}
+
+// Pool is `licet pool`.
+func Pool() *cli.Command {
+	return command.Group("pool", "pools of seats",
+		command.Verb{
+			Name: "create", Usage: "create a pool from a file or from flags", Args: []string{"[FILE]"}, Flags: command.WriteFlags(poolFlags()...), Run: poolCreate,
+			About: "FILE is YAML, as `licet pool example` prints it; - reads standard input. Flags override the file.\n" +
+				"A date without a time in valid_until includes that day. Unknown or repeated fields are errors.\n" +
+				"The new pool is inactive. `licet pool activate` starts it.",
+		}.Command(),
+		command.Verb{Name: "example", Usage: "print a pool file with every field", Run: func(s *command.Session) error { return s.Write([]byte(poolExample)) }}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the pools", Run: poolList,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+		}.Command(),
+		command.Verb{Name: "show", Usage: "show a pool and the use of its seats", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: poolShow}.Command(),
+		command.Verb{
+			Name: "change", Usage: "change a pool, from a file or from flags", Args: []string{"[FILE]"}, Run: poolChange,
+			Flags: command.WriteFlags(append(poolFlags(), &cli.StringFlag{Name: "if-revision", Usage: "change the pool only if it still has revision `N` (see `licet pool show`)"})...),
+			About: "With FILE, fields that the file does not name return to their defaults.\n" +
+				"Without FILE, --name names the pool, and everything that no flag names stays. If somebody else changes the pool at the\n" +
+				"same time, licet reads it and tries again, up to five times.\n" +
+				"--dry-run shows which tickets the change would drop, and which users have seats that they could not get again.",
+		}.Command(),
+		poolVerb("activate", "start a pool", (*client.Client).ActivatePool).Command(),
+		poolVerb("deactivate", "stop new checkouts and offers of a pool; its leases go on", (*client.Client).DeactivatePool).Command(),
+		command.Verb{
+			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: poolDelete,
+			Flags: command.WriteFlags(&cli.BoolFlag{Name: "force", Usage: "end its leases, offers and tickets"}),
+		}.Command(),
+		command.Verb{
+			Name: "usage", Usage: "show the peak and the denials of each hour", Args: []string{"POOL"}, Run: poolUsage,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
+				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)"},
+				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"}),
+			About: "Without --from and --to, you see the last 24 hours. One answer has up to 1,000 hours.",
+		}.Command(),
+	)
+}
+
+func poolFlags() []cli.Flag {
+	return command.FieldFlags(noun.PoolDefinitionFields,
+		&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=CAP]` that the pool serves; repeat the flag, or separate products with commas. Replaces all products"})
+}
+
+// poolName is the pool that the first argument names.
+func poolName(s *command.Session) (string, error) {
+	if err := signed.CheckName("POOL", s.Args[0]); err != nil {
+		return "", s.Usagef("%v", err)
+	}
+	return s.Args[0], nil
+}
+
+// filePool is the definition in the file that the argument names; nil without one.
+func filePool(s *command.Session) (*apiv1.PoolDefinition, error) {
+	if len(s.Args) == 0 {
+		return nil, nil
+	}
+	if s.Args[0] == "" {
+		return nil, s.Usagef("FILE is missing")
+	}
+	text, err := s.ReadFile("FILE", s.Args[0], yamlfile.MaxBytes)
+	if err != nil {
+		return nil, err
+	}
+	// What a flag replaces may be anything in the file.
+	format := PoolFile
+	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool {
+		return s.IsSet(command.FlagOf(&f)) || f.Name == "products" && s.IsSet("product")
+	})
+	d, err := format.Read(s.Args[0], text)
+	if err != nil {
+		return nil, command.Usagef("`licet pool example` prints a pool's file.", "%v", err)
+	}
+	return d, nil
+}
+
+// FlagPool puts what flags say into a definition.
+func FlagPool(s *command.Session, d *apiv1.PoolDefinition) error {
+	if err := s.ReadFields(noun.PoolDefinitionFields, d); err != nil || !s.IsSet("product") {
+		return err
+	}
+	return flagProducts(s, d)
+}
+
+func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
+	d.Products = map[string]apiv1.PoolProduct{}
+	for _, text := range command.Items(s.StringSlice("product")) {
+		name, most, capped := strings.Cut(text, "=")
+		var x apiv1.PoolProduct
+		if err := signed.CheckName("--product", name); err != nil {
+			return s.Usagef("%v", err)
+		}
+		if capped {
+			if one, rest, two := strings.Cut(most, ","); two {
+				return s.Usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product", name, most, noun.Ungrouped(most), one, rest)
+			}
+			var err error
+			if x.Cap, err = noun.Whole(most, 0, signed.MaxQuantity); err != nil {
+				return s.Usagef("--product: %s: %v", name, err)
+			}
+		}
+		if _, twice := d.Products[name]; twice {
+			return s.Usagef("--product: %s is given twice", name)
+		}
+		d.Products[name] = x
+	}
+	return nil
+}
+
+func poolCreate(s *command.Session) error {
+	d, err := filePool(s)
+	if err != nil {
+		return err
+	}
+	if d == nil {
+		d = new(apiv1.PoolDefinition)
+	}
+	if err := FlagPool(s, d); err != nil {
+		return err
+	}
+	if d.Name == "" || d.Contract == "" || d.Size == 0 || len(d.Products) == 0 {
+		return s.Usagef("FILE is missing, or some of --name, --contract, --size and --product")
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		return c.CreatePool(ctx, *d)
+	})
+	return printPoolChange(s, a, err)
+}
+
+func poolChange(s *command.Session) error {
+	d, err := filePool(s)
+	if err != nil {
+		return err
+	}
+	if d == nil && signed.CheckName("--name", s.String("name")) != nil {
+		return s.Usagef("FILE is missing, or --name POOL")
+	}
+	revision := uint64(0)
+	if s.IsSet("if-revision") {
+		if revision, err = noun.Whole(s.String("if-revision"), 1, noun.MaxExact); err != nil {
+			return s.Usagef("--if-revision: %v", err)
+		}
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		if d == nil {
+			return changePool(ctx, s, c, revision)
+		}
+		if err := FlagPool(s, d); err != nil {
+			return nil, err
+		}
+		return c.ReplacePool(ctx, *d, client.IfRevision(revision))
+	})
+	return printPoolChange(s, a, err)
+}
+
+// poolAttempts is how often a pool is read and changed before it is left to who else changes it.
+const poolAttempts = 5
+
+// changePool changes what flags name of a pool as it is (rule E4). If it was changed since it was read, that is done
+// again, unless the user has said at which revision, or under which request id, whose outcome is recorded by then.
+func changePool(ctx context.Context, s *command.Session, c *client.Client, revision uint64) (*client.Answer[apiv1.PoolChange], error) {
+	for attempt := 1; ; attempt++ {
+		now, err := c.Pool(ctx, s.String("name"))
+		if err != nil {
+			return nil, err
+		}
+		d := now.Value.Definition
+		if err := FlagPool(s, &d); err != nil {
+			return nil, err
+		}
+		expected := cmp.Or(revision, now.Value.Revision)
+		a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
+		switch {
+		case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
+			return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(expected)}
+		case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
+			return a, err
+		}
+	}
+}
+
+// poolVerb is a verb that names a pool and nothing else.
+func poolVerb(name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error)) command.Verb {
+	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: func(s *command.Session) error {
+		pool, err := poolName(s)
+		if err != nil {
+			return err
+		}
+		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+			return send(c, ctx, pool)
+		})
+		return printPoolChange(s, a, err)
+	}}
+}
+
+func poolDelete(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		return c.DeletePool(ctx, pool, s.Bool("force"))
+	})
+	return printPoolChange(s, a, err)
+}
+
+func printPoolChange(s *command.Session, a *client.Answer[apiv1.PoolChange], err error) error {
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PoolChange) {
+		showPool(p, x.Pool)
+		verb := "ended"
+		if a.DryRun && !x.Deleted {
+			verb = "could not be taken again"
+		}
+		if x.TicketsTotal > 0 {
+			p.Line("\n%d tickets leave the queue: %s", x.TicketsTotal, numbers(x.Tickets))
+		}
+		if x.LeasesTotal > 0 {
+			p.Line("\n%d leases %s: %s", x.LeasesTotal, verb, numbers(x.Leases))
+		}
+		if x.UsersTotal > 0 {
+			p.Line("%d users have these leases: %s", x.UsersTotal, command.Clean(strings.Join(x.Users, ", ")))
+		}
+		if x.Deleted {
+			p.Line("\nThe pool is deleted.")
+		}
+	})
+}
+
+func numbers(list []uint64) string {
+	texts := make([]string, len(list))
+	for i, n := range list {
+		texts[i] = noun.Number(n)
+	}
+	return strings.Join(texts, ", ")
+}
+
+func poolShow(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
+		return c.Pool(s.Ctx(), pool, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showPool)
+}
+
+func poolList(s *command.Session) error {
+	contract := s.String("contract")
+	if s.IsSet("contract") {
+		if err := signed.CheckName("--contract", contract); err != nil {
+			return s.Usagef("%v", err)
+		}
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
+		return command.Pages(func(after string) (*client.Answer[apiv1.PoolList], error) {
+			return c.Pools(s.Ctx(), client.PoolPage{Contract: contract, After: after}, o...)
+		}, func(l *apiv1.PoolList) string { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.PoolList) {
+		p.Table(noun.Pools.List(list.Pools))
+	})
+}
+
+func showPool(p *command.Page, x apiv1.Pool) {
+	p.Fields(noun.Pools.Details(x)...)
+	p.Line("")
+	p.Table(noun.PoolProducts.List(noun.ProductsOf(x)))
+	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
+		p.Line("")
+		p.Table(noun.Reservations.List(reserved))
+	}
+}
+
+func poolUsage(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	of := client.UsageOf{Pool: pool, Product: s.String("product")}
+	for flag, at := range map[string]*time.Time{"from": &of.From, "to": &of.To} {
+		if s.IsSet(flag) {
+			if *at, err = s.TimeOf(flag, flag == "to"); err != nil {
+				return err
+			}
+		}
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Usage], error) {
+		return c.Usage(s.Ctx(), of, o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, u apiv1.Usage) {
+		var rows [][]string
+		for _, h := range u.Hours {
+			var denials []string
+			for _, code := range slices.Sorted(maps.Keys(h.Denials)) {
+				denials = append(denials, code+" "+noun.Number(h.Denials[code]))
+			}
+			rows = append(rows, []string{noun.When(h.Hour), noun.Number(h.HighWater), strings.Join(denials, ", ")})
+		}
+		p.Table([]string{"HOUR", "HIGH WATER", "DENIALS"}, rows)
+		if u.KeptFrom != nil {
+			s.Caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are forgotten (settings usage_hours, usage_limit); `licet report usage` may still have them")
+		}
+	})
+}

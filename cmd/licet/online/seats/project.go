@@ -1,0 +1,71 @@
+package seats
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/noun"
+)
+
+// Project is `licet project`.
+func Project() *cli.Command {
+	return command.Group("project", "projects that use a token of a pool",
+		command.Verb{Name: "list", Usage: "list the open projects of a pool", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: projectList}.Command(),
+		command.Verb{
+			Name: "convert", Usage: "move an open project to a product with another model", Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"}, handleFlag()),
+			About: "A project with more than one connection can't move to a mono product.",
+		}.Command(),
+	)
+}
+
+func projectList(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
+		return command.Pages(func(after string) (*client.Answer[apiv1.ProjectList], error) {
+			return c.Projects(s.Ctx(), pool, after, 0, o...)
+		}, func(l *apiv1.ProjectList) string { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ProjectList) {
+		p.Table(noun.Projects.List(list.Projects))
+	})
+}
+
+func projectConvert(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	if err := signed.CheckName("PRODUCT", s.Args[2]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	lease, err := noun.Whole(s.String("lease"), 1, noun.MaxExact)
+	if err != nil {
+		return s.Usagef("--lease: %v", err)
+	}
+	handle, err := handleOf(s)
+	if err != nil {
+		return err
+	}
+	to := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2], Lease: lease, Handle: handle}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
+		return c.ConvertProject(ctx, pool, to)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Project) {
+		p.Fields(noun.Projects.Details(x)...)
+	})
+}

@@ -1,0 +1,136 @@
+package seats
+
+import (
+	"context"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/noun"
+)
+
+// Queue is `licet out`.
+func Queue() *cli.Command {
+	out := &cli.StringFlag{Name: "out", Usage: "write the secret handle, the same as the ticket's, to `FILE`, which only you can read"}
+	return command.Group("queue", "the queue for seats",
+		command.Verb{Name: "list", Usage: "list the tickets of a pool, the first in the queue first", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: queueList}.Command(),
+		command.Verb{Name: "show", Usage: "show a ticket", Args: []string{"TICKET"}, Flags: command.ViewFlags(handleFlag()), Run: queueShow}.Command(),
+		command.Verb{
+			Name: "wait", Usage: "wait until a ticket advances or gets seats", Args: []string{"TICKET"}, Run: queueWait,
+			Flags: command.ReadFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `TIME`, at most 60s (default 60s)"}),
+			About: "Waiting does not keep your place. Run `licet queue keep` for that.",
+		}.Command(),
+		command.Verb{Name: "keep", Usage: "keep your place in the queue", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag()), Run: queueKeep}.Command(),
+		command.Verb{Name: "claim", Usage: "take the seats that a ticket was offered", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag(), out), Run: queueClaim}.Command(),
+		command.Verb{Name: "leave", Usage: "leave the queue, or decline an offer", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag()), Run: queueLeave}.Command(),
+	)
+}
+
+func queueList(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.TicketList], error) {
+			return c.Tickets(s.Ctx(), pool, after, 0, o...)
+		}, func(l *apiv1.TicketList) uint64 { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TicketList) {
+		p.Table(noun.Tickets.List(list.Tickets))
+	})
+}
+
+func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.Tickets.Details(x)...) }
+
+func queueShow(s *command.Session) error {
+	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+		o, err := withHandle(s, o)
+		if err != nil {
+			return nil, err
+		}
+		return c.Ticket(s.Ctx(), id, o...)
+	})
+}
+
+func queueWait(s *command.Session) error {
+	wait := client.MaxWait
+	if s.IsSet("for") {
+		var err error
+		if wait, err = time.ParseDuration(s.String("for")); err != nil || wait < 0 || wait > client.MaxWait || wait%time.Second != 0 {
+			return s.Usagef("--for: %.40q is not a time in whole seconds up to %s", s.String("for"), client.MaxWait)
+		}
+	}
+	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+		return c.WaitTicket(s.Ctx(), id, wait, o...)
+	})
+}
+
+func readTicket(s *command.Session, ask func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error)) error {
+	id, err := idOf(s, "TICKET")
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+		return ask(c, id, o)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showTicket)
+}
+
+// changeTicket is a write of the ticket that the argument names, for who has its handle.
+func changeTicket[T any](s *command.Session, send func(c *client.Client, ctx context.Context, id uint64, handle string) (*client.Answer[T], error)) (*client.Answer[T], error) {
+	id, err := idOf(s, "TICKET")
+	if err != nil {
+		return nil, err
+	}
+	handle, err := handleOf(s)
+	if err != nil {
+		return nil, err
+	}
+	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
+		return send(c, ctx, id, handle)
+	})
+}
+
+func queueKeep(s *command.Session) error {
+	a, err := changeTicket(s, (*client.Client).KeepTicket)
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, showTicket)
+}
+
+func queueClaim(s *command.Session) error {
+	a, err := changeTicket(s, (*client.Client).ClaimOffer)
+	if err != nil {
+		return err
+	}
+	return printDone(s, a)
+}
+
+func queueLeave(s *command.Session) error {
+	a, err := changeTicket(s, (*client.Client).LeaveQueue)
+	return printLeft(s, a, err)
+}
+
+func printLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error) error {
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.TicketLeft) {
+		if x.Already {
+			p.Line("Ticket %d was gone before.", x.Ticket)
+		} else {
+			p.Line("Ticket %d is gone.", x.Ticket)
+		}
+	})
+}

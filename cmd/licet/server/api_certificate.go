@@ -1,0 +1,55 @@
+package server
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/config"
+)
+
+// APICertificateEnd is when the API's certificate ends, or one that stands with it in the file; zero for plain HTTP. The
+// files were read when the API began to listen: what can't be read now says nothing new.
+func APICertificateEnd(c config.HTTP) (ends time.Time) {
+	if c.Cert == "" {
+		return ends
+	}
+	pair, err := readPair(c)
+	if err != nil {
+		return ends
+	}
+	for _, der := range pair.Certificate {
+		if x, err := x509.ParseCertificate(der); err == nil && (ends.IsZero() || x.NotAfter.Before(ends)) {
+			ends = x.NotAfter
+		}
+	}
+	return ends
+}
+
+// CheckAPIHost says why clients would refuse the API's certificate at the address that they are told. It is no fault of the
+// configuration: a proxy may stand before the node. Without a certificate that can be read it says nothing.
+func CheckAPIHost(c config.HTTP) error {
+	advertised, err := url.Parse(c.Advertise)
+	if err != nil || c.Cert == "" || advertised.Scheme != "https" {
+		return nil //nolint:nilerr // the configuration was checked before
+	}
+	pair, err := readPair(c)
+	if err != nil || pair.Leaf == nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
+		return nil //nolint:nilerr // whoever reads the pair says what is wrong with it
+	}
+	hosts := append([]string{}, pair.Leaf.DNSNames...)
+	for _, ip := range pair.Leaf.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	if len(hosts) == 0 {
+		hosts = []string{"no host"}
+	}
+	return fmt.Errorf("%s is for %s, and not for %s, where http.advertise sends clients", c.Cert, strings.Join(hosts, ", "), advertised.Hostname())
+}
+
+// HostRemedy is what to do about it.
+func HostRemedy(node string) string {
+	return "Move its files away and make it anew with `licet tls node " + node + " --hosts LIST`, or correct http.advertise."
+}

@@ -1,0 +1,147 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/transport"
+)
+
+// Config is `licet config`.
+func Config() *cli.Command {
+	return command.Group("config", "a node's configuration file",
+		command.Verb{
+			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: configCheck,
+			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `SECTION.KEY=VALUE`"}},
+			About: "The command also checks the files that the configuration names, and whether other nodes will accept the certificates.\n" +
+				"Variables (LICET_<SECTION>_<KEY>) count as for the server.",
+		}.Command(),
+		command.Verb{Name: "example", Usage: "print a configuration file that explains every key", Run: func(s *command.Session) error {
+			return s.Write([]byte(config.Example()))
+		}}.Command(),
+	)
+}
+
+func configCheck(s *command.Session) error {
+	c, err := LoadConfig(s, s.Args[0])
+	if err == nil {
+		err = checkContents(c)
+	}
+	if err == nil {
+		_, err = loadCertificates(c)
+	}
+	early := tooEarly(err)
+	if err != nil && early == nil {
+		return err
+	}
+	if err := CheckAPIHost(c.HTTP); err != nil {
+		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
+	}
+	ok := struct {
+		File string `json:"file"`
+		Node string `json:"node"`
+		// ValidFrom is when the certificate begins to be valid; absent if it is.
+		ValidFrom *time.Time `json:"valid_from,omitempty"`
+	}{File: s.Args[0], Node: c.Node.ID}
+	if early != nil {
+		ok.ValidFrom = &early.NotBefore
+	}
+	return s.PrintOwn(ok, func(p *command.Page) {
+		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is right: node %s", ok.File, ok.Node)))
+		if early != nil {
+			fmt.Fprintf(p, "The node will wait: its certificate is valid from %s, and this machine's clock says %s. Look at the clock.\n",
+				early.NotBefore.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339))
+		}
+	})
+}
+
+// checkContents reads keys, secrets and the API's certificate as a server does when it starts.
+func checkContents(c config.Config) error {
+	_, keys := nodeOptions(c, hclog.NewNullLogger())
+	_, tokens := readTokens(c.Auth)
+	_, mail := newCourier(c, "")
+	var certificate error
+	if c.HTTP.Cert != "" {
+		_, _, certificate = (&served{files: c.HTTP}).read()
+	}
+	_, copies := readAuthorities("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
+	if err := errors.Join(keys, tokens, mail, certificate, copies); err != nil {
+		return command.Usagef("Put the right contents into these files, or name others.", "%v", err)
+	}
+	return nil
+}
+
+// tooEarly is what an error says of a certificate that is not valid yet; nil if it is about something else. As a rule the machine's clock is behind,
+// as after a start without a battery, and will be set.
+func tooEarly(err error) *transport.CertificateError {
+	var refused *transport.CertificateError
+	if errors.Is(err, transport.ErrNotYetValid) && errors.As(err, &refused) {
+		return refused
+	}
+	return nil
+}
+
+// earlyTick is how often a node looks whether its certificate is valid by now.
+const earlyTick = time.Second
+
+// awaitCertificates waits while the node's certificate is not valid yet, and says so each minute. Any other fault is told by whoever loads it.
+func awaitCertificates(ctx context.Context, c config.Config, log hclog.Logger) {
+	var told time.Time
+	for {
+		_, err := loadCertificates(c)
+		early := tooEarly(err)
+		if early == nil {
+			return
+		}
+		if time.Since(told) >= time.Minute {
+			told = time.Now()
+			log.Warn("waiting: the node's certificate is not valid yet; look at this machine's clock", "valid_from", early.NotBefore.UTC(), "clock", time.Now().UTC())
+		}
+		select {
+		case <-time.After(earlyTick):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// loadCertificates reads the node's certificates, which must be those of the node that is configured.
+func loadCertificates(c config.Config) (*transport.Certificates, error) {
+	certificates, err := transport.LoadCertificates(transport.Files{CA: c.TLS.CA, Certificate: c.TLS.Cert, Key: c.TLS.Key})
+	if err == nil {
+		err = certificates.Bind(c.Node.ID, c.Node.Site)
+	}
+	if err != nil {
+		return nil, &command.Failure{
+			Exit: command.ExitUsage, Code: "usage", Detail: fmt.Sprintf("tls.ca, tls.cert, tls.key: %v", err), Cause: err,
+			Next: "`licet tls check` explains a certificate. `licet tls node` and `licet tls request` create a new one.",
+		}
+	}
+	return certificates, nil
+}
+
+// LoadConfig reads a configuration and looks at the files that it names.
+func LoadConfig(s *command.Session, file string) (config.Config, error) {
+	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
+	var faults *config.Error
+	switch {
+	case err == nil:
+		if err = c.CheckFiles(); err != nil {
+			return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. `licet tls init` creates certificates.", "%v", err)
+		}
+		if _, err = issuerOptions(c.OIDC); err != nil {
+			return c, command.Usagef("Correct the configuration; docs/roles.md has an example, `licet config example` shows every key.", "%v", err)
+		}
+		return c, nil
+	case errors.As(err, &faults):
+		return c, command.Usagef("Correct the configuration; `licet config example` shows every key.", "%v", err)
+	}
+	return c, command.Usagef("Name a configuration that licet can read. `licet config example` prints one.", "configuration: %v", command.PathError(err))
+}

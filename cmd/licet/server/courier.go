@@ -1,0 +1,69 @@
+package server
+
+import (
+	"crypto/x509"
+	"fmt"
+	"os"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/notify"
+	"github.com/licet/licet/text"
+)
+
+// newCourier is how notices leave this node. It reaches nobody yet.
+func newCourier(c config.Config, version string) (*notify.Courier, error) {
+	o := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
+	var err error
+	if o.Authorities, err = readAuthorities("webhooks.ca", c.Webhooks.CA); err != nil {
+		return nil, err
+	}
+	if c.Mail.Server == "" {
+		return notify.New(o), nil
+	}
+	m := &notify.Mail{
+		Host: c.Mail.Server.Host(), Port: c.Mail.Server.Port(), Security: c.Mail.Security, User: c.Mail.User, From: c.Mail.From, Hello: c.Mail.Hello,
+	}
+	if m.Authorities, err = readAuthorities("mail.ca", c.Mail.CA); err != nil {
+		return nil, err
+	}
+	if m.User != "" {
+		if m.Password, err = readPassword("mail.password_file", c.Mail.PasswordFile); err != nil {
+			return nil, err
+		}
+	}
+	if err := m.Check(); err != nil {
+		return nil, fmt.Errorf("mail: %w", err)
+	}
+	o.Mail = m
+	return notify.New(o), nil
+}
+
+// readPassword reads a file that a key names. Spaces at a password's end may be meant.
+func readPassword(key, file string) (string, error) {
+	saved, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", key, err)
+	}
+	password := text.Password(saved)
+	if password == "" {
+		return "", fmt.Errorf("%s: the file is empty", key)
+	}
+	return password, nil
+}
+
+// readAuthorities reads a PEM file that a key names; nil if it names none.
+func readAuthorities(key, file string) (*x509.CertPool, error) {
+	if file == "" {
+		return nil, nil
+	}
+	saved, err := text.ReadPEM(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(saved) {
+		return nil, fmt.Errorf("%s: %s holds no certificate in PEM", key, file)
+	}
+	return pool, nil
+}

@@ -1,0 +1,72 @@
+package server
+
+import (
+	"context"
+	"math"
+	"os"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	// usualGrowth is by how much the heap grows between two collections, in percent of what lives: Go's own default.
+	usualGrowth = 100
+	// bigHeap is the size of what lives, in bytes, from which on the heap grows by slowGrowth only.
+	bigHeap    = 256 << 20
+	slowGrowth = 50
+	// freeHeap is up to where a heap grows before it is collected, in bytes, but by quickGrowth at most: if much more lives
+	// suddenly, that holds until the next look.
+	freeHeap    = 128 << 20
+	quickGrowth = 400
+	// heapEvery is how often the heap is looked at.
+	heapEvery = time.Second
+	// heapShare is how much of a container's memory Go may take. The program's code and Raft's mapped file need the rest.
+	heapShare = 0.8
+)
+
+// limitMemory has garbage collected before the limit of the container or service is reached. GOMEMLIMIT is the operator's own choice and stays.
+func limitMemory(ctx context.Context, log hclog.Logger) {
+	if limit, err := memlimit.Set(memlimit.WithRatio(heapShare), memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
+		log.Debug("no memory limit was found", "reason", err)
+	} else if limit != math.MaxInt64 {
+		log.Info("memory is limited", "heap_mib", limit>>20)
+	}
+}
+
+// boundMemory has garbage collected sooner while much lives, until ctx ends. With Go's default a node would take twice what
+// its leases need. While little lives, it is collected later: a busy node makes
+// garbage at the same rate whatever lives, and with Go's default it would collect dozens of times a second. GOGC in the environment is the operator's own choice and stays.
+func boundMemory(ctx context.Context) {
+	if os.Getenv("GOGC") != "" {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	tick := time.NewTicker(heapEvery)
+	defer tick.Stop()
+	for growth := usualGrowth; ; {
+		select {
+		case <-tick.C:
+			metrics.Read(live)
+			if next := heapGrowth(live[0].Value.Uint64()); next != growth {
+				growth = next
+				debug.SetGCPercent(growth)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// heapGrowth is how much the heap may grow while so many bytes live.
+func heapGrowth(live uint64) int {
+	if live >= bigHeap {
+		return slowGrowth
+	}
+	// In steps: each change stops the process for a moment.
+	free := 100 * (freeHeap - min(live, freeHeap)) / max(live, 1) / 50 * 50
+	return int(min(max(free, usualGrowth), quickGrowth))
+}

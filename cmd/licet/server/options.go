@@ -1,0 +1,119 @@
+package server
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/text"
+)
+
+// nodeOptions reads what the configuration only names.
+func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
+	o := cluster.Options{
+		ID: c.Node.ID, Site: c.Node.Site, DataDir: c.Node.DataDir,
+		Advertise: c.Node.Advertise.String(), HTTPAdvertise: c.HTTP.Advertise,
+		Expect: c.Cluster.Expect, Peers: Addresses(c.Cluster.Peers),
+		HeartbeatTimeout: c.Raft.HeartbeatTimeout, ElectionTimeout: c.Raft.ElectionTimeout,
+		SnapshotThreshold: c.Raft.SnapshotThreshold, SnapshotInterval: c.Raft.SnapshotInterval, TrailingLogs: c.Raft.TrailingLogs,
+		TrailFileBytes: int64(c.Audit.FileBytes), TrailTotalBytes: int64(c.Audit.TotalBytes),
+		Queue: c.Limits.Queue, BatchCommands: c.Limits.BatchCommands, BatchBytes: int(c.Limits.BatchBytes),
+		RequestTimeout: c.Limits.RequestTimeout, MaxClockSkew: c.Limits.MaxClockSkew,
+		Nonvoter: !c.Node.Voter, Policy: policyOf(c),
+		Gossip: &cluster.Gossip{
+			Listen: c.Gossip.Listen.String(), Advertise: c.Gossip.Advertise.String(), Seeds: Addresses(c.Cluster.GossipSeeds),
+		},
+		Log: log,
+	}
+	for _, file := range c.Cluster.VendorKeys {
+		key, err := readPublicKey(file)
+		if err != nil {
+			return o, fmt.Errorf("cluster.vendor_keys: %w", err)
+		}
+		o.VendorKeys = append(o.VendorKeys, key)
+	}
+	if c.Cluster.JoinTokenFile != "" {
+		var err error
+		if o.JoinToken, err = ReadSecret("cluster.join_token_file", c.Cluster.JoinTokenFile, 1); err != nil {
+			return o, err
+		}
+		if o.JoinToken, err = signed.Received(o.JoinToken, signed.JoinTokenKind); err != nil {
+			return o, fmt.Errorf("cluster.join_token_file: %w", err)
+		}
+	}
+	if c.Gossip.KeyFile != "" {
+		word, err := ReadSecret("gossip.key_file", c.Gossip.KeyFile, 1)
+		if err != nil {
+			return o, err
+		}
+		if o.Gossip.Key, err = base64.StdEncoding.DecodeString(word); err != nil {
+			return o, fmt.Errorf("gossip.key_file: it holds no base64")
+		}
+		if n := len(o.Gossip.Key); n != 16 && n != 24 && n != 32 {
+			return o, fmt.Errorf("gossip.key_file: it holds %d bytes instead of 16, 24 or 32", n)
+		}
+	}
+	return o, nil
+}
+
+// Addresses are those of a configuration as texts.
+func Addresses(list []config.HostPort) []string {
+	texts := make([]string, len(list))
+	for i, a := range list {
+		texts[i] = a.String()
+	}
+	return texts
+}
+
+func readPublicKey(file string) (ed25519.PublicKey, error) {
+	saved, err := text.ReadPEM(file)
+	if err != nil {
+		return nil, err
+	}
+	key, err := signed.ParsePublicKey(saved)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return key, nil
+}
+
+// readTokens reads the tokens that the API accepts.
+func readTokens(a config.Auth) ([]api.Token, error) {
+	token, err := ReadSecret("auth.operator_token_file", a.OperatorTokenFile, MinToken)
+	if err != nil {
+		return nil, err
+	}
+	tokens := []api.Token{api.NewToken(operator, token)}
+	if a.MetricsTokenFile == "" {
+		return tokens, nil
+	}
+	limited, err := ReadSecret("auth.metrics_token_file", a.MetricsTokenFile, MinToken)
+	if err != nil {
+		return nil, err
+	}
+	if limited == token {
+		return nil, errors.New("auth.metrics_token_file: it holds the operator's token, which opens everything; make another one")
+	}
+	return append(tokens, api.NewMetricsToken(scraper, limited)), nil
+}
+
+// ReadSecret reads a file of one line. Its errors hold nothing of it.
+func ReadSecret(key, file string, least int) (string, error) {
+	saved, err := os.ReadFile(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", key, err)
+	}
+	secret := text.Word(saved)
+	if len(secret) < least {
+		return "", fmt.Errorf("%s: what it holds has %d bytes, at least %d are needed", key, len(secret), least)
+	}
+	return secret, nil
+}
