@@ -29,7 +29,7 @@ func shade(text, colour string) string { return cmp.Or(colour, usual) + text + u
 // colours tells whether what goes to w is to have them: that is a terminal, and nobody has asked for none (no-color.org).
 func (s Streams) colours(w io.Writer) bool { return s.Terminal(w) != nil && s.Getenv("NO_COLOR") == "" }
 
-// Terminal is the one that w leads to; nil if it leads elsewhere, or to one that can only write on.
+// Terminal returns the terminal that w writes to. It returns nil if w is something else, or if the terminal can't move its cursor.
 func (s Streams) Terminal(w io.Writer) *os.File {
 	file, ok := w.(*os.File)
 	if name := s.Getenv("TERM"); !ok || name == "" || name == "dumb" || !term.IsTerminal(int(file.Fd())) {
@@ -38,7 +38,7 @@ func (s Streams) Terminal(w io.Writer) *os.File {
 	return file
 }
 
-// Height is how many rows there are now; as many as anybody wants where there is no terminal.
+// Height is how many rows the terminal has. Without a terminal, there is no limit.
 func (s Streams) Height() int {
 	if file := s.Terminal(s.Out); file != nil {
 		if _, rows, err := term.GetSize(int(file.Fd())); err == nil && rows > 0 {

@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// CompletionTime is how long names may take that the cluster is asked for: somebody waits at the keyboard.
+// CompletionTime bounds how long completion asks the cluster for names, because somebody waits at the keyboard.
 const CompletionTime = time.Second
 
 var (

@@ -94,7 +94,7 @@ func exitCode(e *client.Error) int {
 	return ExitInternal
 }
 
-// AsFailure gives any error what is reported of it.
+// AsFailure turns any error into a Failure, and into the JSON that reports it.
 func AsFailure(err error) (*Failure, []byte) {
 	var f *Failure
 	if errors.As(err, &f) {
@@ -115,7 +115,7 @@ func AsFailure(err error) (*Failure, []byte) {
 	return f, f.json()
 }
 
-// RepeatedWith is an error of a request that is the same only with further flags.
+// RepeatedWith is the error of a request that the user must repeat with further flags.
 type RepeatedWith struct {
 	Err   error
 	Flags string
@@ -172,7 +172,7 @@ func Report(err error, asJSON, coloured bool, w io.Writer) int {
 	return f.Exit
 }
 
-// Clean keeps what others wrote from steering the terminal.
+// Clean replaces control characters, so that a text from elsewhere can't steer the terminal.
 func Clean(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || r == unicode.ReplacementChar || unicode.Is(unicode.Bidi_Control, r) {
@@ -182,7 +182,7 @@ func Clean(text string) string {
 	}, text)
 }
 
-// Ended is how a program that licet ran has ended: its exit code is passed on, and nothing said of it.
+// Ended passes on the exit code of a program that licet ran. licet prints nothing for it.
 type Ended struct{ Code int }
 
 func (e Ended) Error() string { return fmt.Sprintf("the program ended with %d", e.Code) }

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/text"
 )
 
-// MaxInput bounds the files that are read: none that is right comes near it.
+// MaxInput bounds the files that commands read. No valid file comes near it.
 const MaxInput = 1 << 20
 
 // ReadFile reads a file of bounded length, "-" being the input; what says in errors what it is.
@@ -80,7 +80,7 @@ func (s *Session) ReadSigned(what, given string, kinds ...string) (string, error
 	return s.Received(what, text, kinds...)
 }
 
-// ReadGiven is what was given, if that is a license key or a borrow token, or what the file of that name has.
+// ReadGiven returns its argument if that is a license key or a borrow token. Otherwise it reads the file of that name.
 func (s *Session) ReadGiven(what, given string) (string, error) {
 	if strings.HasPrefix(given, signed.BorrowKind+".") || strings.HasPrefix(given, signed.LicenseKeyKind+".") {
 		return given, nil

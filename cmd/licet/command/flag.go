@@ -27,7 +27,7 @@ func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 // FlagOf is the name of a field's flag.
 func FlagOf(f *noun.Field) string { return strings.ReplaceAll(f.Name, "_", "-") }
 
-// ReadFields puts what fieldFlags say into a struct of package apiv1.
+// ReadFields puts the values of FieldFlags into a struct of package apiv1.
 func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	for _, f := range fields {
 		switch flag := FlagOf(&f); {
@@ -54,7 +54,7 @@ func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
 	return at, nil
 }
 
-// Items takes a flag's values apart at commas. What has digits alone goes on with the number before it, if it can be a part of it.
+// Items splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
 func Items(values []string) (list []string) {
 	for _, value := range values {
 		begin := len(list)

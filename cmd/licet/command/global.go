@@ -205,7 +205,7 @@ func RequestIDFlag() cli.Flag {
 	return &cli.StringFlag{Name: "request-id", Usage: "repeat the request `ID` whose outcome is unknown; the cluster carries it out only once"}
 }
 
-// WriteContext has writes carry what the flags of writeFlags say.
+// WriteContext returns a context that carries the request id and the dry run of WriteFlags.
 func (s *Session) WriteContext() (context.Context, error) {
 	ctx := s.Ctx()
 	if s.IsSet("request-id") {
@@ -220,7 +220,7 @@ func (s *Session) WriteContext() (context.Context, error) {
 	return ctx, nil
 }
 
-// Read has a client and read options made, and a question asked.
+// Read asks the cluster, with the client and the options that the flags describe.
 func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*client.Answer[T], error)) (*client.Answer[T], error) {
 	options, err := s.ReadOptions()
 	if err != nil {
@@ -234,7 +234,7 @@ func Read[T any](s *Session, ask func(*client.Client, []client.ReadOption) (*cli
 	return ask(c, options)
 }
 
-// Change has a client and a context of a write made, and the write sent.
+// Change sends a write, with the client and the context that the flags describe.
 func Change[T any](s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error)) (*client.Answer[T], error) {
 	ctx, err := s.WriteContext()
 	if err != nil {

@@ -112,7 +112,7 @@ func listFlags(p *Page, flags []cli.Flag) {
 	_ = w.Flush()
 }
 
-// MeaningOf is what a flag's value is called, empty if it takes none, and what the flag is for.
+// MeaningOf returns the name of a flag's value, which is empty if it takes none, and the flag's help.
 func MeaningOf(f cli.Flag) (value, about string) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
 		about = d.GetUsage()

@@ -23,7 +23,7 @@ const (
 // Page collects what a verb prints, so that it is written at once or not at all.
 type Page struct {
 	bytes.Buffer
-	// Sheet: it holds tables for a spreadsheet or another program in rows, and nothing else.
+	// Sheet says that the page is for a spreadsheet or a program. It then keeps only its tables, in rows.
 	Sheet bool
 	rows  [][]string
 	// coloured: what needs somebody's eye stands out.
@@ -133,7 +133,7 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 	return nil
 }
 
-// PrintOwn prints what no API has.
+// PrintOwn prints a value that is no answer of the API: as JSON, or as table shows it.
 func (s *Session) PrintOwn(value any, table func(*Page)) error {
 	p := Page{Sheet: s.Output() == outputCSV, coloured: s.Coloured}
 	if !s.JSON() {
@@ -172,7 +172,7 @@ func wantsJSON(args []string, streams Streams) bool {
 	return streams.Getenv("LICET_OUTPUT") == OutputJSON
 }
 
-// Caveats say what a page's numbers lack. A spreadsheet is passed on alone, so it has them as its last rows.
+// Caveats prints notes on what the numbers of a page lack. A spreadsheet gets them as its last rows, because people pass it on alone.
 func (s *Session) Caveats(p *Page, notes ...string) {
 	for _, note := range notes {
 		if s.Note("%s", note); p.Sheet && len(p.rows) > 0 {
@@ -183,7 +183,7 @@ func (s *Session) Caveats(p *Page, notes ...string) {
 	}
 }
 
-// PemLine is what a PEM text has between its first and last line.
+// PemLine returns the lines between the first and the last of a PEM text, as one.
 func PemLine(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	if len(lines) < 3 {

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// Streams is all that a run of the program sees of its surroundings, besides files and network.
+// Streams is all that a run sees of its surroundings, besides files and the network.
 type Streams struct {
 	In       io.Reader
 	Out, Err io.Writer
@@ -20,7 +20,7 @@ type Streams struct {
 	Environ []string
 }
 
-// Getenv is the last value that the environment has for a name, or empty. A line end at its end is nobody's intention.
+// Getenv returns the last value that the environment has for a name, without a line end.
 func (s Streams) Getenv(name string) string {
 	value := ""
 	for _, entry := range s.Environ {

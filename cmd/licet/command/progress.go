@@ -19,12 +19,12 @@ type Progress struct {
 	said time.Time
 }
 
-// ProgressOn counts bytes. It is nil where nobody looks on.
+// ProgressOn makes a Progress that counts bytes. It returns nil if there is no terminal.
 func (s *Session) ProgressOn(what string, total int64) *Progress {
 	return s.ProgressOf(what, total, Mebibytes)
 }
 
-// ProgressOf counts what show shows. It is nil where nobody looks on.
+// ProgressOf makes a Progress that prints its numbers with show. It returns nil if there is no terminal.
 func (s *Session) ProgressOf(what string, total int64, show func(int64) string) *Progress {
 	file, ok := s.Err.(*os.File)
 	if !ok || s.JSON() {
@@ -41,7 +41,7 @@ func (p *Progress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Add tells of more, now and then.
+// Add counts more, and shows the sum five times a second at most.
 func (p *Progress) Add(n int64) {
 	if p == nil {
 		return

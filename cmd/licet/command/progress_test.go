@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Progress is told now and then, and its end always; where nobody looks on, it is nil and says nothing.
+// Progress shows on a terminal how much is done.
 func TestProgress(t *testing.T) {
 	var b bytes.Buffer
 	p := &Progress{w: &b, what: "restore", total: 3 << 20, show: Mebibytes}

@@ -11,7 +11,7 @@ func ProofFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "proof", Usage: "also write the proof for programs that trust only their vendor's key"}
 }
 
-// WithProof puts what leads from the vendor to a license key or borrow token on the lines before it, if --proof is set.
+// WithProof puts the proof on the lines before a license key or a borrow token, if --proof is set.
 func (s *Session) WithProof(proof, document string) string {
 	if !s.Bool("proof") {
 		return Clean(document)

@@ -27,9 +27,9 @@ type Session struct {
 	Program Program
 	// Args are the verb's arguments.
 	Args []string
-	// Coloured: the output is to have colours.
+	// Coloured says that the output gets colours.
 	Coloured bool
-	// Kept is a client for several runs, nil if there is one alone; rows is how many there is room for then.
+	// Kept is the client of a verb that is watched, and else nil. Rows is how many lines its screen has.
 	Kept *client.Client
 	Rows int
 	// LicenseKey serves as the token if there is neither one nor a certificate.
@@ -82,10 +82,10 @@ func (s *Session) Usagef(format string, args ...any) error {
 	return Usagef("`licet help "+s.Name()+"` shows how to use it.", s.Name()+": "+format, args...)
 }
 
-// Name is the verb's with the groups that it is in.
+// Name is the whole name of the verb, such as "pool create".
 func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, "licet ") }
 
-// Ctx is the run's.
+// Ctx is the context of the run.
 func (s *Session) Ctx() context.Context { return s.Context.Context }
 
 // Group is a command that only has others below it.

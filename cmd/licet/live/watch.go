@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// How often somebody who watches may ask, and does if he does not say.
+// The bounds and the default of --every.
 const (
 	shortestPause = time.Second
 	usualPause    = 2 * time.Second
@@ -39,7 +39,7 @@ type display interface {
 	close()
 }
 
-// roll has a view follow the one before, if it is another.
+// roll prints each view below the last one, unless they are the same.
 type roll struct {
 	*command.Session
 	last, told string
