@@ -59,8 +59,9 @@ test: ## test everything; needs nothing but Go
 	go test -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(UNIT)
 	go test -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(E2E)
 
-unit: ## test everything but e2e
+unit: ## test everything but e2e, and play the rule scripts on one state machine
 	go test -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(UNIT)
+	go test -run '^TestRules$$' $(TESTFLAGS) ./e2e/rules
 
 e2e: ## test the built program, and the rule scripts on clusters
 	go test -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(E2E)
@@ -98,7 +99,7 @@ race: ## test with the race detector; needs a C compiler
 	$(RACE) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm $(SERIAL),$(UNIT))
 	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
 	$(RACE) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
-	$(RACE) -p 1 -skip '^TestLostNodeIsTold$$' $(TESTFLAGS) ./e2e/rules ./e2e/sim
+	$(RACE) -p 1 -skip '^(TestLostNodeIsTold|TestRules)$$' $(TESTFLAGS) ./e2e/rules ./e2e/sim
 
 lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.yml, and messages against buf.yaml
 	$(BIN)/buf lint

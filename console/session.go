@@ -46,11 +46,11 @@ func (v *visit) begin(token string) error {
 }
 
 // ownPage is an address that no browser takes for another site's.
-var ownPage = regexp.MustCompile(`^/[a-z][\w%+&=?/.~-]{0,999}$`)
+var ownPage = regexp.MustCompile(`^/[a-z][\w%+&=?/.~-]*$`)
 
 // next is the page that the visitor wanted before signing in.
 func (v *visit) next() string {
-	if next := v.query.Get("next"); ownPage.MatchString(next) {
+	if next := v.query.Get("next"); len(next) <= 1000 && ownPage.MatchString(next) {
 		return next
 	}
 	return "/"

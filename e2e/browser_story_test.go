@@ -104,7 +104,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {
 		b.fill("Person", user).click("Would they get a seat?").sees(answer + ", " + user)
 	}
-	b.click("Reserve seats").fill("Product", "b", "Name of the reservation", "night", "Seats", "2", "For these groups", "batch").click("Save").sees("night b 2 batch")
+	b.click("Reserve seats").fill("Product", "b", "Name of the reservation", "night", "Seats", "2", "For these groups", "batch").click("Save").sees("b night 2 batch")
 	b.click("Change: night").fill("Seats", "0").click("Save").sees("No seats are reserved")
 
 	b.click("Back to the pool")
