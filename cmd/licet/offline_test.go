@@ -113,3 +113,10 @@ func TestToken(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A vendor's file that was sent without its signature.
+func TestUnsignedContractIsNotApplied(t *testing.T) {
+	t.Chdir(t.TempDir())
+	commandtest.Write(t, "c.yaml", commandtest.ContractYAML)
+	run.Want(t, command.ExitUsage, "holds no signed contract", "contract", "apply", "c.yaml")
+}

@@ -32,7 +32,7 @@ const certificateNeeds = "A node's certificate has exactly one URI licet:node:ID
 	"the API without a token.\n" +
 	"Host names and addresses matter only if the API uses the certificate, too."
 
-// TLS is `licet dir`.
+// TLS is `licet tls`.
 func TLS() *cli.Command {
 	dir := func() cli.Flag {
 		return &cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the authority and the certificates (default: here)"}

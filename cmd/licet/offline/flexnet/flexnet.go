@@ -14,7 +14,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/seats"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/cmd/licet/yamlfile"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -41,7 +41,7 @@ func Import() *cli.Command {
 
 func importFlexnet(s *command.Session) error {
 	base := new(apiv1.PoolDefinition)
-	if err := seats.FlagPool(s, base); err != nil {
+	if err := poolfile.FromFlags(s, base); err != nil {
 		return err
 	}
 	if base.Name == "" || base.Contract == "" || base.Size == 0 {
@@ -110,7 +110,7 @@ func (f *flexnet) pool(name string, base *apiv1.PoolDefinition) ([]byte, error) 
 		return nil, err
 	}
 	text := f.write(name, meant)
-	read, err := seats.PoolFile.Read("the pool's file", text)
+	read, err := poolfile.Format.Read("the pool's file", text)
 	if err != nil || len(text) > yamlfile.MaxBytes {
 		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}

@@ -1,8 +1,5 @@
 package signing
 
-import (
-	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/cmd/licet/online/contracts"
-)
+import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.Only(Vendor, Verify, contracts.Contract)
+var run = commandtest.Only(Vendor, Verify)

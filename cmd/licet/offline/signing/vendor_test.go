@@ -65,7 +65,6 @@ func TestVendor(t *testing.T) {
 		t.Error("a refused contract was written")
 	}
 	run.Want(t, command.ExitInternal, "no-such-directory", "vendor", "sign", "c.yaml", "--key", "vendor.key", "--out", "no-such-directory/x")
-	run.Want(t, command.ExitUsage, "holds no signed contract", "contract", "apply", "c.yaml")
 }
 
 // C5, I4: offline, with the public key alone.

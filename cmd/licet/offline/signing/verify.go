@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/contracts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -147,7 +146,7 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 		for name, x := range u.Products {
 			products[name] = apiv1.PeakUsage{Peak: x.Peak, Overdraft: x.Overdraft}
 		}
-		contracts.ShowUsage(p, apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, Products: products}, "signature", "genuine", "cluster", u.Cluster)
+		ShowUsage(p, apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, Products: products}, "signature", "genuine", "cluster", u.Cluster)
 	})
 }
 
@@ -195,4 +194,18 @@ func showVerdict(p *command.Page, v verdict) {
 	}
 	p.Line("")
 	p.Table([]string{"AREA", "ALLOCATION"}, rows)
+}
+
+// ShowUsage shows a month of a contract, with more names and values at the top.
+func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
+	p.Fields(append([]string{"contract", u.Contract, "from", noun.When(u.From), "until", noun.When(u.Until)}, more...)...)
+	var rows [][]string
+	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
+		rows = append(rows, []string{name, noun.Number(u.Products[name].Peak), noun.Number(u.Products[name].Overdraft)})
+	}
+	p.Line("")
+	p.Table([]string{"PRODUCT", "PEAK", "OVERDRAFT"}, rows)
+	if u.SetBack != nil {
+		p.Line("On %s, a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", noun.When(*u.SetBack))
+	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-// Token is `licet out`.
+// Token is `licet token`.
 func Token() *cli.Command {
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}

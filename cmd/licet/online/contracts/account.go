@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-// Account is `licet area`.
+// Account is `licet account`.
 func Account() *cli.Command {
 	one := []string{"SERIAL", "NAME"}
 	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "`AREA` of the account"} }

@@ -4,8 +4,6 @@ package contracts
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
@@ -143,19 +142,5 @@ func contractUsage(s *command.Session) error {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, u apiv1.ContractUsage) { ShowUsage(p, u) })
-}
-
-// ShowUsage shows a month of a contract, with more names and values at the top.
-func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
-	p.Fields(append([]string{"contract", u.Contract, "from", noun.When(u.From), "until", noun.When(u.Until)}, more...)...)
-	var rows [][]string
-	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
-		rows = append(rows, []string{name, noun.Number(u.Products[name].Peak), noun.Number(u.Products[name].Overdraft)})
-	}
-	p.Line("")
-	p.Table([]string{"PRODUCT", "PEAK", "OVERDRAFT"}, rows)
-	if u.SetBack != nil {
-		p.Line("On %s, a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", noun.When(*u.SetBack))
-	}
+	return command.PrintAnswer(s, a, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(p, u) })
 }

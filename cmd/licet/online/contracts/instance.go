@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-// Instance is `licet out`.
+// Instance is `licet instance`.
 func Instance() *cli.Command {
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}

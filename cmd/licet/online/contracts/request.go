@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-// Request is `licet note`.
+// Request is `licet request`.
 func Request() *cli.Command {
 	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a line of `TEXT`"} }
 	return command.Group("request", "a customer's requests to the vendor for more seats",

@@ -4,7 +4,6 @@ package seats
 import (
 	"cmp"
 	"context"
-	_ "embed"
 	"maps"
 	"slices"
 	"strings"
@@ -15,29 +14,21 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/yamlfile"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/noun"
 )
-
-// poolExample is what `licet pool example` prints.
-//
-//go:embed pool.yaml
-var poolExample string
-
-// PoolFile is the file of a pool.
-var PoolFile = yamlfile.Format[apiv1.PoolDefinition]{What: "a pool", Fields: noun.PoolDefinitionFields}
 
 // Pool is `licet pool`.
 func Pool() *cli.Command {
 	return command.Group("pool", "pools of seats",
 		command.Verb{
-			Name: "create", Usage: "create a pool from a file or from flags", Args: []string{"[FILE]"}, Flags: command.WriteFlags(poolFlags()...), Run: poolCreate,
+			Name: "create", Usage: "create a pool from a file or from flags", Args: []string{"[FILE]"}, Flags: command.WriteFlags(poolfile.Flags()...), Run: poolCreate,
 			About: "FILE is YAML, as `licet pool example` prints it; - reads standard input. Flags override the file.\n" +
 				"A date without a time in valid_until includes that day. Unknown or repeated fields are errors.\n" +
 				"The new pool is inactive. `licet pool activate` starts it.",
 		}.Command(),
-		command.Verb{Name: "example", Usage: "print a pool file with every field", Run: func(s *command.Session) error { return s.Write([]byte(poolExample)) }}.Command(),
+		command.Verb{Name: "example", Usage: "print a pool file with every field", Run: func(s *command.Session) error { return s.Write([]byte(poolfile.Example)) }}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the pools", Run: poolList,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
@@ -45,7 +36,7 @@ func Pool() *cli.Command {
 		command.Verb{Name: "show", Usage: "show a pool and the use of its seats", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: poolShow}.Command(),
 		command.Verb{
 			Name: "change", Usage: "change a pool, from a file or from flags", Args: []string{"[FILE]"}, Run: poolChange,
-			Flags: command.WriteFlags(append(poolFlags(), &cli.StringFlag{Name: "if-revision", Usage: "change the pool only if it still has revision `N` (see `licet pool show`)"})...),
+			Flags: command.WriteFlags(append(poolfile.Flags(), &cli.StringFlag{Name: "if-revision", Usage: "change the pool only if it still has revision `N` (see `licet pool show`)"})...),
 			About: "With FILE, fields that the file does not name return to their defaults.\n" +
 				"Without FILE, --name names the pool, and everything that no flag names stays. If somebody else changes the pool at the\n" +
 				"same time, licet reads it and tries again, up to five times.\n" +
@@ -67,11 +58,6 @@ func Pool() *cli.Command {
 	)
 }
 
-func poolFlags() []cli.Flag {
-	return command.FieldFlags(noun.PoolDefinitionFields,
-		&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=CAP]` that the pool serves; repeat the flag, or separate products with commas. Replaces all products"})
-}
-
 // poolName is the pool that the first argument names.
 func poolName(s *command.Session) (string, error) {
 	if err := signed.CheckName("POOL", s.Args[0]); err != nil {
@@ -80,72 +66,15 @@ func poolName(s *command.Session) (string, error) {
 	return s.Args[0], nil
 }
 
-// filePool is the definition in the file that the argument names; nil without one.
-func filePool(s *command.Session) (*apiv1.PoolDefinition, error) {
-	if len(s.Args) == 0 {
-		return nil, nil
-	}
-	if s.Args[0] == "" {
-		return nil, s.Usagef("FILE is missing")
-	}
-	text, err := s.ReadFile("FILE", s.Args[0], yamlfile.MaxBytes)
-	if err != nil {
-		return nil, err
-	}
-	// What a flag replaces may be anything in the file.
-	format := PoolFile
-	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool {
-		return s.IsSet(command.FlagOf(&f)) || f.Name == "products" && s.IsSet("product")
-	})
-	d, err := format.Read(s.Args[0], text)
-	if err != nil {
-		return nil, command.Usagef("`licet pool example` prints a pool's file.", "%v", err)
-	}
-	return d, nil
-}
-
-// FlagPool puts what flags say into a definition.
-func FlagPool(s *command.Session, d *apiv1.PoolDefinition) error {
-	if err := s.ReadFields(noun.PoolDefinitionFields, d); err != nil || !s.IsSet("product") {
-		return err
-	}
-	return flagProducts(s, d)
-}
-
-func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
-	d.Products = map[string]apiv1.PoolProduct{}
-	for _, text := range command.Items(s.StringSlice("product")) {
-		name, most, capped := strings.Cut(text, "=")
-		var x apiv1.PoolProduct
-		if err := signed.CheckName("--product", name); err != nil {
-			return s.Usagef("%v", err)
-		}
-		if capped {
-			if one, rest, two := strings.Cut(most, ","); two {
-				return s.Usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product", name, most, noun.Ungrouped(most), one, rest)
-			}
-			var err error
-			if x.Cap, err = noun.Whole(most, 0, signed.MaxQuantity); err != nil {
-				return s.Usagef("--product: %s: %v", name, err)
-			}
-		}
-		if _, twice := d.Products[name]; twice {
-			return s.Usagef("--product: %s is given twice", name)
-		}
-		d.Products[name] = x
-	}
-	return nil
-}
-
 func poolCreate(s *command.Session) error {
-	d, err := filePool(s)
+	d, err := poolfile.FromFile(s)
 	if err != nil {
 		return err
 	}
 	if d == nil {
 		d = new(apiv1.PoolDefinition)
 	}
-	if err := FlagPool(s, d); err != nil {
+	if err := poolfile.FromFlags(s, d); err != nil {
 		return err
 	}
 	if d.Name == "" || d.Contract == "" || d.Size == 0 || len(d.Products) == 0 {
@@ -158,7 +87,7 @@ func poolCreate(s *command.Session) error {
 }
 
 func poolChange(s *command.Session) error {
-	d, err := filePool(s)
+	d, err := poolfile.FromFile(s)
 	if err != nil {
 		return err
 	}
@@ -175,7 +104,7 @@ func poolChange(s *command.Session) error {
 		if d == nil {
 			return changePool(ctx, s, c, revision)
 		}
-		if err := FlagPool(s, d); err != nil {
+		if err := poolfile.FromFlags(s, d); err != nil {
 			return nil, err
 		}
 		return c.ReplacePool(ctx, *d, client.IfRevision(revision))
@@ -195,7 +124,7 @@ func changePool(ctx context.Context, s *command.Session, c *client.Client, revis
 			return nil, err
 		}
 		d := now.Value.Definition
-		if err := FlagPool(s, &d); err != nil {
+		if err := poolfile.FromFlags(s, &d); err != nil {
 			return nil, err
 		}
 		expected := cmp.Or(revision, now.Value.Revision)

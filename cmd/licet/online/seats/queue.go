@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/noun"
 )
 
-// Queue is `licet out`.
+// Queue is `licet queue`.
 func Queue() *cli.Command {
 	out := &cli.StringFlag{Name: "out", Usage: "write the secret handle, the same as the ticket's, to `FILE`, which only you can read"}
 	return command.Group("queue", "the queue for seats",
