@@ -1,23 +1,31 @@
 package api_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
+	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/noun"
 )
 
 // The state machine has bounds of its own, which never change. It takes the least and the most that the document allows,
-// and each number comes back as it was sent.
+// and each number and each note comes back as it was sent.
 func TestLimitsOfAPoolAreTheRules(t *testing.T) {
 	f, _ := newSampleFixture(t)
 	for end, limit := range map[string]func(noun.Field) uint64{"least": func(x noun.Field) uint64 { return x.Min }, "most": func(x noun.Field) uint64 { return x.Max }} {
-		numbers := func(fields noun.Fields) map[string]any {
+		values := func(fields noun.Fields) map[string]any {
 			all := map[string]any{}
 			for _, x := range fields {
-				if x.Kind == noun.KindNumber {
+				switch x.Kind {
+				case noun.KindNumber:
 					all[x.Name] = float64(limit(x))
+				case noun.KindNote:
+					all[x.Name] = strings.Repeat("x", int(limit(x)))
 				}
 			}
 			return all
@@ -29,7 +37,7 @@ func TestLimitsOfAPoolAreTheRules(t *testing.T) {
 				}
 			}
 		}
-		pool, product := numbers(noun.PoolDefinitionFields), numbers(noun.PoolProductFields)
+		pool, product := values(noun.PoolDefinitionFields), values(noun.PoolProductFields)
 		body := map[string]any{"name": "limits", "contract": "acme", "shared": true, "products": map[string]any{"cad": product}}
 		maps.Copy(body, pool)
 		text, err := json.Marshal(body)
@@ -40,4 +48,24 @@ func TestLimitsOfAPoolAreTheRules(t *testing.T) {
 		compare(pool, got)
 		compare(product, got["products"].(map[string]any)["cad"])
 	}
+}
+
+// A field that the state calls otherwise would fail only when somebody sends it.
+func TestEveryFieldHasItsPlace(t *testing.T) {
+	var check func(noun.Fields, protoreflect.MessageDescriptor)
+	check = func(fields noun.Fields, m protoreflect.MessageDescriptor) {
+		for _, x := range fields {
+			d := m.Fields().ByName(protoreflect.Name(x.Name + map[noun.Kind]string{noun.KindTime: "_ms"}[x.Kind]))
+			switch {
+			case d == nil:
+				t.Errorf("message %s has no field for %s", m.Name(), x.Name)
+			case d.Message() != nil:
+				check(cmp.Or(x.Of, &x).Fields, d.Message())
+			}
+		}
+	}
+	check(noun.PoolDefinitionFields, new(fsmpb.Pool).ProtoReflect().Descriptor())
+	check(noun.InstanceCreationFields, new(fsmpb.CreateInstance).ProtoReflect().Descriptor())
+	check(noun.InstanceChangeFields, new(fsmpb.ResizeInstance).ProtoReflect().Descriptor())
+	check(noun.SettingsChangeFields, new(fsmpb.Settings).ProtoReflect().Descriptor())
 }

@@ -168,7 +168,7 @@ func newAccountFixture(t testing.TB) (*fixture, map[string]request) {
 	return f, all
 }
 
-// samplePool names every field that a pool's definition has.
+// samplePool has fields of every kind. TestLimitsOfAPoolAreTheRules tries each number and each note.
 const samplePool = `{"name":"lab","site":"lyon","note":"for the lab","contract":"acme","size":3,"shared":true,"valid_until":"2026-12-01T00:00:00Z",
 	"products":{"cad":{"cap":2,"max_checkout_days":7,"low_water":1,"restriction":{"include_domains":["acme.example"]},
 	"reservations":[{"name":"chief","seats":1,"users":["boss@acme.example"],"domains":["*.acme.example"],"groups":["chiefs"]}]}},

@@ -3,8 +3,11 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -94,6 +97,35 @@ func TestForgetAFormerName(t *testing.T) {
 		t.Errorf("id %s leads to %v", is.DirectoryID(), found)
 	}
 	checkRestored(t, r.s)
+}
+
+// R4: each text of a pool is a name, or else it is bounded and loses the name of a person who is forgotten.
+func TestFreeTextsOfAPool(t *testing.T) {
+	fields, free := new(fsmpb.Pool).ProtoReflect().Descriptor().Fields(), 0
+	for i := range fields.Len() {
+		f, r := fields.Get(i), seatReplica(t)
+		if f.Kind() != protoreflect.StringKind {
+			continue
+		}
+		taken := func(text string) bool {
+			p := &fsmpb.Pool{Name: "lab", Contract: "acme", Size: 1, Shared: true, Products: []*fsmpb.PoolProduct{{Name: "a"}}}
+			p.ProtoReflect().Set(f, protoreflect.ValueOfString(text))
+			return r.do(poolBody(p, true)).Refusal == nil
+		}
+		if taken(strings.Repeat("x", MaxNote+1)) {
+			t.Errorf("%s has no bound: check it in pool_spec.go", f.Name())
+		} else if taken("ask quist") {
+			free++
+			r.must(forgetBody("quist"))
+			r.finishErasure()
+			if bytes.Contains(snapshotBytes(t, r.s.View()), []byte("quist")) {
+				t.Errorf("%s keeps a forgotten name: add it to personalFields", f.Name())
+			}
+		}
+	}
+	if free == 0 {
+		t.Error("not even the note took a sentence")
+	}
 }
 
 // R4: a name is a whole word.

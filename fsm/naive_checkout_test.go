@@ -36,16 +36,18 @@ func (r *naiveRequest) model() signed.Model {
 	return r.n.contract(r.pool.Contract).doc.Products[r.ask.Product].Model
 }
 
-func (r *naiveRequest) decide() *fsmpb.Refusal {
-	if refusal := r.standing(false); refusal != nil {
-		return refusal
-	}
-	for _, check := range []func() *fsmpb.Refusal{r.checkProject, r.checkCount, r.checkLimit, r.checkSeats, r.checkQueue} {
-		if refusal := check(); refusal != nil {
-			return refusal
+// decide checks the conditions of a checkout, or those that must hold again when an offer is claimed.
+func (r *naiveRequest) decide(claim bool) *fsmpb.Refusal {
+	refusal := r.standing(false)
+	for _, c := range []struct {
+		check func() *fsmpb.Refusal
+		again bool
+	}{{r.checkProject, true}, {r.checkCount, false}, {r.checkLimit, false}, {r.checkSeats, false}, {r.checkQueue, false}} {
+		if refusal == nil && (c.again || !claim) {
+			refusal = c.check()
 		}
 	}
-	return nil
+	return refusal
 }
 
 // standing are the conditions that hold or don't whoever else has seats; waiting tickets outlive inactivity.
@@ -240,7 +242,7 @@ func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	ask := clone(cmd)
 	ask.Count, ask.User = max(ask.Count, 1), strings.ToLower(ask.User)
 	r := n.newRequest(ask)
-	refusal := r.decide()
+	refusal := r.decide(false)
 	if refusal == nil {
 		if r.own != nil {
 			n.endLease(r.own)

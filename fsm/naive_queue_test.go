@@ -260,10 +260,7 @@ func (n *naive) claim(out *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 		return
 	}
 	r := n.newRequest(t.Ask)
-	if refusal = r.standing(false); refusal == nil {
-		refusal = r.checkProject()
-	}
-	if refusal == nil {
+	if refusal = r.decide(true); refusal == nil {
 		refusal = n.beyond("leases", n.leasesOf(), 0, n.limits[n.actor].leases)
 	}
 	if out.Refusal = refusal; refusal != nil {

@@ -22,19 +22,19 @@ var InstanceChangeFields = Fields{
 
 // RestrictionFields are the fields of [apiv1.Restriction].
 var RestrictionFields = Fields{
-	{Name: "include_domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed domains"},
-	{Name: "exclude_domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "Domains that are kept out"},
-	{Name: "include_emails", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed addresses"},
-	{Name: "exclude_emails", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "Addresses that are kept out"},
+	{Name: "include_domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed domains"},
+	{Name: "exclude_domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Domains that are kept out"},
+	{Name: "include_emails", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed addresses"},
+	{Name: "exclude_emails", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Addresses that are kept out"},
 }
 
 // ReservationFields are the fields of [apiv1.Reservation].
 var ReservationFields = Fields{
 	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
 	{Name: "seats", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true},
-	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "For these people", Hint: "One on each line."},
-	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
-	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Kind: KindName, Min: 1, Max: 254}, Label: "For these groups"},
+	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these people", Hint: "One on each line."},
+	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
+	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 254}, Label: "For these groups"},
 }
 
 // PoolProductFields are the fields of [apiv1.PoolProduct].
@@ -43,7 +43,7 @@ var PoolProductFields = Fields{
 	{Name: "max_checkout_days", Kind: KindNumber, Min: 0, Max: 3650, Label: "Days for which PRODUCT may be borrowed", Hint: "Empty: nobody takes it offline."},
 	{Name: "low_water", Kind: KindNumber, Min: 0, Max: 1000000000},
 	{Name: "restriction", Kind: KindObject, Fields: RestrictionFields},
-	{Name: "reservations", Kind: KindList, Min: 0, Max: 64, Of: &Field{Kind: KindObject, Fields: ReservationFields}},
+	{Name: "reservations", Kind: KindList, Min: 0, Max: 64, Of: &Field{Required: true, Kind: KindObject, Fields: ReservationFields}},
 }
 
 // PoolDefinitionFields are the fields of [apiv1.PoolDefinition].

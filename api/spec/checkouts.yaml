@@ -5,8 +5,8 @@ routes:
     summary: Takes seats, or queues for them (rules K1 to K6, Q1).
     description: >-
       The answer has a secret `handle`. You need it to renew or return the lease, and to keep or claim the ticket. A repeat with the same
-      `Idempotency-Key` gets the same handle. A borrow also has a signed `token`. With `queue`, a user who already waits gets the same ticket, with
-      a `handle` only on the client that queued.
+      `Idempotency-Key` gets the same handle. A borrow also has a signed `token`. With `queue`, each request that must wait gets a ticket of its
+      own (rule Q5).
     parameters: [DryRun, IdempotencyKey, Prove, Seen]
     body: {schema: Checkout}
     responses:

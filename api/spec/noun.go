@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"go/format"
 	"slices"
@@ -94,16 +95,22 @@ func (s *source) value(short any, kind string) (string, error) {
 	bounded := func(kind, least, most string) string {
 		return fmt.Sprintf("Kind: Kind%s, Min: %d, Max: %d", kind, as[uint64](get(o, least)), as[uint64](get(o, most)))
 	}
+	if most := map[any]string{"integer": "maximum", "string": "maxLength", "array": "maxItems", "object": "maxProperties"}[get(o, "type")]; most != "" && get(o, most) == nil {
+		return "", fmt.Errorf("it has no %s", most)
+	}
 	switch get(o, "type") {
 	case "boolean":
 		return "Kind: KindBool", nil
 	case "integer":
 		return bounded("Number", "minimum", "maximum"), nil
 	case "string":
-		return bounded(cmp.Or(kind, kindOfText(name, o)), "minLength", "maxLength"), nil
+		if kind = cmp.Or(kind, kindOfText(name, o)); kind == "" {
+			return "", errors.New("its pattern is neither that of names nor that of addresses")
+		}
+		return bounded(kind, "minLength", "maxLength"), nil
 	case "array":
 		of, err := s.value(get(o, "items"), kind)
-		return bounded("List", "minItems", "maxItems") + ", Of: &Field{" + of + "}", err
+		return bounded("List", "minItems", "maxItems") + ", Of: &Field{Required: true, " + of + "}", err
 	case "object":
 		of, err := s.value(get(o, "additionalProperties"), kind)
 		return bounded("Map", "minProperties", "maxProperties") + ", Of: &Field{" + of + "}", err
@@ -122,8 +129,10 @@ func kindOfText(name string, o object) string {
 		return "Time"
 	case strings.Contains(pattern, "@"):
 		return "Address"
-	case pattern != "":
+	case strings.Contains(pattern, "[A-Za-z0-9][A-Za-z0-9._-]*"):
 		return "Name"
+	case pattern == "":
+		return "Note"
 	}
-	return "Note"
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/rules"
+	"github.com/licet/licet/noun"
 )
 
 const rfc3339 = time.RFC3339
@@ -107,15 +108,14 @@ func describePool(ts *testscript.TestScript, d *apiv1.PoolDefinition, args []str
 	}
 }
 
+// describeLimit takes any number of a pool, by the name of its field.
 func describeLimit(ts *testscript.TestScript, d *apiv1.PoolDefinition, name, value string) bool {
-	field, ok := map[string]*uint32{
-		"ttl-min": &d.TTLMin, "ttl-max": &d.TTLMax, "ttl": &d.TTLDefault, "linger": &d.Linger,
-		"queue": &d.QueueLimit, "queue-each": &d.QueueLimitEach, "offer-ttl": &d.OfferTTL, "ticket-ttl": &d.TicketTTL,
-	}[name]
-	if ok {
-		*field = rules.Seconds(ts, value)
+	field := noun.PoolDefinitionFields.Named(strings.ReplaceAll(name, "-", "_"))
+	if field == nil || field.Kind != noun.KindNumber {
+		return false
 	}
-	return ok
+	field.Set(d, rules.Seconds(ts, value))
+	return true
 }
 
 // setProducts keeps what was said of products that stay.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -355,10 +356,12 @@ func (p *player) cmdExplain(ts *testscript.TestScript, args []string) {
 	}
 	got, want := map[string]string{}, map[string]string{}
 	for _, c := range p.conditions(ts, rules.Checkout(ts, args[:at])) {
-		switch c.Outcome {
-		case apiv1.ConditionOutcomeNotChecked:
-			got[c.Name] = "unchecked"
-		case apiv1.ConditionOutcomeFails:
+		switch {
+		case c.Outcome == apiv1.ConditionOutcomeNotChecked:
+			got["rest"] = "unchecked"
+		case got["rest"] != "":
+			ts.Fatalf("%s was checked after a condition that was not", c.Name)
+		case c.Outcome == apiv1.ConditionOutcomeFails:
 			got[c.Name] = string(c.Code)
 		}
 	}
@@ -376,11 +379,15 @@ func (p *player) conditions(ts *testscript.TestScript, x rules.Ask) []apiv1.Cond
 	return a.Value.Conditions
 }
 
-// cmdConditions names the conditions in the order in which they are checked.
-func (p *player) cmdConditions(ts *testscript.TestScript, args []string) {
+// cmdConditions holds the order of the conditions against the manual.
+func (p *player) cmdConditions(ts *testscript.TestScript, _ []string) {
+	manual, err := os.ReadFile("../../docs/rules.md")
+	ts.Check(err)
+	_, documented, _ := strings.Cut(string(manual), "Conditions, in order: ")
+	documented, _, _ = strings.Cut(documented, ".")
 	names := []string{}
 	for _, c := range p.conditions(ts, rules.Checkout(ts, []string{"anybody", "any-pool", "any-product"})) {
 		names = append(names, c.Name)
 	}
-	rules.Expect(ts, "conditions", strings.Join(names, " "), strings.Join(args, " "))
+	rules.Expect(ts, "conditions", strings.Join(names, ", "), documented)
 }

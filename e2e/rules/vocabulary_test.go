@@ -100,7 +100,7 @@ func vocabulary() []word {
 		does("notice ID FIELD=VALUE...", "what one says; cmdNotice has the fields", (*p).cmdNotice),
 
 		// Pools. A SETTING is one of size=10 products=a,b shared=yes mail-offers=yes valid-until=TIME|never contract=ID
-		// ttl-min= ttl= ttl-max= linger= queue= queue-each= offer-ttl= ticket-ttl= include-domains=x.org,*.y.org
+		// any number of the API, such as ttl-min=30 or queue-limit=5, include-domains=x.org,*.y.org
 		// exclude-domains= include-emails= exclude-emails=; for product a, also cap.a=3 days.a=7 low-water.a=1
 		// reserve.a.NAME=2:*.lab.org,group:devs unreserve.a= include-emails.a=.
 		sends("pool create POOL CONTRACT [SETTING...]", "create a pool", (*p).createPool),
@@ -131,8 +131,8 @@ func vocabulary() []word {
 		does("fences WHO WHO...", "each lease has a higher number than the one before", (*p).cmdFences),
 		does("token WHO FIELD=VALUE...", "the token of a borrow, verified offline", (*p).cmdToken),
 		does("project POOL/NAME closed|PRODUCT [connections=N]", "the token that a project holds", (*p).cmdProject),
-		does("explain WHO POOL PRODUCT [OPTION...] : nothing|CONDITION=CODE...", "the conditions that fail, or are unchecked", (*p).cmdExplain),
-		does("conditions NAME...", "the order in which they are checked", (*p).cmdConditions),
+		does("explain WHO POOL PRODUCT [OPTION...] : nothing|CONDITION=CODE...", "the conditions that fail; rest=unchecked if the later ones mean nothing", (*p).cmdExplain),
+		does("conditions", "they are checked in the order that rule K1 gives", (*p).cmdConditions),
 
 		// The queue.
 		sends("claim WHO [as=NAME]", "take an offer", (*p).claim),

@@ -61,6 +61,8 @@ func (f *file) text(path string, value ast.Node) string {
 	switch v := value.(type) {
 	case *ast.StringNode:
 		return v.Value
+	case *ast.LiteralNode:
+		return strings.TrimSuffix(v.Value.Value, "\n")
 	case *ast.IntegerNode, *ast.FloatNode:
 		return v.GetToken().Value
 	}

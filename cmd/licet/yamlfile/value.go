@@ -70,7 +70,7 @@ func (f *file) value(path string, node ast.Node, into reflect.Value, options []s
 	switch into.Kind() {
 	case reflect.Pointer:
 		into.Set(reflect.New(into.Type().Elem()))
-		if f.value(path, node, into.Elem(), options, field); into.Elem().IsZero() && inner.Kind == noun.KindTime {
+		if f.value(path, node, into.Elem(), options, field); inner.Kind == noun.KindTime && node.GetToken().Value == "" {
 			into.SetZero()
 		}
 	case reflect.Struct:
@@ -94,6 +94,9 @@ func (f *file) value(path string, node ast.Node, into reflect.Value, options []s
 		})
 	default:
 		f.scalar(path, node, into, field)
+	}
+	if (inner.Kind == noun.KindList || inner.Kind == noun.KindMap) && uint64(into.Len()) > inner.Max { //nolint:gosec // G115: a length
+		f.fault(f.lines[path], "%.80s: %d are more than %d", path, into.Len(), inner.Max)
 	}
 }
 

@@ -42,16 +42,25 @@ func TestPoolFileFaults(t *testing.T) {
 		"name: a b\ncontract: b\nsize: 0\nproducts: {cad: {}}\n":                                    "p.yaml:1: name: \"a b\" is no name",
 		"name: a\ncontract: b\nsize: 1\nproducts:\n  cad: {max_checkout_days: 3651}\n":              "p.yaml:5: products.cad.max_checkout_days: \"3651\" is not a whole number from 0 to 3650",
 		"name: a\ncontract: b\nsize: 1\nproducts:\n  cad:\n    reservations: [{name: x}]\n":         "p.yaml:6: products.cad.reservations[0].seats: it is missing",
-		"name: a\n":                    "p.yaml: size: it is missing",
-		"x: &a {}\n":                   "p.yaml:1: x: there is no such field",
-		"- a\n":                        "p.yaml:1: a list instead of a pool's fields",
-		"name: a\nproducts: {cad: }\n": "p.yaml: contract: it is missing",
+		"name: a\n":  "p.yaml: size: it is missing",
+		"x: &a {}\n": "p.yaml:1: x: there is no such field",
+		"restriction:\n  include_emails: [" + strings.Repeat("a@b.c, ", 1001) + "]\n": "p.yaml:2: restriction.include_emails: 1001 are more than 1000",
+		"restriction:\n  include_emails: ['']\n":                                      "p.yaml:2: restriction.include_emails[0]: it is missing",
+		"- a\n":                                                                       "p.yaml:1: a list instead of a pool's fields",
+		"name: a\nproducts: {cad: }\n":                                                "p.yaml: contract: it is missing",
 	} {
 		if _, err := Format.Read("p.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
 	if d, err := Format.Read("p.yaml", []byte("name: a\ncontract: b\nsize: 1\nproducts: {cad: , cam: {cap: 1}}\n")); err != nil || d.Products["cad"].Cap != (apiv1.PoolProduct{}).Cap || len(d.Products) != 2 {
+		t.Errorf("%+v, %v", d, err)
+	}
+}
+
+func TestNoteOverSeveralLines(t *testing.T) {
+	d, err := Format.Read("p.yaml", []byte("name: a\ncontract: b\nsize: 1\nproducts: {cad: }\nvalid_until: ''\nnote: >\n  for the\n  lab\n"))
+	if err != nil || d.Note != "for the lab" || d.ValidUntil != nil {
 		t.Errorf("%+v, %v", d, err)
 	}
 }
