@@ -89,9 +89,10 @@ sim-mutations: ## break licet and Raft in one way after the other, and fail unle
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # It leaves these out: they take longest, and one thing happens after the other.
-CALM := TestBadInput|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
+CALM := TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestReportsPage|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # Nothing in these packages or their tests runs side by side.
-SERIAL := $(addprefix github.com/licet/licet,/accounts /api/apiv1 /backup /config /sheet) github.com/licet/licet
+SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,accounts api/apiv1 api/scim api/spec backup chart cmd/licet/offline/% config \
+          e2e/history e2e/sim/overlay fsm/signed names noun report sheet text)
 # Without GORACE, every process that ends well waits for a second.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.

@@ -121,7 +121,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	b.click("Would it work now?").sees("No, bob@acme.example")
 	b.click("Audit").fill("Person", "bob@acme.example").click("Find", "2").sees("end a seat", "take a seat")
 	b.click("Reports", "Usage").sees("ab 10").click("ab").downloads("Download as a spreadsheet", "Time (Europe/Paris)", "10")
-	b.click("Reports", "Refusals").sees("cap reached 1 1").click("Reports", "Forecast").sees("No whole day")
+	b.click("Reports", "Refusals").sees("cap reached 1 0 0 1 1 yes").click("Reports", "Forecast").sees("No whole day")
 	b.click("Reports", "What if").fill("Pool", "ab", "Also try this many seats", "8").click("Show").sees("8 -2 5", "20 10 5")
 	b.click("Pools", "ab", "Who may use it", "Change: a").fill("Addresses that are kept out", "ann@acme.example").click("Save").sees("Nothing has changed yet", "in use: ann@")
 
