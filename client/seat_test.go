@@ -356,7 +356,7 @@ func TestSeatEndsWithItsContext(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pass(25 * time.Second)
+		pass(21 * time.Second) // renewals come every 7.5 to 10 s, so there are two
 		why := errors.New("the document was closed")
 		cancel(why)
 		if n := get(o, func() int { return len(o.returned) }); n != 1 {
