@@ -148,17 +148,17 @@ func checkAccounts(t tb, s *State) {
 	checkStagings(t, s)
 	checkEpisodes(t, s)
 	checkOutbox(t, s)
-	var requests []contractRequest
+	var requests []owned
 	for _, r := range s.requests.rows.Values() {
-		requests = append(requests, contractRequest{r.Contract, r.ID})
+		requests = append(requests, owned{r.Contract, r.ID})
 	}
-	slices.SortFunc(requests, func(a, b contractRequest) int {
+	slices.SortFunc(requests, func(a, b owned) int {
 		if a.less(b) {
 			return -1
 		}
 		return 1
 	})
-	equal(t, "index of requests", append([]contractRequest{}, s.byRequest.keys.Items()...), append([]contractRequest{}, requests...))
+	equal(t, "index of requests", append([]owned{}, s.byRequest.keys.Items()...), append([]owned{}, requests...))
 }
 
 func checkStagings(t tb, s *State) {
@@ -202,7 +202,7 @@ func checkOutbox(t tb, s *State) {
 	equal(t, "dead deliveries", s.dead, dead)
 	var got []uint64
 	for _, row := range s.outbox.keys.Items() {
-		if d, _ := s.deliveries.get(row.id); d == nil || d.Receiver() != row.receiver {
+		if d, _ := s.deliveries.get(row.id); d == nil || d.Receiver() != row.owner {
 			t.Fatalf("the outbox has %+v for %+v", row, d)
 		}
 		got = append(got, row.id)

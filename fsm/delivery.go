@@ -82,19 +82,6 @@ func (d *Delivery) Receiver() string {
 	return "mail " + d.Address
 }
 
-// outboxRow is a delivery that waits. Those of one receiver stand beside one another, the first one first.
-type outboxRow struct {
-	receiver string
-	id       uint64
-}
-
-func (a outboxRow) less(b outboxRow) bool {
-	if a.receiver != b.receiver {
-		return a.receiver < b.receiver
-	}
-	return a.id < b.id
-}
-
 func (s *State) setDelivery(d *Delivery) {
 	if old, ok := s.deliveries.get(d.ID); ok && old.State == DeliveryDead {
 		s.dead--
@@ -104,9 +91,9 @@ func (s *State) setDelivery(d *Delivery) {
 	}
 	s.deliveries.set(&s.digest, d.ID, d)
 	if d.State == DeliveryWaiting {
-		s.outbox.keys.Set(outboxRow{d.Receiver(), d.ID})
+		s.outbox.keys.Set(owned{d.Receiver(), d.ID})
 	} else {
-		s.outbox.keys.Delete(outboxRow{d.Receiver(), d.ID})
+		s.outbox.keys.Delete(owned{d.Receiver(), d.ID})
 	}
 }
 
@@ -123,7 +110,7 @@ func (s *State) dropDeliveries(notice uint64) {
 
 func (s *State) dropDelivery(d *Delivery) {
 	s.deliveries.delete(&s.digest, d.ID)
-	s.outbox.keys.Delete(outboxRow{d.Receiver(), d.ID})
+	s.outbox.keys.Delete(owned{d.Receiver(), d.ID})
 	if d.State == DeliveryDead {
 		s.dead--
 	}
@@ -266,10 +253,10 @@ type Letter struct {
 
 // Due returns up to limit letters that may be sent at a wall time: of each receiver the first that waits, if its pause is over.
 func (v *View) Due(nowMs int64, limit int) (list []*Letter) {
-	next := outboxRow{}
+	next := owned{}
 	for len(list) < limit {
 		var first *Delivery
-		v.outbox.keys.Ascend(next, func(row outboxRow) bool {
+		v.outbox.keys.Ascend(next, func(row owned) bool {
 			first, _ = v.deliveries.get(row.id)
 			return false
 		})
@@ -282,7 +269,7 @@ func (v *View) Due(nowMs int64, limit int) (list []*Letter) {
 			list = append(list, &Letter{Delivery: first, Cluster: v.meta.ClusterID, Notice: n, To: to})
 		}
 		// No receiver has a NUL in its name.
-		next = outboxRow{receiver: first.Receiver() + "\x00"}
+		next = owned{owner: first.Receiver() + "\x00"}
 	}
 	return list
 }

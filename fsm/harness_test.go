@@ -293,7 +293,7 @@ func recomputedDigest(t *tables, counts func(row) bool) (sum lanes) {
 func recomputedIndexes(s *State) tables {
 	fresh := newTables()
 	for _, i := range s.instances.rows.Values() {
-		fresh.byContract.keys.Set(contractInstance{i.Contract, i.Serial})
+		fresh.byContract.keys.Set(owned{i.Contract, i.Serial})
 		fresh.byName.Set(i.Contract+"\x00"+i.Name, i.Serial)
 	}
 	for _, c := range s.contracts.rows.Values() {
@@ -409,7 +409,7 @@ func checkDerived(t tb, got, want *State) {
 		other := parts[0]
 		parts = parts[1:]
 		switch p := p.(type) {
-		case keysOf[drawRow]:
+		case *keysOf[drawRow]:
 			equal(t, "draws", draws(got), draws(want))
 		case valuesOf[uint64, *poolUse]:
 			equal(t, "use", uses(got), uses(want))
@@ -422,7 +422,7 @@ func checkDerived(t tb, got, want *State) {
 // derived is a part that no snapshot holds.
 type derived interface{ contents() any }
 
-func (x keysOf[T]) contents() any { return x.keys.Items() }
+func (x *keysOf[T]) contents() any { return x.keys.Items() }
 
 func (x valuesOf[K, V]) contents() any { return []any{(*x.of).Keys(), (*x.of).Values()} }
 

@@ -59,18 +59,6 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 	}
 }
 
-type contractInstance struct {
-	contract string
-	serial   uint64
-}
-
-func (a contractInstance) less(b contractInstance) bool {
-	if a.contract != b.contract {
-		return a.contract < b.contract
-	}
-	return a.serial < b.serial
-}
-
 // nameKey can't be ambiguous: names hold no NUL. Text is compared in half the time that a structure takes.
 func nameKey(contract, name string) string { return contract + "\x00" + name }
 
@@ -147,7 +135,7 @@ func (s *State) exhausted(c *Contract, from, to Quantities) *fsmpb.Refusal {
 func (t *tables) indexInstance(i *Instance) {
 	allocated, _ := t.allocated.Get(i.Contract)
 	t.setAllocated(i.Contract, allocated.plus(i.Allocation))
-	t.byContract.keys.Set(contractInstance{i.Contract, i.Serial})
+	t.byContract.keys.Set(owned{i.Contract, i.Serial})
 	t.byName.Set(nameKey(i.Contract, i.Name), i.Serial)
 	t.addCounts(i, counts{active: i.Active})
 }
@@ -155,7 +143,7 @@ func (t *tables) indexInstance(i *Instance) {
 func (t *tables) unindexInstance(i *Instance) {
 	allocated, _ := t.allocated.Get(i.Contract)
 	t.setAllocated(i.Contract, allocated.minus(i.Allocation))
-	t.byContract.keys.Delete(contractInstance{i.Contract, i.Serial})
+	t.byContract.keys.Delete(owned{i.Contract, i.Serial})
 	t.byName.Delete(nameKey(i.Contract, i.Name))
 }
 
@@ -414,11 +402,8 @@ func (v *View) Instances(contract string, after uint64, limit int) []InstanceSta
 		})
 		return list
 	}
-	v.byContract.keys.Ascend(contractInstance{contract, after + 1}, func(k contractInstance) bool {
-		if k.contract != contract {
-			return false
-		}
-		i, _ := v.instances.get(k.serial)
+	ownedBy(v.byContract, contract, after, func(serial uint64) bool {
+		i, _ := v.instances.get(serial)
 		list = append(list, v.instanceStatus(i))
 		return len(list) < limit
 	})

@@ -61,21 +61,6 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	return l
 }
 
-// leaseKey lists leases by pool and user, of whom it has the hash.
-type leaseKey struct{ pool, user, id uint64 }
-
-func (a leaseKey) less(b leaseKey) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.user != b.user {
-		return a.user < b.user
-	}
-	return a.id < b.id
-}
-
-func (l *Lease) key() leaseKey { return leaseKey{l.pool, hash64(l.User), l.ID} }
-
 // shift is what the lease takes.
 func (l *Lease) shift() shift {
 	by := l.held.taken()
@@ -96,38 +81,6 @@ func (x shift) plus(y shift) shift {
 
 func (x shift) negative() shift {
 	return shift{-x.used, -x.offered, -x.borrowed, -x.waiting, x.reservation, -x.reserved}
-}
-
-// indexLease keeps what is derived from leases, but for the seats.
-func (t *tables) indexLease(l *Lease) {
-	key := l.key()
-	t.byUser.keys.Set(key)
-	t.leaseTerms.keys.Set(leaseTerm{key.user, l.ID})
-	t.setLeaseDue(l)
-	t.hold(l.apiToken, 1, 0)
-	if l.Lingering {
-		t.lingering.keys.Set(l.lingerer())
-	}
-	if l.Project != "" {
-		t.leaseTerms.keys.Set(leaseTerm{hash64(l.Project), l.ID})
-		t.byProject.keys.Set(projectLease{l.Pool, l.Project, l.ID})
-	}
-}
-
-func (t *tables) setLeaseDue(l *Lease) {
-	if l.Borrow {
-		t.due.keys.Set(borrowDeadline(l))
-	} else {
-		t.leaseDue.keys.Set(l.deadline())
-	}
-}
-
-func (t *tables) dropLeaseDue(l *Lease) {
-	if l.Borrow {
-		t.due.keys.Delete(borrowDeadline(l))
-	} else {
-		t.leaseDue.keys.Delete(l.deadline())
-	}
 }
 
 // newLease is a lease for what was asked, not in any table yet. Its end is never past that of pool and contract (rule C5).
@@ -153,7 +106,7 @@ func (s *State) newLease(r *request, held seats) *Lease {
 func (s *State) addLease(r *request, held seats) *Lease {
 	l := s.newLease(r, held)
 	s.leases.set(&s.digest, l.ID, l)
-	s.indexLease(l)
+	s.indexLease(comes, l)
 	if held.count > 0 {
 		s.take(r.pool, l.Product, l.shift())
 	}
@@ -163,21 +116,12 @@ func (s *State) addLease(r *request, held seats) *Lease {
 // removeLease ends a lease for good, without offering what it frees.
 func (s *State) removeLease(p *Pool, l *Lease) {
 	s.leases.delete(&s.digest, l.ID)
-	key := l.key()
-	s.byUser.keys.Delete(key)
-	s.leaseTerms.keys.Delete(leaseTerm{key.user, l.ID})
-	s.dropLeaseDue(l)
-	s.hold(l.apiToken, -1, 0)
+	s.indexLease(goes, l)
 	if l.held.count > 0 {
 		s.take(p, l.Product, l.shift().negative())
 	}
 	if l.Project != "" {
-		s.leaseTerms.keys.Delete(leaseTerm{hash64(l.Project), l.ID})
-		s.byProject.keys.Delete(projectLease{l.Pool, l.Project, l.ID})
 		s.disconnect(p, l)
-	}
-	if l.Lingering {
-		s.lingering.keys.Delete(l.lingerer())
 	}
 	s.unmarkEnding(p)
 }
@@ -256,9 +200,9 @@ func (s *State) renew(o *fsmpb.Outcome, cmd *fsmpb.Renew) {
 
 // replaceLease is for changes that move no seats.
 func (s *State) replaceLease(old, next *Lease) {
-	s.dropLeaseDue(old)
+	s.indexLeaseEnd(goes, old)
 	s.leases.set(&s.digest, next.ID, next)
-	s.setLeaseDue(next)
+	s.indexLeaseEnd(comes, next)
 }
 
 // checkIn returns a lease (rule K3). To return what has ended already is no fault.
@@ -288,29 +232,7 @@ func (s *State) letGo(l *Lease) {
 	next.Lingering, next.Holder = true, [HolderSize]byte{}
 	next.EndsMs = s.clock.LeaseMs() + int64(p.Linger)*1000
 	s.replaceLease(l, next)
-	s.lingering.keys.Set(next.lingerer())
 }
-
-// lingerer finds the leases of a user that linger.
-type lingerer struct {
-	pool, product, user string
-	id                  uint64
-}
-
-func (a lingerer) less(b lingerer) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.product != b.product {
-		return a.product < b.product
-	}
-	if a.user != b.user {
-		return a.user < b.user
-	}
-	return a.id < b.id
-}
-
-func (l *Lease) lingerer() lingerer { return lingerer{l.Pool, l.Product, l.User, l.ID} }
 
 // lingeringOf finds a user's lingering lease of a product. One that is over lingers for nobody: its seats are for the queue.
 func (t *tables) lingeringOf(pool, product, user string) (found *Lease) {
@@ -415,7 +337,7 @@ func (t *tables) poolLeases(p *Pool, limit int) (list []*Lease) {
 	if limit <= 0 {
 		return nil
 	}
-	t.byUser.keys.Ascend(leaseKey{pool: p.ID}, func(k leaseKey) bool {
+	t.byUser.keys.Ascend(userKey{pool: p.ID}, func(k userKey) bool {
 		if k.pool != p.ID {
 			return false
 		}

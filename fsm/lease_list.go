@@ -33,7 +33,7 @@ const fewLeases = 10_000
 func (v *View) ascendLeases(f *LeaseFilter, visit func(id uint64) bool) {
 	var ids []uint64
 	if p, ok := v.pools.get(f.Pool); ok {
-		v.byUser.keys.Ascend(leaseKey{pool: p.ID}, func(k leaseKey) bool {
+		v.byUser.keys.Ascend(userKey{pool: p.ID}, func(k userKey) bool {
 			if k.pool == p.ID {
 				ids = append(ids, k.id)
 			}

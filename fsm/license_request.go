@@ -65,18 +65,6 @@ func LicenseRequestFromProto(p *fsmpb.LicenseRequestRecord) *LicenseRequest {
 	}
 }
 
-type contractRequest struct {
-	contract string
-	id       uint64
-}
-
-func (a contractRequest) less(b contractRequest) bool {
-	if a.contract != b.contract {
-		return a.contract < b.contract
-	}
-	return a.id < b.id
-}
-
 // CheckNote refuses what is no note: at most MaxNote bytes of one line of printable UTF-8, or nothing.
 func CheckNote(field, note string) error {
 	switch {
@@ -149,11 +137,8 @@ func (s *State) askable(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Refusal {
 
 // requestsOf lists the requests of a contract, of which there is a bounded number, in order.
 func (t *tables) requestsOf(contract string) (open, closed []*LicenseRequest) {
-	t.byRequest.keys.Ascend(contractRequest{contract: contract}, func(k contractRequest) bool {
-		if k.contract != contract {
-			return false
-		}
-		r, _ := t.requests.get(k.id)
+	ownedBy(t.byRequest, contract, 0, func(id uint64) bool {
+		r, _ := t.requests.get(id)
 		if r.State == RequestOpen {
 			open = append(open, r)
 		} else {
@@ -166,7 +151,7 @@ func (t *tables) requestsOf(contract string) (open, closed []*LicenseRequest) {
 
 func (s *State) putRequest(r *LicenseRequest) {
 	s.requests.set(&s.digest, r.ID, r)
-	s.byRequest.keys.Set(contractRequest{r.Contract, r.ID})
+	s.byRequest.keys.Set(owned{r.Contract, r.ID})
 	if r.untold() {
 		s.untold.Set(r.ID, struct{}{})
 	} else {
@@ -215,7 +200,7 @@ func (s *State) closeRequest(r *LicenseRequest) {
 
 func (s *State) dropRequest(r *LicenseRequest) {
 	s.requests.delete(&s.digest, r.ID)
-	s.byRequest.keys.Delete(contractRequest{r.Contract, r.ID})
+	s.byRequest.keys.Delete(owned{r.Contract, r.ID})
 	s.untold.Delete(r.ID)
 }
 
@@ -255,11 +240,8 @@ func (v *View) LicenseRequests(contract string, after uint64, limit int) []*Lice
 		})
 		return list
 	}
-	v.byRequest.keys.Ascend(contractRequest{contract, after + 1}, func(k contractRequest) bool {
-		if k.contract != contract {
-			return false
-		}
-		r, _ := v.requests.get(k.id)
+	ownedBy(v.byRequest, contract, after, func(id uint64) bool {
+		r, _ := v.requests.get(id)
 		list = append(list, r)
 		return len(list) < limit
 	})

@@ -42,7 +42,7 @@ func (r *naiveRequest) decide(claim bool) *fsmpb.Refusal {
 	for _, c := range []struct {
 		check func() *fsmpb.Refusal
 		again bool
-	}{{r.checkProject, true}, {r.checkCount, false}, {r.checkLimit, false}, {r.checkSeats, false}, {r.checkQueue, false}} {
+	}{{r.checkProject, true}, {r.checkCount, false}, {r.checkLimit, true}, {r.checkSeats, false}, {r.checkQueue, false}} {
 		if refusal == nil && (c.again || !claim) {
 			refusal = c.check()
 		}
@@ -235,6 +235,26 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 	}
 	return refuse(QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", n.used(p.Name, ""), "limit", p.Size,
 		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product))
+}
+
+// mayWait is Q1 and Q5.
+func (r *naiveRequest) mayWait() *fsmpb.Refusal {
+	n := r.n
+	ahead := n.waits(r.pool.Name, "")
+	if ahead >= uint64(r.pool.QueueLimit) {
+		return refuse(QueueFull, "pool", r.pool.Name, "product", r.ask.Product, "ahead", ahead, "limit", uint64(r.pool.QueueLimit),
+			"asked", r.ask.Count, "used", n.used(r.pool.Name, ""), "offered", n.offered(r.pool.Name, ""))
+	}
+	own := uint64(0)
+	for _, t := range n.tickets {
+		if t.Ask.Pool == r.pool.Name && t.Ask.User == r.ask.User && t.EndsMs > n.now() {
+			own++
+		}
+	}
+	if most := uint64(r.pool.QueueLimitEach); most > 0 && own >= most {
+		return refuse(UserQueueFull, "user", r.ask.User, "pool", r.pool.Name, "tickets", most, "limit", most)
+	}
+	return n.ticketLimit()
 }
 
 // checkout is K1 with what may come of it: a lease, a ticket or a denial.

@@ -128,23 +128,9 @@ func (n *naive) offerFirst(contract string) bool {
 	return true
 }
 
-// enqueue is Q1 and Q5.
+// enqueue is Q1.
 func (n *naive) enqueue(out *fsmpb.Outcome, r *naiveRequest) *fsmpb.Refusal {
-	ahead := n.waits(r.pool.Name, "")
-	if ahead >= uint64(r.pool.QueueLimit) {
-		return refuse(QueueFull, "pool", r.pool.Name, "product", r.ask.Product, "ahead", ahead, "limit", uint64(r.pool.QueueLimit),
-			"asked", r.ask.Count, "used", n.used(r.pool.Name, ""), "offered", n.offered(r.pool.Name, ""))
-	}
-	own := uint64(0)
-	for _, t := range n.tickets {
-		if t.Ask.Pool == r.pool.Name && t.Ask.User == r.ask.User && t.EndsMs > n.now() {
-			own++
-		}
-	}
-	if most := uint64(r.pool.QueueLimitEach); most > 0 && own >= most {
-		return refuse(UserQueueFull, "user", r.ask.User, "pool", r.pool.Name, "tickets", most, "limit", most)
-	}
-	if refusal := n.ticketLimit(); refusal != nil {
+	if refusal := r.mayWait(); refusal != nil {
 		return refusal
 	}
 	n.ticketsEver++
@@ -260,11 +246,10 @@ func (n *naive) claim(out *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 		return
 	}
 	r := n.newRequest(t.Ask)
-	if refusal = r.decide(true); refusal == nil {
-		refusal = n.beyond("leases", n.leasesOf(), 0, n.limits[n.actor].leases)
-	}
-	if out.Refusal = refusal; refusal != nil {
-		n.denied(r.pool, t.Ask.Product, refusal.Code)
+	// A lingering seat makes no way for an offer.
+	r.own = nil
+	if out.Refusal = r.decide(true); out.Refusal != nil {
+		n.denied(r.pool, t.Ask.Product, out.Refusal.Code)
 		return
 	}
 	r.reserved, r.lane = t.Reserved, t.Reservation

@@ -36,22 +36,6 @@ func projectFromProto(r *fsmpb.ProjectRecord) *Project {
 
 func projectKey(pool, project string) string { return pool + "\x00" + project }
 
-// projectLease lists the connections of a project.
-type projectLease struct {
-	pool, project string
-	id            uint64
-}
-
-func (a projectLease) less(b projectLease) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.project != b.project {
-		return a.project < b.project
-	}
-	return a.id < b.id
-}
-
 // connect makes a lease that is a connection; the first one takes the project's token (rule T1).
 func (s *State) connect(r *request, token seats) *Lease {
 	next := r.project

@@ -46,111 +46,6 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	return t
 }
 
-// ticketKey lists the tickets of a pool, offered ones included, in the order of the queue.
-type ticketKey struct{ pool, id uint64 }
-
-func (a ticketKey) less(b ticketKey) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	return a.id < b.id
-}
-
-func (t *Ticket) key() ticketKey { return ticketKey{t.pool, t.ID} }
-
-// userTicket finds the tickets of a user in a pool, by the hash of his name.
-type userTicket struct{ pool, user, id uint64 }
-
-func (a userTicket) less(b userTicket) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.user != b.user {
-		return a.user < b.user
-	}
-	return a.id < b.id
-}
-
-func (t *Ticket) userKey() userTicket { return userTicket{t.pool, hash64(t.Ask.User), t.ID} }
-
-// waiter lists the tickets without an offer by lane: those that can have the same seats.
-type waiter struct {
-	pool          uint64
-	product, lane string
-	id            uint64
-}
-
-func (a waiter) less(b waiter) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.product != b.product {
-		return a.product < b.product
-	}
-	if a.lane != b.lane {
-		return a.lane < b.lane
-	}
-	return a.id < b.id
-}
-
-func (t *Ticket) waiter(p *Pool) waiter {
-	w := waiter{p.ID, t.Ask.Product, "", t.ID}
-	if x := p.product(t.Ask.Product); x != nil {
-		// The pool's own text is compared by its address alone.
-		w.product, w.lane = x.Name, lane(x, t.Ask.User, t.Ask.Groups)
-	}
-	return w
-}
-
-// relane sorts a pool's waiting tickets anew, after its reservations have changed.
-func (t *tables) relane(p *Pool) {
-	var stale []waiter
-	t.waiters.keys.Ascend(waiter{pool: p.ID}, func(w waiter) bool {
-		if w.pool == p.ID {
-			stale = append(stale, w)
-		}
-		return w.pool == p.ID
-	})
-	for _, w := range stale {
-		t.waiters.keys.Delete(w)
-	}
-	for _, w := range stale {
-		ticket, _ := t.tickets.get(w.id)
-		t.waiters.keys.Set(ticket.waiter(p))
-	}
-}
-
-// reindexTicket keeps what is derived from tickets, but for the seats: a ticket comes in place of another with the same
-// id, pool and user, or of none; nil stands for none. What both have in common is not touched.
-func (t *tables) reindexTicket(p *Pool, old, next *Ticket) {
-	switch {
-	case old == nil:
-		t.hold(next.apiToken, 0, 1)
-		t.byPool.keys.Set(next.key())
-		t.ticketUsers.keys.Set(next.userKey())
-	case next == nil:
-		t.hold(old.apiToken, 0, -1)
-		t.byPool.keys.Delete(old.key())
-		t.ticketUsers.keys.Delete(old.userKey())
-	}
-	if old == nil || next == nil || old.EndsMs != next.EndsMs {
-		if old != nil {
-			t.leaseDue.keys.Delete(old.deadline())
-		}
-		if next != nil {
-			t.leaseDue.keys.Set(next.deadline())
-		}
-	}
-	switch {
-	case old.waits() && !next.waits():
-		t.waiters.keys.Delete(old.waiter(p))
-		t.waiting.keys.Delete(old.key())
-	case !old.waits() && next.waits():
-		t.waiters.keys.Set(next.waiter(p))
-		t.waiting.keys.Set(next.key())
-	}
-}
-
 // waits is false for an offer, and for no ticket.
 func (t *Ticket) waits() bool { return t != nil && !t.Offered }
 
@@ -192,37 +87,21 @@ func (t *tables) ticketOver(x *Ticket) bool { return t.clock.LeaseMs() >= x.Ends
 // inForce is for tickets that may be nil.
 func (t *tables) inForce(x *Ticket) bool { return x != nil && !t.ticketOver(x) }
 
-// enqueue makes a ticket of a request that found no seats (rule Q1). By the first rules, one of the same user that is over makes way: gone, nil
-// if there is none.
-func (s *State) enqueue(o *fsmpb.Outcome, r *request, gone *Ticket) *fsmpb.Refusal {
-	total := s.use(r.pool)
-	tickets := total.waiting
-	if gone != nil && !gone.Offered {
-		tickets--
-	}
-	if tickets >= uint64(r.pool.QueueLimit) {
-		return refuse(QueueFull, "pool", r.pool.Name, "product", r.product.Name, "ahead", tickets, "limit", uint64(r.pool.QueueLimit),
-			"asked", r.ask.Count, "used", total.used, "offered", total.offered)
-	}
-	if most := uint64(r.pool.QueueLimitEach); most > 0 {
-		if waits := s.waitsInPool(r.pool, r.ask.User, most); waits >= most {
-			return refuse(UserQueueFull, "user", r.ask.User, "pool", r.pool.Name, "tickets", waits, "limit", most)
+// enqueue makes a ticket of a request that found no seats (rule Q1).
+func (s *State) enqueue(o *fsmpb.Outcome, r *request) *fsmpb.Refusal {
+	for _, check := range queueConditions {
+		if refusal := check(r); refusal != nil {
+			return refusal
 		}
 	}
-	leaving := uint64(0)
-	if gone != nil && gone.apiToken == r.by.number() {
-		leaving = 1
-	}
-	if refusal := s.ticketsLeft(r.by, leaving); refusal != nil {
-		return refusal
-	}
+	total := s.use(r.pool)
 	s.counters.lastTicket++
 	t := &Ticket{ID: s.counters.lastTicket, pool: r.pool.ID, Ask: r.ask, SinceMs: s.clock.WallMs, EndsMs: s.ticketEnd(r.pool), apiToken: r.by.number()}
-	if gone != nil {
-		s.removeTicket(r.pool, gone)
+	if r.stale != nil {
+		s.removeTicket(r.pool, r.stale)
 	}
 	s.setTicket(r.pool, nil, t)
-	if gone != nil {
+	if r.stale != nil {
 		s.schedule(r.pool)
 		s.ticketResult(o, t)
 		return nil
@@ -268,8 +147,8 @@ func (t *tables) ticketOf(ask *fsmpb.Checkout) (found *Ticket) {
 
 // ticketsOfUser goes through a user's tickets in a pool, in the order of the queue, as long as it is wanted.
 func (t *tables) ticketsOfUser(p *Pool, user string, more func(*Ticket) bool) {
-	from := userTicket{p.ID, hash64(user), 0}
-	t.ticketUsers.keys.Ascend(from, func(k userTicket) bool {
+	from := userKey{p.ID, hash64(user), 0}
+	t.ticketUsers.keys.Ascend(from, func(k userKey) bool {
 		if k.pool != from.pool || k.user != from.user {
 			return false
 		}
@@ -362,11 +241,7 @@ func (s *State) claimOffer(o *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 	}
 	r := &request{t: &s.tables, ask: t.Ask, by: s.limited(s.actor)}
 	// The pool may have changed since, and somebody else may have opened the project.
-	if o.Refusal = r.decide(claiming); o.Refusal == nil {
-		// The lease counts for whoever claims, whoever asked.
-		o.Refusal = s.leasesLeft(r.by, 0)
-	}
-	if o.Refusal != nil {
+	if o.Refusal = r.decide(claiming); o.Refusal != nil {
 		s.noteDenial(p, t.Ask.Product, o.Refusal.Code)
 		return
 	}

@@ -88,10 +88,10 @@ func (t *tables) Shares(contract string) (list []*Share) {
 // Taken is what the site's instances and pools have of a share. Accounts and seats beyond an allocation or a size
 // count: a site could otherwise fill a pool, make it smaller, and open the next one.
 func (t *tables) Taken(x *Share) (areas, products Quantities) {
-	t.byContract.keys.Ascend(contractInstance{contract: x.Contract}, func(k contractInstance) bool {
-		i, _ := t.instances.get(k.serial)
+	ownedBy(t.byContract, x.Contract, 0, func(serial uint64) bool {
+		i, _ := t.instances.get(serial)
 		areas = areas.plus(t.takenByInstance(x, i))
-		return k.contract == x.Contract
+		return true
 	})
 	for _, p := range t.contractPools(x.Contract) {
 		products = products.plus(t.takenByPool(x, p))

@@ -288,7 +288,7 @@ func (s *State) loadLease(r *fsmpb.LeaseRecord) error {
 	}
 	l := leaseFromProto(r, p)
 	s.leases.set(&s.digest, l.ID, l)
-	s.indexLease(l)
+	s.indexLease(comes, l)
 	if l.held.count > 0 {
 		s.shiftUse(p, l.Product, l.shift())
 	}

@@ -16,25 +16,6 @@ const (
 	MaxTokenLimit     = 1_000_000_000
 )
 
-// tokenHold counts the leases and tickets that were taken with an API token which has limits. Leases that linger and
-// tickets that have an offer count.
-type tokenHold struct{ leases, tickets uint64 }
-
-// hold counts leases and tickets of an API token in or out; 0 is nobody's number.
-func (t *tables) hold(token uint64, leases, tickets int64) {
-	if token == 0 {
-		return
-	}
-	h, _ := t.holds.Get(token)
-	add(&h.leases, leases)
-	add(&h.tickets, tickets)
-	if h == (tokenHold{}) {
-		t.holds.Delete(token)
-		return
-	}
-	t.holds.Set(token, h)
-}
-
 // limited finds the API token of who asks, if it has limits; nil for anybody else. Rows name such tokens alone: a build that
 // knows no limits meets none of them, and decides all others alike.
 func (t *tables) limited(actor string) *Token {
@@ -76,41 +57,31 @@ func checkTokenLimits(role Role, leases, tickets uint64) error {
 	return errors.Join(errs...)
 }
 
-// leasesLeft refuses one lease more to a token that has as many as it may, but for those that make way.
-func (t *tables) leasesLeft(x *Token, leaving uint64) *fsmpb.Refusal {
-	if x == nil || x.MaxLeases == 0 {
-		return nil
-	}
-	h, _ := t.holds.Get(x.ID)
-	return limitRefusal(x, "leases", h.leases, leaving, x.MaxLeases)
-}
-
-// ticketsLeft is leasesLeft for tickets.
-func (t *tables) ticketsLeft(x *Token, leaving uint64) *fsmpb.Refusal {
-	if x == nil || x.MaxTickets == 0 {
-		return nil
-	}
-	h, _ := t.holds.Get(x.ID)
-	return limitRefusal(x, "tickets", h.tickets, leaving, x.MaxTickets)
-}
-
-func limitRefusal(x *Token, what string, held, leaving, most uint64) *fsmpb.Refusal {
-	if held-leaving < most {
-		return nil
-	}
-	return refuse(ClientLimitReached, "token", x.ID, "name", x.Name, "what", what, "held", held, "max", most)
-}
-
-// checkClientLimit holds a newcomer against the limit of his API token. A lingering lease of the same token makes way for what he asks.
+// checkClientLimit holds a request against its API token's limit of leases. An offer's lease counts for whoever claims it, whoever asked.
 func (r *request) checkClientLimit() *fsmpb.Refusal {
 	if r.by == nil {
 		return nil
 	}
-	leaving := uint64(0)
-	if own := r.lingering(); own != nil && own.apiToken == r.by.ID {
-		leaving = 1
+	held, _ := r.t.tokenLeases.Get(r.by.ID)
+	own := r.lingering()
+	return r.by.refuseMore("leases", held, own != nil && own.apiToken == r.by.ID, r.by.MaxLeases)
+}
+
+// checkClientTickets is checkClientLimit for tickets.
+func (r *request) checkClientTickets() *fsmpb.Refusal {
+	if r.by == nil {
+		return nil
 	}
-	return r.t.leasesLeft(r.by, leaving)
+	held, _ := r.t.tokenTickets.Get(r.by.ID)
+	return r.by.refuseMore("tickets", held, r.stale != nil && r.stale.apiToken == r.by.ID, r.by.MaxTickets)
+}
+
+// refuseMore refuses one more to a token that has as many as it may, unless one of them makes way for it.
+func (x *Token) refuseMore(what string, held uint64, makesWay bool, most uint64) *fsmpb.Refusal {
+	if most == 0 || held < most || makesWay && held == most {
+		return nil
+	}
+	return refuse(ClientLimitReached, "token", x.ID, "name", x.Name, "what", what, "held", held, "max", most)
 }
 
 // forgetHolds makes leases and tickets nobody's that name API tokens of another cluster.
@@ -120,7 +91,7 @@ func (s *State) forgetHolds() {
 			next := edit(l)
 			next.apiToken = 0
 			s.leases.set(&s.digest, l.ID, next)
-			s.hold(l.apiToken, -1, 0)
+			tally(s.tokenLeases, goes, l.apiToken)
 		}
 	}
 	for _, x := range s.tickets.rows.Values() {
@@ -128,15 +99,16 @@ func (s *State) forgetHolds() {
 			next := edit(x)
 			next.apiToken = 0
 			s.tickets.set(&s.digest, x.ID, next)
-			s.hold(x.apiToken, 0, -1)
+			tally(s.tokenTickets, goes, x.apiToken)
 		}
 	}
 }
 
 // HeldBy is how many leases and tickets were taken with an API token and are there still; nothing is counted of tokens without limits.
 func (v *View) HeldBy(token uint64) (leases, tickets uint64) {
-	h, _ := v.holds.Get(token)
-	return h.leases, h.tickets
+	leases, _ = v.tokenLeases.Get(token)
+	tickets, _ = v.tokenTickets.Get(token)
+	return leases, tickets
 }
 
 // limitToken changes a token's limits. What it holds beyond them stays.

@@ -35,8 +35,8 @@ func seatFor(user string) *fsmpb.Body {
 // Nothing is counted for a token without limits, so that it pays nothing for them. k1-client-limits.txtar has the rule.
 func TestTokenWithoutLimitsIsNotCounted(t *testing.T) {
 	r := newLimitRun(t)
-	if o := r.as("token-4", seatFor("c")); o.Refusal != nil || r.s.holds.Len() != 0 {
-		t.Errorf("%v, and %d tokens are counted", o, r.s.holds.Len())
+	if o := r.as("token-4", seatFor("c")); o.Refusal != nil || r.s.tokenLeases.Len() != 0 {
+		t.Errorf("%v, and %d tokens are counted", o, r.s.tokenLeases.Len())
 	}
 }
 

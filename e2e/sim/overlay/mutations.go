@@ -90,10 +90,10 @@ var mutations = []mutation{
 		{"fsm/snapshot.go", "s.clock = Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}", "s.clock = Clock{WallMs: header.WallMs}"},
 	}},
 	{name: "a snapshot lacks the tickets", edits: []edit{
-		{"fsm/part.go", "rows(&t.tickets),", ""},
+		{"fsm/tables.go", "rows(&t.tickets),", ""},
 	}},
 	{name: "a snapshot lacks what was answered", edits: []edit{
-		{"fsm/part.go", "rows(&t.writes),", ""},
+		{"fsm/tables.go", "rows(&t.writes),", ""},
 	}},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
