@@ -15,8 +15,8 @@ type NoticeKind string
 // The kinds of notices.
 const (
 	// AreaLimit: a limit stops somebody in an area of an instance (rule A6). AreaOver: an area has more active accounts than seats.
-	AreaLimit = NoticeKind(SeatLimitReached)
-	AreaOver  = NoticeKind(AreaFull)
+	AreaLimit NoticeKind = "seat_limit_reached"
+	AreaOver  NoticeKind = "area_over_allocation"
 	// AreaFilling and PoolFilling: so much of an area, or of a pool, is in use as the settings warn of.
 	AreaFilling NoticeKind = "area_filling"
 	PoolFilling NoticeKind = "pool_filling"
@@ -25,7 +25,7 @@ const (
 	PoolExpires     NoticeKind = "pool_expires"
 	// GraceBegun and ContractOver: a contract is past its expiry, and past its grace (rule C5).
 	GraceBegun   NoticeKind = "contract_in_grace"
-	ContractOver            = NoticeKind(ContractEnded)
+	ContractOver NoticeKind = "contract_ended"
 	// RequestDone: the vendor has answered or rejected a license request (rule A7).
 	RequestDone NoticeKind = "request_answered"
 	// NodeLost: the leader has not heard from a node for a while.

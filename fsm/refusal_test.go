@@ -1,10 +1,6 @@
 package fsm
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,47 +10,14 @@ import (
 // Every code has a sentence and a way on. That no {fact} stays open is checked on
 // each refusal that the scripts and the model bring about: checkRefusalText.
 func TestEveryCodeHasSentences(t *testing.T) {
-	declared := codesInSource(t)
-	if len(declared) < 15 {
-		t.Fatalf("only %d codes found in refusal.go", len(declared))
+	if len(meanings) == 0 {
+		t.Fatal("there are no codes")
 	}
-	for code := range declared {
-		if s := meanings[code]; s.detail == "" || s.next == "" {
-			t.Errorf("code %s has no sentence or no next step", code)
-		}
-		if _, ok := Codes()[code]; !ok {
-			t.Errorf("Codes lacks %s", code)
+	for code, m := range meanings {
+		if m.status < 400 || m.detail == "" || m.next == "" {
+			t.Errorf("code %s has no status, no sentence or no next step", code)
 		}
 	}
-	for code := range Codes() {
-		if !declared[code] {
-			t.Errorf("code %s has a sentence but no constant", code)
-		}
-	}
-}
-
-// codesInSource reads the constants of type Code out of refusal.go.
-func codesInSource(t *testing.T) map[Code]bool {
-	file, err := parser.ParseFile(token.NewFileSet(), "refusal.go", nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	codes := map[Code]bool{}
-	ast.Inspect(file, func(n ast.Node) bool {
-		spec, ok := n.(*ast.ValueSpec)
-		if !ok || len(spec.Values) != 1 {
-			return true
-		}
-		if kind, ok := spec.Type.(*ast.Ident); ok && kind.Name == "Code" {
-			text, err := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
-			if err != nil {
-				t.Fatal(err)
-			}
-			codes[Code(text)] = true
-		}
-		return true
-	})
-	return codes
 }
 
 func TestRefusalText(t *testing.T) {

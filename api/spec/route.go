@@ -140,7 +140,7 @@ func (s *source) problems(k kind) (codes, responses object, err error) {
 	for _, code := range slices.Compact(slices.Sorted(slices.Values(k.Problems))) {
 		status, ok := statuses[code]
 		if !ok {
-			return nil, nil, fmt.Errorf("neither fsm/refusal.go nor problems.yaml has the code %s", code)
+			return nil, nil, fmt.Errorf("neither fsm/refusal_codes.go nor problems.yaml has the code %s", code)
 		}
 		byStatus[status] = append(byStatus[status], code)
 	}
