@@ -99,7 +99,9 @@ func (f *personFile) stored(m proto.Message) {
 	f.add(apiv1.PersonRecord{Kind: strings.ToLower(strings.TrimSuffix(string(proto.MessageName(m).Name()), "Record")), Data: f.show(m)})
 }
 
-func (f *personFile) is(name string) bool { return slices.Contains(f.spellings, lowered(name)) }
+func (f *personFile) is(name string) bool {
+	return slices.Contains(f.spellings, names.LowerASCII(name))
+}
 
 // history adds the rows about the person, and returns those that the node lacks.
 func (f *personFile) history() []apiv1.AuditRange {

@@ -207,7 +207,7 @@ func (x speller) each(lists ...[]string) {
 func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
 	cmd.Name, cmd.NewName = names.Person(cmd.Name), names.Person(cmd.NewName)
 	for _, a := range accountsOf(v, cmd.Serial, cmd.Name) {
-		if lowered(a.Name) != lowered(cmd.NewName) {
+		if names.LowerASCII(a.Name) != names.LowerASCII(cmd.NewName) {
 			cmd.Name = a.Name
 			return
 		}
@@ -227,14 +227,4 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 		}
 	}
 	forState(v).write(body)
-}
-
-// lowered replaces A to Z by a to z, as the state machine does when it compares names.
-func lowered(text string) string {
-	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' {
-			return r + 'a' - 'A'
-		}
-		return r
-	}, text)
 }

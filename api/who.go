@@ -24,7 +24,7 @@ func (w who) machine(client string) string {
 func (w who) borrow(cluster string, x *fsmpb.LeaseStatus) *signed.Borrow {
 	b := fsm.BorrowToken(cluster, x)
 	if b.Client = w.machine(b.Client); names.Key(b.User) == names.Key(w.user) && fsm.CheckLine("user", w.user) == nil {
-		b.User = lowered(w.user)
+		b.User = names.LowerASCII(w.user)
 	}
 	return b
 }

@@ -24,14 +24,14 @@ func Person(typed string) string {
 	}
 	name := norm.NFC.String(withoutRoot(bare(strings.Map(plain, typed))))
 	folded := norm.NFC.String(sigmas(cases.Lower(language.Und).String(name)))
-	if lowerASCII(name) == folded {
+	if LowerASCII(name) == folded {
 		return name
 	}
 	return folded
 }
 
 // Key is what the names of one person have in common, and those of two never: Person without any capitals.
-func Key(typed string) string { return lowerASCII(Person(typed)) }
+func Key(typed string) string { return LowerASCII(Person(typed)) }
 
 // withoutRoot takes the dots off the end of an address: with them it is the same domain.
 func withoutRoot(name string) string {
@@ -123,7 +123,8 @@ func isASCII(s string) bool {
 	return true
 }
 
-func lowerASCII(s string) string {
+// LowerASCII changes A to Z alone, as the state machine does.
+func LowerASCII(s string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
 			return r + 'a' - 'A'

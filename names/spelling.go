@@ -15,13 +15,13 @@ const apostrophe = '\u2019'
 // builds stored it that kept what they were given: composed or not, in lower case, capitals or with capital initials. Most names have one.
 func Spellings(typed string) []string {
 	name := Key(typed)
-	list := []string{lowerASCII(typed), name}
+	list := []string{LowerASCII(typed), name}
 	if isASCII(name) && !strings.Contains(name, "'") {
 		return slices.Compact(list)
 	}
 	for _, spelled := range []string{name, strings.ToUpper(name), initials(name)} {
 		for _, composed := range []string{norm.NFC.String(spelled), norm.NFD.String(spelled)} {
-			list = append(list, lowerASCII(composed), lowerASCII(strings.ReplaceAll(composed, "'", string(apostrophe))))
+			list = append(list, LowerASCII(composed), LowerASCII(strings.ReplaceAll(composed, "'", string(apostrophe))))
 		}
 	}
 	var once []string

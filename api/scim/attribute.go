@@ -19,7 +19,7 @@ type attributeName struct {
 var attributeSyntax = regexp.MustCompile(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
 
 func parseAttribute(text string) (attributeName, bool) {
-	m := attributeSyntax.FindStringSubmatch(lowered(text))
+	m := attributeSyntax.FindStringSubmatch(names.LowerASCII(text))
 	if m == nil {
 		return attributeName{}, false
 	}
@@ -27,7 +27,9 @@ func parseAttribute(text string) (attributeName, bool) {
 }
 
 // inUserSchema reports whether the attribute belongs to the core schema of users.
-func (x attributeName) inUserSchema() bool { return x.schema == "" || x.schema == lowered(userSchema) }
+func (x attributeName) inUserSchema() bool {
+	return x.schema == "" || x.schema == names.LowerASCII(userSchema)
+}
 
 // valueType says how values of an attribute are written and compared.
 type valueType int
@@ -45,9 +47,9 @@ var userAttributes = map[string]struct {
 	values func(person) []string
 }{
 	"id":                {exact, func(x person) []string { return []string{x.DirectoryID()} }},
-	"username":          {anyCase, func(x person) []string { return []string{lowered(names.Person(x.Name))} }},
+	"username":          {anyCase, func(x person) []string { return []string{names.LowerASCII(names.Person(x.Name))} }},
 	"active":            {boolean, func(x person) []string { return []string{strconv.FormatBool(x.Active())} }},
-	"schemas":           {anyCase, func(person) []string { return []string{lowered(userSchema)} }},
+	"schemas":           {anyCase, func(person) []string { return []string{names.LowerASCII(userSchema)} }},
 	"meta.resourcetype": {anyCase, func(person) []string { return []string{"user"} }},
 	"meta.created":      {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.CreatedMs))} }},
 	"meta.lastmodified": {dateTime, func(x person) []string { return []string{sortableTime(time.UnixMilli(x.ChangedMs))} }},
@@ -76,7 +78,7 @@ func profileText(name string) func(person) []string {
 		case name == "externalid":
 			return []string{text}
 		}
-		return []string{lowered(text)}
+		return []string{names.LowerASCII(text)}
 	}
 }
 
@@ -85,7 +87,7 @@ func emailText(of func(*fsmpb.Email) string) func(person) []string {
 	return func(x person) (values []string) {
 		for _, e := range x.emails {
 			if text := of(e); text != "" {
-				values = append(values, lowered(text))
+				values = append(values, names.LowerASCII(text))
 			}
 		}
 		return values

@@ -90,7 +90,7 @@ func readPatch(o object, before *fsmpb.Profile) (*change, error) {
 
 func (x *change) apply(operation object) error {
 	op, _ := operation["op"].(string)
-	op = lowered(op)
+	op = names.LowerASCII(op)
 	if op != "add" && op != "replace" && op != "remove" {
 		return malformed("invalidSyntax", "op: %.40q is none of add, replace, remove", op)
 	}
@@ -103,7 +103,7 @@ func (x *change) apply(operation object) error {
 		return malformed("noTarget", "remove: it does not say what, in path")
 	case op != "remove" && !hasValue:
 		return malformed("invalidValue", "value: it is missing")
-	case path != "" && lowered(path) != lowered(userSchema):
+	case path != "" && names.LowerASCII(path) != names.LowerASCII(userSchema):
 		return x.set(path, op, value, true)
 	}
 	attributes, isObject := value.(object)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/names"
 )
 
 // GetConfig answers GET /ServiceProviderConfig.
@@ -48,7 +49,7 @@ func ListSchemas(r *Request) (*Response, error) {
 
 // GetSchema answers GET /Schemas/{schema}.
 func GetSchema(r *Request) (*Response, error) {
-	if lowered(r.PathValue("schema")) == lowered(loginSchema) {
+	if names.LowerASCII(r.PathValue("schema")) == names.LowerASCII(loginSchema) {
 		return r.static(schemaOfLogins(r.base()))
 	}
 	return r.staticByID("schema", r.PathValue("schema"), schemaOfUsers(r.base()))
@@ -122,7 +123,7 @@ func (r *Request) static(body any) (*Response, error) {
 // staticByID is static for the only resource of its kind, which the path must name.
 func (r *Request) staticByID(kind, id string, only object) (*Response, error) {
 	response, err := r.static(only)
-	if err == nil && lowered(id) != lowered(only["id"].(string)) {
+	if err == nil && names.LowerASCII(id) != names.LowerASCII(only["id"].(string)) {
 		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; there is %s.", kind, id, only["id"])}
 	}
 	return response, err

@@ -139,7 +139,7 @@ func (p *filterParser) peek() string {
 
 // accept consumes the next token if it is this one, in upper or lower case.
 func (p *filterParser) accept(token string) bool {
-	if lowered(p.peek()) != token {
+	if names.LowerASCII(p.peek()) != token {
 		return false
 	}
 	p.rest = p.rest[1:]
@@ -248,7 +248,7 @@ func (p *filterParser) parseComparison() (filter, error) {
 	if p.accept("pr") {
 		return present, nil
 	}
-	operator := lowered(p.peek())
+	operator := names.LowerASCII(p.peek())
 	if comparisons[operator] == nil {
 		if valueFilter != nil && (operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)) {
 			return present, nil
@@ -273,7 +273,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 		return filter{match: func(person) bool { return operator == "ne" }}, err
 	}
 	if name == "username" && (operator == "eq" || operator == "ne") {
-		want = lowered(names.Person(want))
+		want = names.LowerASCII(names.Person(want))
 	}
 	f := filter{match: func(x person) bool {
 		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return holds(got, want) })
@@ -291,7 +291,7 @@ var bareWord = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@+-]*$`)
 func (p *filterParser) parseValue() (any, error) {
 	text := p.peek()
 	if text != "" && text[0] != '"' {
-		text = lowered(text)
+		text = names.LowerASCII(text)
 	}
 	var value any
 	switch err := json.Unmarshal([]byte(text), &value); {
@@ -312,7 +312,7 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	equality := operator == "eq" || operator == "ne"
 	switch kind {
 	case anyCase:
-		return lowered(text), isText, nil
+		return names.LowerASCII(text), isText, nil
 	case exact:
 		return text, isText, nil
 	case boolean:

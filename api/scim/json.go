@@ -4,27 +4,18 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/licet/licet/names"
 )
 
 // object is a JSON object.
 type object = map[string]any
 
-// lowered replaces A to Z by a to z. Names of accounts and attributes are compared in this form.
-func lowered(text string) string {
-	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' {
-			return r + 'a' - 'A'
-		}
-		return r
-	}, text)
-}
-
 // lowerKeys returns a copy of an object with its keys in lower case.
 func lowerKeys(o object) (object, error) {
 	out := make(object, len(o))
 	for _, name := range slices.Sorted(maps.Keys(o)) {
-		low := lowered(name)
+		low := names.LowerASCII(name)
 		if _, twice := out[low]; twice {
 			return nil, malformed("invalidSyntax", "attribute %.80q stands there twice", name)
 		}
@@ -52,7 +43,7 @@ func parseBool(value any) (is, ok bool) {
 	case bool:
 		return x, true
 	case string:
-		text := lowered(x)
+		text := names.LowerASCII(x)
 		return text == "true", text == "true" || text == "false"
 	}
 	return false, false

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/names"
 )
 
 const (
@@ -83,7 +84,7 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 		// Entra ID expects that an address is created if none matches.
 		e := new(fsmpb.Email)
 		if valueFilter != nil {
-			e.Type, e.Primary = valueFilter.equal["emails.type"], lowered(valueFilter.equal["emails.primary"]) == "true"
+			e.Type, e.Primary = valueFilter.equal["emails.type"], names.LowerASCII(valueFilter.equal["emails.primary"]) == "true"
 		}
 		picked, emails = append(picked, e), append(slices.Clone(emails), e)
 	}
@@ -114,7 +115,7 @@ func setEmail(e *fsmpb.Email, part string, value any) {
 		}
 		for name, value := range parts {
 			if name != "" {
-				setEmail(e, lowered(name), value)
+				setEmail(e, names.LowerASCII(name), value)
 			}
 		}
 	}
