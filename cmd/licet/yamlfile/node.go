@@ -1,6 +1,7 @@
 package yamlfile
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -70,18 +71,21 @@ func (f *file) text(path string, value ast.Node) string {
 	return ""
 }
 
-func (f *file) number(path string, value ast.Node) uint64 {
+// number reads any whole number. The field, which may be nil, only words the fault.
+func (f *file) number(path string, value ast.Node, field *noun.Field) uint64 {
 	if v, ok := value.(*ast.IntegerNode); ok {
 		if n, err := noun.Whole(v.GetToken().Value, 0, noun.MaxExact); err == nil {
 			return n
 		}
-		f.fault(lineOf(value), "%.80s: %.40s is not a whole number from 0 to %d", path, v.GetToken().Value, uint64(noun.MaxExact))
+		field = cmp.Or(field, &noun.Field{Max: noun.MaxExact})
+		f.fault(lineOf(value), "%.80s: %.40s is not a whole number from %d to %d", path, v.GetToken().Value, field.Min, field.Max)
 		return 0
 	}
-	if typed := value.GetToken().Value; noun.Ungrouped(typed) != typed {
+	_, fraction := value.(*ast.FloatNode)
+	if typed := value.GetToken().Value; fraction || noun.Ungrouped(typed) != typed {
 		n, err := noun.Whole(typed, 0, noun.MaxExact)
 		// For YAML, 1.000 is 1.
-		if _, fraction := value.(*ast.FloatNode); err == nil && !fraction {
+		if err == nil && !fraction {
 			return n
 		}
 		f.fault(lineOf(value), "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, typed)

@@ -139,7 +139,7 @@ func (f *file) scalar(path string, node ast.Node, into reflect.Value, field *nou
 	case reflect.String:
 		into.SetString(f.text(path, node))
 	default:
-		n := f.number(path, node)
+		n := f.number(path, node, field)
 		if into.OverflowUint(n) {
 			f.fault(lineOf(node), "%.80s: %d is too great", path, n)
 		}

@@ -32,6 +32,7 @@ func TestPoolExample(t *testing.T) {
 // All that is wrong is said, with its line.
 func TestPoolFileFaults(t *testing.T) {
 	for text, want := range map[string]string{
+		"name: a\ncontract: b\nsize: -1\nproducts: {cad: {}}\n":  "p.yaml:3: size: -1 is not a whole number from 1 to 1000000000",
 		"name: a\ncontract: b\nsize: ten\nproducts: {cad: {}}\n": "p.yaml:3: size: a text instead of a whole number",
 		"name: a\nname: b\n": "p.yaml:2: name: it is given twice, first in line 1",
 		"name: a\ncontract: b\nsize: 1\nproducts: [cad]\n":                                          "p.yaml:4: products: a list instead of names with values",

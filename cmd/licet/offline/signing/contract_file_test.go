@@ -25,7 +25,7 @@ func TestContractFaults(t *testing.T) {
 		{"an area twice", "{primary: 30}", "{primary: 30, primary: 3}", "c.yaml:8: users.primary: it is given twice, first in line 8"},
 		{"a text for a number", "revision: 2", "revision: two", "c.yaml:2: revision: a text instead of a whole number"},
 		{"a quoted number", "revision: 2", `revision: "2"`, "c.yaml:2: revision: a text instead of a whole number"},
-		{"a fraction", "primary: 30", "primary: 30.5", "c.yaml:8: users.primary: a number instead of a whole number"},
+		{"a fraction", "primary: 30", "primary: 30.5", "c.yaml:8: users.primary: 30.5 is not a whole number; write only digits, such as 1000"},
 		{"a negative number", "primary: 30", "primary: -30", "c.yaml:8: users.primary: -30 is not a whole number"},
 		{"an octal number", "primary: 30", "primary: 030", "c.yaml:8: users.primary: 030 is not a whole number"},
 		{"a hexadecimal number", "primary: 30", "primary: 0x30", "c.yaml:8: users.primary: 0x30 is not a whole number"},
