@@ -22,9 +22,9 @@ type rowsOf[K cmp.Ordered, R row] table[K, R]
 
 func rows[K cmp.Ordered, R row](t *table[K, R]) stored { return (*rowsOf[K, R])(t) }
 
-func (x *rowsOf[K, R]) clear() { x.rows = newTree[K, R]() }
+func (x *rowsOf[K, R]) clear() { x.rows = newOrdered[K, R]() }
 
-func (x *rowsOf[K, R]) detach() { x.rows = x.rows.copy() }
+func (x *rowsOf[K, R]) detach() { x.rows = copyOrdered(x.rows) }
 
 func (x *rowsOf[K, R]) len() int { return x.rows.Len() }
 
@@ -42,14 +42,14 @@ func keys[T any](x *index[T], less func(a, b T) bool) part {
 	return (*keysOf[T])(x)
 }
 
-func (x *keysOf[T]) clear() { x.keys = newTreeG(x.less) }
+func (x *keysOf[T]) clear() { x.keys = newSorted(x.less) }
 
-func (x *keysOf[T]) detach() { x.keys = x.keys.copy() }
+func (x *keysOf[T]) detach() { x.keys = copySorted(x.keys) }
 
 type valuesOf[K cmp.Ordered, V any] struct{ of *ordered[K, V] }
 
 func values[K cmp.Ordered, V any](of *ordered[K, V]) part { return valuesOf[K, V]{of} }
 
-func (x valuesOf[K, V]) clear() { *x.of = newTree[K, V]() }
+func (x valuesOf[K, V]) clear() { *x.of = newOrdered[K, V]() }
 
-func (x valuesOf[K, V]) detach() { *x.of = (*x.of).copy() }
+func (x valuesOf[K, V]) detach() { *x.of = copyOrdered(*x.of) }
