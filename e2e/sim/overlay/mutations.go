@@ -90,10 +90,10 @@ var mutations = []mutation{
 		{"fsm/snapshot.go", "s.clock = Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}", "s.clock = Clock{WallMs: header.WallMs}"},
 	}},
 	{name: "a snapshot lacks the tickets", edits: []edit{
-		{"fsm/tables.go", "rows(&t.tickets),", ""},
+		{"fsm/snapshot.go", "\tstored, records := v.stored(),", "\tlacking := v.tables\n\trows(&lacking.tickets).clear()\n\tstored, records := lacking.stored(),"},
 	}},
 	{name: "a snapshot lacks what was answered", edits: []edit{
-		{"fsm/tables.go", "rows(&t.writes),", ""},
+		{"fsm/snapshot.go", "\tstored, records := v.stored(),", "\tlacking := v.tables\n\trows(&lacking.writes).clear()\n\tstored, records := lacking.stored(),"},
 	}},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
