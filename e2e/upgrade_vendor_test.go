@@ -19,12 +19,14 @@ import (
 // shipped is testdata/shipped, built with the client of an earlier commit.
 var shipped = flag.String("shipped", "", "a vendor's `PROGRAM` that was built with the client of the -older commit")
 
-// TestVendorsAcrossAnUpgrade: C6, C8, C9: today's client gets proven seats from an earlier cluster, which refuses terms. After the
-// upgrade, a program with the earlier client gets them under all terms, and from a replaced key.
+// TestVendorsAcrossAnUpgrade: C6, C8, C9: today's client gets proven seats from an earlier cluster, which refuses terms unless it
+// knows them. After the upgrade, a program with the earlier client gets seats under all terms, and from a replaced key.
 func TestVendorsAcrossAnUpgrade(t *testing.T) {
 	if *older == "" || *shipped == "" {
 		t.Fatal("there is no earlier build: run `make upgrade`, or give -older and -shipped")
 	}
+	// Terms, proofs of requests and proofs that follow a replaced key came together, with this flag.
+	knowsTerms := strings.Contains(mustRunBy(t, *older, "help", "vendor", "endorse"), "--older-programs")
 	c := startCluster(t, setup{edition: editionAt(t, *older)})
 	key := regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))
 	contract := func(revision int, terms, signer string) string {
@@ -64,8 +66,8 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 	if err := holds(ask); err != nil {
 		t.Fatalf("today's client at the earlier cluster: %v", err)
 	}
-	if err := holds(released); client.CodeOf(err) != client.CodeUnproven {
-		t.Fatalf("a release that the earlier cluster can't prove: %v", err)
+	if err := holds(released); (err == nil) != knowsTerms || !knowsTerms && client.CodeOf(err) != client.CodeUnproven {
+		t.Fatalf("a release at the earlier cluster: %v", err)
 	}
 
 	now := editionAt(t, program)
@@ -80,7 +82,7 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		if i == 0 {
 			document, _ := os.ReadFile(contract(2, ", seat: person", "vendor.key"))
 			_, err := c.newClient(client.Options{Endpoints: c.Endpoints()[:1]}).PutContract(t.Context(), string(document))
-			if client.CodeOf(err) != apiv1.CodeUnsupported {
+			if (err == nil) != knowsTerms || !knowsTerms && client.CodeOf(err) != apiv1.CodeUnsupported {
 				t.Fatalf("terms in a mixed cluster: %v", err)
 			}
 			revisionsInAMixedCluster(t, c)
@@ -115,7 +117,7 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		t.Fatalf("today's client with the replaced key: %v", err)
 	}
 	runs("the new key built in", "new/vendor.pub", true)
-	runs("the replaced key built in", "vendor.pub", false)
+	runs("the replaced key built in", "vendor.pub", knowsTerms)
 	endorse("--older-programs")
 	runs("the replaced key, after a statement for older programs", "vendor.pub", true)
 }
