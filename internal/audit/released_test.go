@@ -2,6 +2,7 @@ package audit_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -13,20 +14,21 @@ import (
 // The files in testdata/released were written by nodes of those releases. They verify as they did
 // then, and packing them changes no row.
 func TestTrailsOfReleases(t *testing.T) {
-	for release, chain := range map[string]string{
-		"1793d1a": "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd",
-		"b008f8e": "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298",
+	for release, want := range map[string]audit.Report{
+		"1793d1a": {Node: "solo", Rows: 26, Chain: "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd"},
+		"b008f8e": {Node: "solo", Rows: 26, Chain: "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298"},
+		"552d427": {Node: "lyon", Rows: 16, Chain: "7d29b555986ea806dcfc0153ec0db17cba99fc66b46e4cca4cc66be790a1e87e"},
 	} {
 		original, o := filepath.Join("testdata", "released", release), packing(t, 1<<20)
 		o.TotalBytes = 1 // everything is due
-		next := `{"licet_audit":2,"node":"solo","first":27,"before":"` + chain + `","oldest":1}` + "\n"
-		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)), os.WriteFile(filepath.Join(o.Dir, "00000000000000000027.jsonl"), []byte(next), 0o600))
+		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node, want.Rows+1, want.Chain)
+		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)), os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
 		if err := errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err)); err != nil || len(packs(t, o.Dir)) != 1 {
 			t.Fatal(release, names(t, o.Dir), err)
 		}
 		sum := verified(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
-			if sum.Damaged() || sum.Incomplete() || r.Rows != 26 || r.Chain != chain {
+			if sum.Damaged() || sum.Incomplete() || r.Rows != want.Rows || r.Chain != want.Chain {
 				t.Errorf("%s: %+v", release, r)
 			}
 		}
