@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -15,6 +16,8 @@ import (
 const (
 	wine       = "/usr/lib/wine/wine64"
 	wineServer = "/usr/lib/wine/wineserver64"
+	// appsDir is not ASCII, and has a space.
+	appsDir = "/Büro 図面"
 )
 
 // language is an application in one language, built from a package outside the checkout.
@@ -25,6 +28,8 @@ type language struct {
 	// program is the licet-seat that the application finds by itself.
 	program        string
 	forks, windows bool
+	// rebuilt: it was written for a release, and has today's library.
+	rebuilt bool
 }
 
 // path writes a path as the application needs it.
@@ -46,19 +51,28 @@ func (l *language) digest(t *testing.T) string {
 
 // workshop has the packages, and the applications that were built from them.
 type workshop struct {
-	// dist has the packages. The name of apps is not ASCII, and has a space.
+	// dist has today's packages, and apps their applications.
 	dist, apps string
 	env        []string
 	languages  []*language
+	// earlier has the applications of the releases twice: with their own libraries, and rebuilt. All run
+	// today's licet-seat.
+	earlier []*language
 }
 
-// buildScript installs each package as its users would, and takes warnings as errors.
+// buildScript installs each package of LIBRARIES as its users would, and builds the programs of SOURCE
+// with them. It takes warnings as errors.
 const buildScript = `
-python3 "$SOURCE/client/package" 1.2.3 programs dist
+TRIALS=$SOURCE/e2e/testdata/languages
+python3 "$LIBRARIES/client/package" 1.2.3 "$PROGRAMS" dist
 tar xf dist/licet-c-1.2.3.tar.gz
 tar xf dist/licet-csharp-1.2.3.tar.gz
 mkdir "$APPS"
-cp programs/*/* "$APPS"
+cp "$PROGRAMS"/*/* "$APPS"
+if [ "$SOURCE" != "$LIBRARIES" ]; then
+	cp -r "$SOURCE/client/c/example" licet-c-1.2.3
+	cp -r "$SOURCE/client/csharp/example" licet-csharp-1.2.3
+fi
 
 export CFLAGS='-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror' CMAKE_PREFIX_PATH=$PWD/prefix
 export CXXFLAGS="$CFLAGS -std=c++11" PKG_CONFIG_PATH=$PWD/prefix/lib/pkgconfig
@@ -99,7 +113,7 @@ func newWorkshop(t *testing.T) *workshop {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	w := &workshop{dist: dir + "/dist", apps: dir + "/Büro 図面"}
+	w := &workshop{dist: dir + "/dist", apps: dir + appsDir}
 	w.env = []string{
 		"LC_ALL=C.UTF-8", "XDG_CONFIG_HOME=" + dir + "/config", "WINEPREFIX=" + dir + "/wine", "WINEDEBUG=-all",
 		"WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", "WINESERVER=" + wineServer, "DISPLAY=",
@@ -108,15 +122,32 @@ func newWorkshop(t *testing.T) *workshop {
 		go build -o "$OUT/linux-$(go env GOARCH)/" ./cmd/licet-seat
 		GOOS=windows GOARCH=amd64 go build -o "$OUT/windows-amd64/" ./cmd/licet-seat`,
 		"OUT="+dir+"/programs", "XDG_CONFIG_HOME="+os.Getenv("XDG_CONFIG_HOME"))
-	w.shell(t, dir, buildScript, "SOURCE="+source, "TRIALS="+source+"/e2e/testdata/languages", "APPS="+w.apps)
+	w.env = append(w.env, "PROGRAMS="+dir+"/programs")
+	w.languages = w.build(t, dir, source, source, "")
 	w.startWine(t, dir)
+	for release := range strings.FieldsSeq(w.shell(t, source, ".ci/releases")) {
+		// The first releases had no libraries.
+		if w.shell(t, source, "git ls-tree "+release+" client/package") == "" {
+			continue
+		}
+		old := t.TempDir()
+		w.shell(t, source, "git archive "+release+` LICENSE client e2e/testdata/languages | tar -x -C "$OLD"`, "OLD="+old)
+		w.earlier = slices.Concat(w.earlier, w.build(t, t.TempDir(), old, old, "-"+release[:7]), w.build(t, t.TempDir(), old, source, "-"+release[:7]+"-rebuilt"))
+	}
+	return w
+}
 
-	app := func(name string) string { return filepath.Join(w.apps, name) }
+// build builds the applications of one source tree with the libraries of another, in dir.
+func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []*language {
+	t.Helper()
+	apps := dir + appsDir
+	w.shell(t, dir, buildScript, "SOURCE="+source, "LIBRARIES="+libraries, "APPS="+apps)
+	app := func(name string) string { return filepath.Join(apps, name) }
 	java := func(class string) []string {
-		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", app("licet.jar") + ":" + w.apps, class}
+		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", app("licet.jar") + ":" + apps, class}
 	}
 	python, seat := dir+"/python", app("licet-seat")
-	w.languages = []*language{
+	languages := []*language{
 		{name: "c", trial: []string{app("trial-c")}, example: []string{app("editor-c")}, program: seat, forks: true},
 		{name: "cpp", trial: []string{app("trial-cpp")}, example: []string{app("editor-cpp")}, program: seat},
 		{name: "python", trial: []string{python, app("trial.py")}, example: []string{python, app("editor.py")}, program: app("licet/licet-seat"), forks: true},
@@ -124,7 +155,10 @@ func newWorkshop(t *testing.T) *workshop {
 		{name: "csharp", trial: []string{"mono", app("Trial.exe")}, example: []string{"mono", app("Editor.exe")}, program: seat},
 		{name: "wine", trial: []string{wine, app("trial-c.exe")}, example: []string{wine, app("editor-c.exe")}, program: seat + ".exe", windows: true},
 	}
-	return w
+	for _, l := range languages {
+		l.name, l.rebuilt = l.name+suffix, source != libraries
+	}
+	return languages
 }
 
 // shell runs a script to its end, and returns what it printed. That goes through a file, because

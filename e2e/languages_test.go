@@ -252,28 +252,33 @@ var trials = []trial{
 }
 
 // TestLanguages: the applications of all languages go through the same trials, side by side on one
-// cluster. Wine runs the Windows builds of C and of licet-seat.
+// cluster. Wine runs the Windows builds of C and of licet-seat. So that programs in the field keep
+// working, the applications of the releases go through them too.
 func TestLanguages(t *testing.T) {
 	o := startLanguageOffice(t)
-	t.Run("calm", func(t *testing.T) {
+	calm := func(t *testing.T, languages []*language) {
 		for _, tr := range trials {
 			if !tr.alone {
 				t.Run(tr.name, func(t *testing.T) {
 					t.Parallel()
-					o.try(t, tr)
+					o.try(t, tr, languages)
 				})
 			}
 		}
+	}
+	t.Run("calm", func(t *testing.T) {
+		calm(t, o.languages)
 		t.Run("windows-run", func(t *testing.T) {
 			t.Parallel()
 			o.runOnWindows(t)
 		})
 	})
+	t.Run("releases", func(t *testing.T) { calm(t, o.earlier) })
 	t.Run("examples", o.runExamples)
 	t.Run("page", o.followPage)
 	for _, tr := range trials {
 		if tr.alone {
-			t.Run(tr.name, func(t *testing.T) { o.try(t, tr) })
+			t.Run(tr.name, func(t *testing.T) { o.try(t, tr, slices.Concat(o.languages, o.earlier)) })
 		}
 	}
 }
@@ -342,9 +347,10 @@ func (o *languageOffice) application(t *testing.T, l *language, pool string) *ap
 	return &application{language: l, t: t, o: o, pool: pool, user: "zoë%41", key: o.key, connection: o.connectionFile(pool)}
 }
 
-// try runs a trial in all languages at once.
-func (o *languageOffice) try(t *testing.T, tr trial) {
-	chosen := slices.DeleteFunc(slices.Clone(o.languages), func(l *language) bool { return tr.forks && !l.forks })
+// try runs a trial in several languages at once.
+func (o *languageOffice) try(t *testing.T, tr trial, languages []*language) {
+	// The trials with a ttl take long, and today's libraries go through them with today's applications.
+	chosen := slices.DeleteFunc(slices.Clone(languages), func(l *language) bool { return tr.forks && !l.forks || tr.ttl > 0 && l.rebuilt })
 	var meetings [2]struct {
 		arrived sync.WaitGroup
 		once    sync.Once
