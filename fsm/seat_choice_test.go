@@ -121,3 +121,18 @@ func TestNoAdviceToAskForNothing(t *testing.T) {
 		}
 	}
 }
+
+// Q7, W3: a request without a pool may wait at its limit to join a seat, even if no pool could open
+// another seat for it.
+func TestTicketThatOnlyAnOpenSeatCanServe(t *testing.T) {
+	m := twoPurchases(t, func(c *signed.Contract) { c.Terms["cad"] = signed.Terms{Seat: signed.SeatMachine} })
+	m.must(briefly("bob", 2))
+	elsewhere := briefly("ann", 1)
+	elsewhere.GetCheckout().Client = "laptop"
+	m.must(elsewhere)
+	m.must(m.redefine(func(p *fsmpb.Pool) { p.Size, p.Limits = 1, []*fsmpb.Limit{{Name: "each", Seats: 2, Each: EachPerson}} }))
+	anywhere := briefly("ann", 2)
+	ask := anywhere.GetCheckout()
+	ask.Pool, ask.Choice, ask.Queue = "", new(fsmpb.Choice), true
+	equal(t, "the pool in which she waits", m.must(anywhere).GetTicket().GetTicket().GetAsk().GetPool(), "both")
+}

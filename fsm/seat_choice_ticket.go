@@ -100,19 +100,19 @@ func (t *tables) startOf(p *Pool, ask *fsmpb.Checkout) int64 {
 	return t.leadContract(p, ask).startMs()
 }
 
-// spread puts a waiting ticket into the queues that could serve it now. If there is none, the
-// ticket stays where it is until those pools turn it away.
+// spread puts a waiting ticket into the queues that could serve it now.
 func (s *State) spread(t *Ticket) {
 	pools, wakeMs := s.queuesFor(t, t.choice.among)
-	if len(pools) == 0 {
-		pools = t.queues()
-	}
 	s.requeue(t, t.choice.among, pools, wakeMs)
 }
 
 // requeue makes a waiting ticket stand in exactly the given pools. It keeps its home if that is
-// among them, and moves to the first one otherwise.
+// among them, and moves to the first one otherwise. If there is none, the ticket stays where it is
+// until those pools turn it away.
 func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs int64) *Ticket {
+	if len(pools) == 0 {
+		pools = old.queues()
+	}
 	from, next, was := s.poolNumbered(old.pool), edit(old), old.queues()
 	to := from
 	if !slices.Contains(pools, from.ID) {
