@@ -134,6 +134,11 @@ func newBareFixture(t testing.TB) *fixture {
 	t.Helper()
 	f := &fixture{t: t, node: newNode(t), log: new(bytes.Buffer), issued: map[string]fsm.Principal{}}
 	f.meter = &fakeMeter{node: f.node}
+	t.Cleanup(func() {
+		if wrong, err := f.node.view().Miscounted(nil); len(wrong) > 0 || err != nil {
+			t.Errorf("D6: these counts are not those of the rows: %v, %v", wrong, err)
+		}
+	})
 	var err error
 	f.handler, err = api.New(api.Options{
 		Node: f.node, Tokens: []api.Token{api.NewToken("operator", token), api.NewMetricsToken("metrics", scrapeToken)}, Meter: f.meter, Issued: f.verify,

@@ -276,6 +276,20 @@ func BenchmarkRestore(b *testing.B) {
 	})
 }
 
+// BenchmarkMiscounted checks the counts of a state with a million live leases.
+func BenchmarkMiscounted(b *testing.B) {
+	b.Run("1M-leases", func(b *testing.B) {
+		v := seatView(b, 1_000_000)
+		b.ReportAllocs()
+		for b.Loop() {
+			if wrong, err := v.Miscounted(nil); len(wrong) > 0 || err != nil {
+				b.Fatal(wrong, err)
+			}
+		}
+		b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s")
+	})
+}
+
 // BenchmarkSnapshotStall measures the longest time to apply an entry of 8 renewals, with and
 // without a concurrent snapshot of a million leases.
 func BenchmarkSnapshotStall(b *testing.B) {

@@ -222,7 +222,8 @@ func (t *tables) markEnding(p *Pool) {
 
 // unmarkEnding updates the ending set after a pool has lost a lease or ticket.
 func (t *tables) unmarkEnding(p *Pool) {
-	if t.ending.Len() > 0 {
+	// A deleted pool comes back into the set when its last withdrawn lease goes.
+	if t.ending.Len() > 0 || p.Deleting && t.follows(endingFollowsWithdrawals) {
 		t.markEnding(p)
 	}
 }

@@ -125,6 +125,9 @@ func mustEntry(t tb, term uint64, now time.Time, commands ...*fsmpb.Command) []b
 	return data
 }
 
+// checkedSteps is how many steps of a replica are each followed by checkDerived.
+const checkedSteps = 256
+
 // replica applies entries to a state as a Raft log would, in term 1.
 type replica struct {
 	t   tb
@@ -157,6 +160,10 @@ func (r *replica) send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	r.log = append(r.log, data)
 	checkRefusalText(r.t, outcomes[0].Refusal)
+	// A check reads the whole state, so a long log gets one at every power of two.
+	if n := len(r.log); n < checkedSteps || n&(n-1) == 0 {
+		checkDerived(r.t, r.s)
+	}
 	return outcomes[0]
 }
 
@@ -245,6 +252,7 @@ func checkState(t tb, s *State) {
 	equal(t, "contracts with allocations", s.allocated.Keys(), fresh.allocated.Keys())
 	equal(t, "allocations", s.allocated.Values(), fresh.allocated.Values())
 	checkAccounts(t, s)
+	checkDerived(t, s)
 }
 
 func equal[T any](t tb, what string, got, want T) {
@@ -259,19 +267,15 @@ func equal[T any](t tb, what string, got, want T) {
 	}
 }
 
-func (x rowsOf[K, R]) all() (list []row) {
-	for _, r := range x.rows.Values() {
-		list = append(list, r)
-	}
-	return list
-}
-
 // recomputedDigest hashes all rows that pass the filter. An audit row's hash is its chain value,
 // which checkChain verifies.
 func recomputedDigest(t *tables, counts func(row) bool) (sum lanes) {
 	list := []row{t.meta}
 	for _, table := range t.stored() {
-		list = append(list, table.(interface{ all() []row }).all()...)
+		table.scan(func(r row) bool {
+			list = append(list, r)
+			return true
+		})
 	}
 	var e encoder
 	for _, r := range list {
@@ -353,7 +357,7 @@ func checkRestored(t tb, s *State) *State {
 		t.Fatal("the restored state's snapshot has other bytes")
 	}
 	checkState(t, restored)
-	checkDerived(t, s, restored)
+	sameDerived(t, s, restored)
 	return restored
 }
 
@@ -401,57 +405,35 @@ func publicKeysOf(keys ...ed25519.PrivateKey) []ed25519.PublicKey {
 	return list
 }
 
-// checkDerived checks that every index of a state equals the one that Restore builds.
-func checkDerived(t tb, got, want *State) {
+// checkDerived checks that a state's counts and indexes are those that its rows give (D6).
+func checkDerived(t tb, s *State) {
 	t.Helper()
-	var parts []collection
-	want.each(func(p collection) { parts = append(parts, p) })
-	got.each(func(p collection) {
-		other := parts[0]
-		parts = parts[1:]
-		switch p := p.(type) {
-		case *keysOf[drawRow]:
-			equal(t, "draws", draws(got), draws(want))
-		case valuesOf[uint64, *poolUse]:
-			equal(t, "use", uses(got), uses(want))
-		case derived:
-			equal(t, reflect.TypeOf(p).String(), p.contents(), other.(derived).contents())
-		}
-	})
+	rebuilt, err := s.rebuilt(nil)
+	if err != nil {
+		t.Fatalf("D6: %v", err)
+	}
+	sameDerived(t, s, rebuilt)
 }
 
-// derived is a collection that snapshots don't hold.
-type derived interface{ contents() any }
+func sameDerived(t tb, got, want *State) {
+	t.Helper()
+	names := got.differences(&want.tables)
+	if len(names) == 0 {
+		return
+	}
+	shown := map[*State][]any{}
+	for _, s := range []*State{got, want} {
+		shown[s] = append(shown[s], s.totals)
+		s.eachDerived(func(p named) {
+			if slices.Contains(names, p.name) {
+				shown[s] = append(shown[s], p.derived.(interface{ contents() any }).contents())
+			}
+		})
+	}
+	t.Fatalf("D6: at index %d, %v are not what the rows give (-want +got):\n%s", got.index, names,
+		cmp.Diff(shown[want], shown[got], cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.IgnoreTypes(&Pool{})))
+}
 
 func (x *keysOf[T]) contents() any { return x.keys.Items() }
 
 func (x valuesOf[K, V]) contents() any { return []any{(*x.of).Keys(), (*x.of).Values()} }
-
-func uses(s *State) (list []string) {
-	for _, u := range s.uses.Values() {
-		list = append(list, fmt.Sprintf("%d %s %+v %v", u.pool.ID, u.pool.Name, counted(u.use), u.drawn))
-		for _, x := range u.products {
-			list = append(list, fmt.Sprintf("%d %s %+v %v %d", u.pool.ID, x.product, counted(x.use), x.out, x.charged))
-		}
-		if row, _ := s.pools.get(u.pool.Name); row != u.pool {
-			list = append(list, "another pool than that of the table: "+u.pool.Name)
-		}
-	}
-	slices.Sort(list)
-	return list
-}
-
-// counted clears the cached fields, so that only the counts are compared.
-func counted(u use) use {
-	u.hour, u.highWater = 0, 0
-	return u
-}
-
-func draws(s *State) (list []string) {
-	for _, row := range s.draws.keys.Items() {
-		counted := *row.draw
-		counted.monthEnds, counted.peak = 0, 0
-		list = append(list, fmt.Sprintf("%s %s %+v", row.contract, row.product, counted))
-	}
-	return list
-}

@@ -140,6 +140,9 @@ func (s *State) replaceStock(old, next *Pool) *fsmpb.Refusal {
 	s.setPool(next)
 	s.indexPool(next)
 	s.setQueues(next, s.use(next).waiting > 0)
+	if !countsAlike(old, next) && s.follows(stockRecountsLimits) {
+		s.recount(next)
+	}
 	gone := func(c *Contract) bool { return !next.drawsOn(c.Key()) }
 	if !slices.ContainsFunc(s.contractsIn(old), gone) {
 		return nil

@@ -52,6 +52,8 @@ func (q Quantities) has(name string) bool {
 	return ok
 }
 
+func (q Quantities) equal(other Quantities) bool { return slices.Equal(q, other) }
+
 func byQuantityName(x Quantity, name string) int { return cmp.Compare(x.Name, name) }
 
 func (q Quantities) sum() (n uint64) {

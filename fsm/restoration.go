@@ -153,7 +153,7 @@ func (s *State) Succeed(present *View, r Restoration) error {
 	if back != nil {
 		s.noteClockSetback(back)
 	}
-	s.index, s.term, s.position = r.Index, r.Term, 0
+	s.index, s.term, s.position, s.countedAt = r.Index, r.Term, 0, r.Index
 	s.record(requestKey(r.Actor, r.RequestID), r.Actor, r.Backup.row(), &fsmpb.Outcome{Index: s.index, Term: s.term}, false)
 	return nil
 }

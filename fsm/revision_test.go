@@ -45,7 +45,7 @@ func TestRoleOfAPerson(t *testing.T) {
 	r := newTokenRun(t)
 	give := &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{Name: "desk", Role: string(Auditor), Person: "Ann@acme.example"}}}
 	equal(t, "refusal", r.do(give).GetRefusal().GetCode(), "")
-	equal(t, "rules", r.s.View().Rules(), RulesOfYears)
+	equal(t, "the rules that it needs", RulesFor(give), RulesOfYears)
 	r.s = mustRestore(t, snapshotBytes(t, r.s.View()))
 	equal(t, "role", r.s.TokenOfPerson("ann@ACME.example").Role, Auditor)
 	equal(t, "second role", r.do(give).GetRefusal().GetCode(), string(PersonHasRole))

@@ -5,7 +5,7 @@ import "github.com/licet/licet/fsm/fsmpb"
 // Rules is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Rules = RulesOfYears
+const Rules = RulesOfCounts
 
 // The revisions of the rules.
 const (
@@ -44,7 +44,27 @@ const (
 	// Outcomes say what happened to seats, who signed in, and what a change replaced. A lease keeps
 	// its groups and when its holder was last heard. The notice about a request names its product.
 	RulesOfYears = 4
+	// RulesOfCounts has the command Recount (D6), and the changes that are named below.
+	RulesOfCounts = 5
 )
+
+// ruleChange names one decision that a revision has changed. Its value is that revision.
+type ruleChange uint32
+
+// Earlier revisions leave wrong counts behind in these cases, and decide by them. Their logs must
+// replay as they were decided.
+const (
+	// stockRecountsLimits counts the seats in use for a new limit in pools with a stock, too (W3).
+	stockRecountsLimits ruleChange = RulesOfCounts
+	// endingFollowsWithdrawals notes whether an ended pool has work left each time that one of its
+	// leases is withdrawn or removed (S4).
+	endingFollowsWithdrawals ruleChange = RulesOfCounts
+)
+
+// follows reports whether the cluster has adopted a change.
+//
+//nolint:unparam // The changes that have names so far all came with one revision.
+func (t *tables) follows(change ruleChange) bool { return t.meta.Rules >= uint32(change) }
 
 // Rules is the revision of the rules that the cluster has adopted.
 func (v *View) Rules() uint32 { return v.meta.Rules }
@@ -62,11 +82,11 @@ func RulesFor(body *fsmpb.Body) uint32 {
 	case *fsmpb.Body_ChangeVendorKeys:
 		return k.ChangeVendorKeys.Rules
 	case *fsmpb.Body_CreateToken:
-		if len(k.CreateToken.GetScope().GetGroups()) > 0 || k.CreateToken.GetPerson() != "" {
-			return RulesOfYears
-		}
+		return rulesForToken(k.CreateToken)
 	case *fsmpb.Body_PutPool:
 		return max(k.PutPool.Rules, rulesForPool(k.PutPool.Pool))
+	case *fsmpb.Body_Recount:
+		return RulesOfCounts
 	case *fsmpb.Body_PutShare, *fsmpb.Body_LimitToken, *fsmpb.Body_NoteAccess, *fsmpb.Body_ForgetPerson:
 		return RulesOfPrivacy
 	case *fsmpb.Body_MoveSeats, *fsmpb.Body_ChangeGroup, *fsmpb.Body_DeclareDark, *fsmpb.Body_BlockDormant, *fsmpb.Body_PutDormancyRule,
@@ -76,6 +96,13 @@ func RulesFor(body *fsmpb.Body) uint32 {
 		if x := k.PutSettings.GetSettings(); x != nil && (x.RetentionDays != nil || x.PseudonymDays != nil) {
 			return RulesOfPrivacy
 		}
+	}
+	return 0
+}
+
+func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
+	if len(cmd.GetScope().GetGroups()) > 0 || cmd.GetPerson() != "" {
+		return RulesOfYears
 	}
 	return 0
 }

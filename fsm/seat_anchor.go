@@ -145,6 +145,9 @@ func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 		s.byUser.keys.Set(next.userKey(0))
 		s.replaceLease(l, next)
 		s.tellLease(leaseWithdrawn, cause, next, 0)
+		if s.follows(endingFollowsWithdrawals) {
+			s.unmarkEnding(s.poolNumbered(l.pool))
+		}
 	}
 	return true
 }

@@ -26,6 +26,12 @@ func (u *use) shift(by useDelta) {
 	add(&u.waiting, by.waiting)
 }
 
+// equal compares the counts, and not the cache.
+func (u use) equal(other use) bool {
+	u.hour, u.highWater = other.hour, other.highWater
+	return u == other
+}
+
 type productUse struct {
 	product string
 	use
@@ -48,6 +54,16 @@ type poolUse struct {
 	products []*productUse
 	// drawn counts the seats and units that have a charge, by lineKey.
 	drawn Quantities
+}
+
+// equal ignores the order of the products, which is that of their first use.
+func (u *poolUse) equal(other *poolUse) bool {
+	differs := func(x *productUse) bool {
+		y := other.of(x.product)
+		return !x.equal(y.use) || x.charged != y.charged || !slices.Equal(x.out, y.out)
+	}
+	return u.pool.sum() == other.pool.sum() && u.use.equal(other.use) && slices.Equal(u.drawn, other.drawn) &&
+		len(u.products) == len(other.products) && !slices.ContainsFunc(u.products, differs)
 }
 
 var noUse = new(productUse)
@@ -115,6 +131,13 @@ func (a drawRow) less(b drawRow) bool {
 		return a.contract < b.contract
 	}
 	return a.product < b.product
+}
+
+// equal compares the counts, and not the cache.
+func (a drawRow) equal(b drawRow) bool {
+	counts := *a.draw
+	counts.monthEnds, counts.peak = b.monthEnds, b.peak
+	return a.contract == b.contract && a.product == b.product && counts == *b.draw
 }
 
 var noDraw = new(draw)

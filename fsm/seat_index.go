@@ -1,7 +1,7 @@
 package fsm
 
 // seatIndexes holds the indexes over leases and tickets. To add an index, add a field here, list it
-// in eachSeatIndex, and fill it in indexLease or indexTicket. Snapshot loading and copying then
+// in eachSeatIndex, and fill it in indexLease or indexTicket. Loading, copying and checking then
 // need no further code.
 type seatIndexes struct {
 	leaseDue index[leaseDeadline]
@@ -17,8 +17,6 @@ type seatIndexes struct {
 	// endingAge orders the endings by their time, and ticketPlaces the tickets by project or machine.
 	endingAge    index[leaseDeadline]
 	ticketPlaces index[userKey]
-	// openProjects counts the holdings of projects.
-	openProjects int
 	// byPool holds all tickets, and waiting holds those without an offer.
 	byPool, waiting index[ticketKey]
 	ticketUsers     index[userKey]
@@ -27,8 +25,6 @@ type seatIndexes struct {
 	// choosers lists the tickets that named no pool, by vendor and product.
 	choosers  index[owned]
 	byProduct index[productPool]
-	// extraPlaces counts the entries of waiting that are for a ticket's other pools.
-	extraPlaces int
 	// numbers holds the own seats that leases have, and gaps each free one that follows such a seat.
 	numbers, gaps index[seatNumber]
 	// tokenLeases and tokenTickets count the leases and tickets of each API token with limits, by
@@ -36,15 +32,28 @@ type seatIndexes struct {
 	tokenLeases, tokenTickets ordered[uint64, uint64]
 }
 
-func (x *seatIndexes) eachSeatIndex(visit func(collection)) {
-	for _, p := range []collection{
-		keys(&x.leaseDue, leaseDeadline.less), keys(&x.byUser, userKey.less), keys(&x.leaseTerms, leaseTerm.less),
-		keys(&x.lingering, lingerer.less), keys(&x.members, member.less), keys(&x.idlers, idler.less),
-		keys(&x.endingAge, leaseDeadline.less), keys(&x.ticketPlaces, userKey.less),
-		keys(&x.byPool, ticketKey.less), keys(&x.waiting, ticketKey.less), keys(&x.ticketUsers, userKey.less), keys(&x.waiters, waiter.less),
-		keys(&x.waiterCounts, waiter.less), keys(&x.choosers, owned.less), keys(&x.byProduct, productPool.less),
-		keys(&x.numbers, seatNumber.less), keys(&x.gaps, seatNumber.less), keys(&x.anchored, anchorKey.less),
-		values(&x.tokenLeases), values(&x.tokenTickets),
+func (x *seatIndexes) eachSeatIndex(visit func(named)) {
+	for _, p := range []named{
+		keys("leaseDue", &x.leaseDue, leaseDeadline.less),
+		keys("byUser", &x.byUser, userKey.less),
+		keys("leaseTerms", &x.leaseTerms, leaseTerm.less),
+		keys("lingering", &x.lingering, lingerer.less),
+		keys("members", &x.members, member.less),
+		keys("idlers", &x.idlers, idler.less),
+		keys("endingAge", &x.endingAge, leaseDeadline.less),
+		keys("ticketPlaces", &x.ticketPlaces, userKey.less),
+		keys("byPool", &x.byPool, ticketKey.less),
+		keys("waiting", &x.waiting, ticketKey.less),
+		keys("ticketUsers", &x.ticketUsers, userKey.less),
+		keys("waiters", &x.waiters, waiter.less),
+		keys("waiterCounts", &x.waiterCounts, waiter.less),
+		keys("choosers", &x.choosers, owned.less),
+		keys("byProduct", &x.byProduct, productPool.less),
+		keys("numbers", &x.numbers, seatNumber.less),
+		keys("gaps", &x.gaps, seatNumber.less),
+		keys("anchored", &x.anchored, anchorKey.less),
+		values("tokenLeases", &x.tokenLeases),
+		values("tokenTickets", &x.tokenTickets),
 	} {
 		visit(p)
 	}

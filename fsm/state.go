@@ -15,7 +15,8 @@
 //
 // Rows are immutable and live in copy-on-write B-trees. To change a row, copy it with edit and
 // store the copy. Primary tables go into snapshots and into the Digest, which detects replicas that
-// have diverged. Indexes and counts are derived, and Restore rebuilds them.
+// have diverged. Indexes and counts are derived. Restore rebuilds them, and View.Miscounted checks
+// them against the rows.
 //
 // A State belongs to one goroutine. State.View returns an immutable View in constant time, which is
 // safe for concurrent use.
@@ -160,7 +161,8 @@ func (s *State) refused(r *fsmpb.Refusal) *fsmpb.Outcome {
 // repeat and need no request id.
 func leaderOnly(body *fsmpb.Body) bool {
 	switch body.Kind.(type) {
-	case *fsmpb.Body_Initialise, *fsmpb.Body_AdoptRules, *fsmpb.Body_Expire, *fsmpb.Body_NoteTokenUses, *fsmpb.Body_NoteLogin, *fsmpb.Body_PostNotices, *fsmpb.Body_NoteDelivery:
+	case *fsmpb.Body_Initialise, *fsmpb.Body_AdoptRules, *fsmpb.Body_Recount, *fsmpb.Body_Expire,
+		*fsmpb.Body_NoteTokenUses, *fsmpb.Body_NoteLogin, *fsmpb.Body_PostNotices, *fsmpb.Body_NoteDelivery:
 		return true
 	}
 	return false
@@ -192,6 +194,8 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 		o.Refusal = s.initialise(k.Initialise)
 	case *fsmpb.Body_AdoptRules:
 		// step has already adopted the rules.
+	case *fsmpb.Body_Recount:
+		s.recountAll(o)
 	case *fsmpb.Body_NoteSetback:
 		s.noteSetback(k.NoteSetback)
 	case *fsmpb.Body_SetClock:

@@ -8,6 +8,8 @@ type tables struct {
 	meta        *meta
 	counters    counters
 	digest      digest
+	// countedAt is the log index at which the derived data was last rebuilt. It is not replicated.
+	countedAt uint64
 
 	// vendors is keyed by vendor id. shelf holds the contracts of removed vendors.
 	vendors   table[string, *vendorRow]
@@ -44,7 +46,8 @@ type tables struct {
 	// restoration holds the staged parts of a backup.
 	restoration table[uint32, *restorationPart]
 
-	// The remaining fields are derived. Restore rebuilds them.
+	// The remaining fields are derived. Restore rebuilds them, and View.Miscounted checks them.
+	totals
 	seatIndexes
 	// keyOwners maps the id of an admitted vendor's key to the vendor.
 	keyOwners  ordered[string, string]
@@ -59,13 +62,11 @@ type tables struct {
 	// uses is keyed by pool id.
 	uses  ordered[uint64, *poolUse]
 	draws index[drawRow]
-	// groupPools lists the ids of the pools that name a group. groupMembers counts all members.
-	groupPools   index[owned]
-	groupMembers int
+	// groupPools lists the ids of the pools that name a group.
+	groupPools index[owned]
 	// tallies holds the seats that count for each quota, and the leases by which a holding is in
-	// it. limits is the number of limits in all pools.
+	// it.
 	tallies ordered[string, uint64]
-	limits  int
 	// accountTerms finds accounts by area, e-mail address or external id.
 	accountTerms index[accountTerm]
 	// dormancies maps an instance to the time when it next has a dormant account to block.
@@ -76,8 +77,7 @@ type tables struct {
 	queues   index[contractPool]
 	usageAge index[usageAge]
 	// answers maps an actor and request id to the audit row with the outcome.
-	answers    ordered[string, uint64]
-	writeBytes uint64
+	answers ordered[string, uint64]
 	// counted and contractCounts count accounts by instance and by contract. orphans lists the
 	// removed instances that still have account rows; those rows don't count.
 	counted        ordered[uint64, counts]
@@ -93,10 +93,21 @@ type tables struct {
 	personTokens ordered[string, uint64]
 	// outbox lists the waiting deliveries by receiver.
 	outbox index[owned]
-	// dead is the number of deliveries that were given up.
-	dead int
 	// unnotified holds the ids of the license requests whose answer still needs a notice.
 	unnotified ordered[uint64, struct{}]
+}
+
+// totals holds the derived data that is a single number.
+type totals struct {
+	// openProjects counts the holdings of projects.
+	openProjects int
+	// extraPlaces counts the entries of waiting that are for a ticket's other pools.
+	extraPlaces int
+	// groupMembers counts the members of all groups, and limits the limits of all pools.
+	groupMembers, limits int
+	// dead is the number of deliveries that were given up.
+	dead       int
+	writeBytes uint64
 }
 
 // stored returns the primary tables in snapshot order. Each table comes after the tables that it
@@ -117,15 +128,39 @@ func (t *tables) each(visit func(collection)) {
 	for _, p := range t.stored() {
 		visit(p)
 	}
+	t.eachDerived(func(p named) { visit(p.derived) })
+}
+
+func (t *tables) eachDerived(visit func(named)) {
 	t.eachSeatIndex(visit)
-	for _, p := range []collection{
-		keys(&t.byContract, owned.less), keys(&t.due, deadline.less), keys(&t.poolsOf, contractPool.less),
-		keys(&t.draws, drawRow.less), keys(&t.accountTerms, accountTerm.less), keys(&t.dormancyDue, deadline.less), values(&t.dormancies),
-		keys(&t.queues, contractPool.less), keys(&t.usageAge, usageAge.less), keys(&t.byRequest, owned.less), keys(&t.outbox, owned.less),
-		keys(&t.groupPools, owned.less), values(&t.tallies),
-		values(&t.keyOwners), values(&t.personTokens),
-		values(&t.allocated), values(&t.byName), values(&t.ending), values(&t.uses), values(&t.answers), values(&t.counted),
-		values(&t.contractCounts), values(&t.orphans), values(&t.fixedIDs), values(&t.stagings), values(&t.operators), values(&t.unnotified),
+	for _, p := range []named{
+		keys("byContract", &t.byContract, owned.less),
+		keys("due", &t.due, deadline.less),
+		keys("poolsOf", &t.poolsOf, contractPool.less),
+		keys("draws", &t.draws, drawRow.less),
+		keys("accountTerms", &t.accountTerms, accountTerm.less),
+		keys("dormancyDue", &t.dormancyDue, deadline.less),
+		values("dormancies", &t.dormancies),
+		keys("queues", &t.queues, contractPool.less),
+		keys("usageAge", &t.usageAge, usageAge.less),
+		keys("byRequest", &t.byRequest, owned.less),
+		keys("outbox", &t.outbox, owned.less),
+		keys("groupPools", &t.groupPools, owned.less),
+		values("tallies", &t.tallies),
+		values("keyOwners", &t.keyOwners),
+		values("personTokens", &t.personTokens),
+		values("allocated", &t.allocated),
+		values("byName", &t.byName),
+		values("ending", &t.ending),
+		values("uses", &t.uses),
+		values("answers", &t.answers),
+		values("counted", &t.counted),
+		values("contractCounts", &t.contractCounts),
+		values("orphans", &t.orphans),
+		values("fixedIDs", &t.fixedIDs),
+		values("stagings", &t.stagings),
+		values("operators", &t.operators),
+		values("unnotified", &t.unnotified),
 	} {
 		visit(p)
 	}

@@ -55,7 +55,10 @@ func (v *View) Snapshot(w io.Writer) error {
 	out.row(v.meta)
 	out.record(v.counters.message())
 	for _, table := range stored {
-		table.write(&out)
+		table.scan(func(r row) bool {
+			out.row(r)
+			return out.err == nil
+		})
 	}
 	if out.err != nil {
 		return fmt.Errorf("write snapshot: %w", out.err)
@@ -109,7 +112,7 @@ func Restore(r io.Reader) (*State, error) {
 		return nil, fmt.Errorf("header: %w", err)
 	}
 	s := New()
-	s.index, s.term = header.Index, header.Term
+	s.index, s.term, s.countedAt = header.Index, header.Term, header.Index
 	s.clock = Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
 		record := new(fsmpb.Record)
@@ -126,20 +129,28 @@ func Restore(r io.Reader) (*State, error) {
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it goes on after %d records", ErrSnapshotDamaged, header.Records)
 	}
+	if err := s.finishLoading(header.Digest); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// finishLoading derives what needs all rows, and checks that they have the given digest.
+func (s *State) finishLoading(want []byte) error {
 	for _, p := range s.pools.rows.Values() {
 		s.markEnding(p)
 		if err := s.use(p).checkCharges(); err != nil {
-			return nil, err
+			return err
 		}
 		s.recount(p)
 	}
 	if err := s.checkTrail(); err != nil {
-		return nil, err
+		return err
 	}
-	if digest := s.Digest(); !bytes.Equal(digest[:], header.Digest) {
-		return nil, fmt.Errorf("%w: its records have digest %s, its header says %x", ErrSnapshotDamaged, digest, header.Digest)
+	if digest := s.Digest(); !bytes.Equal(digest[:], want) {
+		return fmt.Errorf("%w: its records have digest %s, its header says %x", ErrSnapshotDamaged, digest, want)
 	}
-	return s, nil
+	return nil
 }
 
 // load adds one snapshot record to the state. The rows that it refers to must already be loaded.
@@ -315,11 +326,16 @@ func (s *State) loadLease(r *fsmpb.LeaseRecord) error {
 	}
 	l := leaseFromProto(r, p)
 	s.leases.set(&s.digest, l.ID, l)
-	s.indexLease(comes, l)
-	if l.held.count > 0 {
-		s.shiftUse(p, l.Product, l.shift())
-	}
+	s.countLease(p, l)
 	return nil
+}
+
+// countLease adds a loaded lease to the indexes and seat counts.
+func (t *tables) countLease(p *Pool, l *Lease) {
+	t.indexLease(comes, l)
+	if l.held.count > 0 {
+		t.shiftUse(p, l.Product, l.shift())
+	}
 }
 
 func (s *State) loadHolding(r *fsmpb.ProjectRecord) error {

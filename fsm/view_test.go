@@ -128,6 +128,9 @@ func TestViewConcurrently(t *testing.T) {
 				if o, err := v.DryRun(dry, r.now.UnixMilli()); err != nil || o.Refusal != nil {
 					t.Errorf("dry run: %v %v", o, err)
 				}
+				if wrong, err := v.Miscounted(nil); len(wrong) > 0 || err != nil {
+					t.Errorf("check of the counts: %v %v", wrong, err)
+				}
 			}
 		})
 		readers.Go(func() {

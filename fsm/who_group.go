@@ -167,12 +167,12 @@ func (s *State) rematch(pools []*Pool, changed *fsmpb.PoolChanged) {
 }
 
 // settleTrust fills in whether a pool believes the caller, if its definition doesn't say (rule W2).
-func (s *State) settleTrust(spec *fsmpb.Pool, old *Pool) {
+func (t *tables) settleTrust(spec *fsmpb.Pool, old *Pool) {
 	switch {
 	case spec.TrustCallerGroups != nil:
 	case old != nil:
 		spec.TrustCallerGroups = old.TrustCallerGroups
-	case s.meta.Rules >= RulesOfYears:
+	case t.meta.Rules >= RulesOfYears:
 		spec.TrustCallerGroups = new(false)
 	}
 }

@@ -114,8 +114,8 @@ var indexes = cmp.Options{
 	cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".products" }, cmpopts.SortSlices(func(a, b any) bool {
 		return reflect.ValueOf(a).Elem().FieldByName("product").String() < reflect.ValueOf(b).Elem().FieldByName("product").String()
 	})),
-	// Snapshots have compared the rows. The others are a function, and what is only cached.
+	// Snapshots have compared the rows. The others are a function, what is only cached, and when the indexes were built.
 	cmp.FilterPath(func(p cmp.Path) bool {
-		return slices.Contains([]string{".rows", ".less", ".hour", ".highWater", ".monthEnds", ".peak"}, p.Last().String())
+		return slices.Contains([]string{".rows", ".less", ".hour", ".highWater", ".monthEnds", ".peak", ".countedAt"}, p.Last().String())
 	}, cmp.Ignore()),
 }

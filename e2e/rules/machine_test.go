@@ -96,6 +96,9 @@ func (m *machine) apply(pause time.Duration, commands ...*fsmpb.Command) ([]*fsm
 	if err != nil {
 		return nil, err
 	}
+	if wrong, err := m.state.View().Miscounted(nil); len(wrong) > 0 || err != nil {
+		return nil, errors.Join(fmt.Errorf("D6: these counts are not those of the rows: %v", wrong), err)
+	}
 	m.log = append(m.log, logged{m.term, data, outcomes, m.state.Digest().String()})
 	return outcomes, nil
 }

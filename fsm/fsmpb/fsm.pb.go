@@ -284,6 +284,7 @@ type Body struct {
 	//	*Body_CompleteRestoration
 	//	*Body_AdoptRules
 	//	*Body_NoteSetback
+	//	*Body_Recount
 	//	*Body_PutShare
 	//	*Body_LimitToken
 	//	*Body_NoteAccess
@@ -858,6 +859,15 @@ func (x *Body) GetNoteSetback() *NoteSetback {
 	return nil
 }
 
+func (x *Body) GetRecount() *Recount {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_Recount); ok {
+			return x.Recount
+		}
+	}
+	return nil
+}
+
 func (x *Body) GetPutShare() *PutShare {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_PutShare); ok {
@@ -1184,6 +1194,10 @@ type Body_NoteSetback struct {
 	NoteSetback *NoteSetback `protobuf:"bytes,91,opt,name=note_setback,json=noteSetback,proto3,oneof"`
 }
 
+type Body_Recount struct {
+	Recount *Recount `protobuf:"bytes,92,opt,name=recount,proto3,oneof"`
+}
+
 type Body_PutShare struct {
 	PutShare *PutShare `protobuf:"bytes,100,opt,name=put_share,json=putShare,proto3,oneof"`
 }
@@ -1339,6 +1353,8 @@ func (*Body_CompleteRestoration) isBody_Kind() {}
 func (*Body_AdoptRules) isBody_Kind() {}
 
 func (*Body_NoteSetback) isBody_Kind() {}
+
+func (*Body_Recount) isBody_Kind() {}
 
 func (*Body_PutShare) isBody_Kind() {}
 
@@ -1522,6 +1538,62 @@ func (x *AdoptRules) GetRules() uint32 {
 	return 0
 }
 
+// Recount rebuilds all counts and indexes from the rows. The leader proposes it when a node has found
+// that they differ (rule D6).
+type Recount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node that found the difference, and the names of what differed there. They are only for the
+	// audit trail.
+	Node          string   `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Wrong         []string `protobuf:"bytes,2,rep,name=wrong,proto3" json:"wrong,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recount) Reset() {
+	*x = Recount{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recount) ProtoMessage() {}
+
+func (x *Recount) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recount.ProtoReflect.Descriptor instead.
+func (*Recount) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Recount) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Recount) GetWrong() []string {
+	if x != nil {
+		return x.Wrong
+	}
+	return nil
+}
+
 // NoteSetback records that a client saw the cluster go back to an older state. It changes only the
 // audit trail and the meta record.
 type NoteSetback struct {
@@ -1535,7 +1607,7 @@ type NoteSetback struct {
 
 func (x *NoteSetback) Reset() {
 	*x = NoteSetback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1619,7 @@ func (x *NoteSetback) String() string {
 func (*NoteSetback) ProtoMessage() {}
 
 func (x *NoteSetback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1632,7 @@ func (x *NoteSetback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteSetback.ProtoReflect.Descriptor instead.
 func (*NoteSetback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NoteSetback) GetSeen() uint64 {
@@ -1587,7 +1659,7 @@ type Expire struct {
 
 func (x *Expire) Reset() {
 	*x = Expire{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1599,7 +1671,7 @@ func (x *Expire) String() string {
 func (*Expire) ProtoMessage() {}
 
 func (x *Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1612,7 +1684,7 @@ func (x *Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expire.ProtoReflect.Descriptor instead.
 func (*Expire) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Expire) GetConfirmed() *Confirmation {
@@ -1631,7 +1703,7 @@ type PutSettings struct {
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1715,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1728,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -1685,7 +1757,7 @@ type PutContract struct {
 
 func (x *PutContract) Reset() {
 	*x = PutContract{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1769,7 @@ func (x *PutContract) String() string {
 func (*PutContract) ProtoMessage() {}
 
 func (x *PutContract) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1782,7 @@ func (x *PutContract) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutContract.ProtoReflect.Descriptor instead.
 func (*PutContract) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PutContract) GetDocument() string {
@@ -1763,7 +1835,7 @@ type CreateInstance struct {
 
 func (x *CreateInstance) Reset() {
 	*x = CreateInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +1847,7 @@ func (x *CreateInstance) String() string {
 func (*CreateInstance) ProtoMessage() {}
 
 func (x *CreateInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +1860,7 @@ func (x *CreateInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInstance.ProtoReflect.Descriptor instead.
 func (*CreateInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CreateInstance) GetContract() string {
@@ -1841,7 +1913,7 @@ type ResizeInstance struct {
 
 func (x *ResizeInstance) Reset() {
 	*x = ResizeInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1925,7 @@ func (x *ResizeInstance) String() string {
 func (*ResizeInstance) ProtoMessage() {}
 
 func (x *ResizeInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1938,7 @@ func (x *ResizeInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizeInstance.ProtoReflect.Descriptor instead.
 func (*ResizeInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ResizeInstance) GetSerial() uint64 {
@@ -1906,7 +1978,7 @@ type RemoveInstance struct {
 
 func (x *RemoveInstance) Reset() {
 	*x = RemoveInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +1990,7 @@ func (x *RemoveInstance) String() string {
 func (*RemoveInstance) ProtoMessage() {}
 
 func (x *RemoveInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2003,7 @@ func (x *RemoveInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveInstance.ProtoReflect.Descriptor instead.
 func (*RemoveInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveInstance) GetSerial() uint64 {
@@ -1954,7 +2026,7 @@ type ActivateInstance struct {
 
 func (x *ActivateInstance) Reset() {
 	*x = ActivateInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1966,7 +2038,7 @@ func (x *ActivateInstance) String() string {
 func (*ActivateInstance) ProtoMessage() {}
 
 func (x *ActivateInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1979,7 +2051,7 @@ func (x *ActivateInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateInstance.ProtoReflect.Descriptor instead.
 func (*ActivateInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActivateInstance) GetKey() string {
@@ -2014,7 +2086,7 @@ type AddReported struct {
 
 func (x *AddReported) Reset() {
 	*x = AddReported{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2026,7 +2098,7 @@ func (x *AddReported) String() string {
 func (*AddReported) ProtoMessage() {}
 
 func (x *AddReported) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2039,7 +2111,7 @@ func (x *AddReported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReported.ProtoReflect.Descriptor instead.
 func (*AddReported) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AddReported) GetSerial() uint64 {
@@ -2066,7 +2138,7 @@ type ForgetReport struct {
 
 func (x *ForgetReport) Reset() {
 	*x = ForgetReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2150,7 @@ func (x *ForgetReport) String() string {
 func (*ForgetReport) ProtoMessage() {}
 
 func (x *ForgetReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2163,7 @@ func (x *ForgetReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetReport.ProtoReflect.Descriptor instead.
 func (*ForgetReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForgetReport) GetSerial() uint64 {
@@ -2132,7 +2204,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2216,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2229,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Settings) GetRequestTtlSeconds() uint64 {
@@ -2306,7 +2378,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2318,7 +2390,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2331,7 +2403,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Outcome) GetRefusal() *Refusal {
@@ -2878,7 +2950,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2962,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2975,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Version) GetKind() isVersion_Kind {
@@ -3067,7 +3139,7 @@ type ContractTerms struct {
 
 func (x *ContractTerms) Reset() {
 	*x = ContractTerms{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3151,7 @@ func (x *ContractTerms) String() string {
 func (*ContractTerms) ProtoMessage() {}
 
 func (x *ContractTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3164,7 @@ func (x *ContractTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractTerms.ProtoReflect.Descriptor instead.
 func (*ContractTerms) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ContractTerms) GetRevision() uint64 {
@@ -3147,7 +3219,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3231,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3244,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -3194,7 +3266,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3206,7 +3278,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3219,7 +3291,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Refusal) GetCode() string {
@@ -3257,7 +3329,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3341,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3354,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Fact) GetName() string {
@@ -3349,7 +3421,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3361,7 +3433,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3446,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -3429,7 +3501,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3513,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3526,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -3523,7 +3595,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3535,7 +3607,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3548,7 +3620,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -3664,7 +3736,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3748,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3761,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -4203,7 +4275,7 @@ type MetaRecord struct {
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4287,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4300,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -4335,7 +4407,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4419,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4432,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -4414,7 +4486,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4426,7 +4498,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4439,7 +4511,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -4580,7 +4652,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4664,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4677,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -4730,7 +4802,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4742,7 +4814,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4755,7 +4827,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -4907,7 +4979,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4919,7 +4991,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4932,7 +5004,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -5048,7 +5120,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5132,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5145,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -5139,7 +5211,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x02ip\x18\x05 \x01(\tR\x02ip\x12\x16\n" +
 	"\x06groups\x18\x06 \x03(\tR\x06groups\x12\x1a\n" +
 	"\bexpected\x18\x0f \x01(\x04R\bexpected\x12\x16\n" +
-	"\x06anchor\x18\a \x01(\tR\x06anchor\"\xb1#\n" +
+	"\x06anchor\x18\a \x01(\tR\x06anchor\"\xe4#\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -5212,7 +5284,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x14complete_restoration\x18Q \x01(\v2!.licet.fsm.v1.CompleteRestorationH\x00R\x13completeRestoration\x12;\n" +
 	"\vadopt_rules\x18Z \x01(\v2\x18.licet.fsm.v1.AdoptRulesH\x00R\n" +
 	"adoptRules\x12>\n" +
-	"\fnote_setback\x18[ \x01(\v2\x19.licet.fsm.v1.NoteSetbackH\x00R\vnoteSetback\x125\n" +
+	"\fnote_setback\x18[ \x01(\v2\x19.licet.fsm.v1.NoteSetbackH\x00R\vnoteSetback\x121\n" +
+	"\arecount\x18\\ \x01(\v2\x15.licet.fsm.v1.RecountH\x00R\arecount\x125\n" +
 	"\tput_share\x18d \x01(\v2\x16.licet.fsm.v1.PutShareH\x00R\bputShare\x12;\n" +
 	"\vlimit_token\x18e \x01(\v2\x18.licet.fsm.v1.LimitTokenH\x00R\n" +
 	"limitToken\x12;\n" +
@@ -5240,6 +5313,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"AdoptRules\x12\x14\n" +
 	"\x05rules\x18\x01 \x01(\rR\x05rules\"3\n" +
+	"\aRecount\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05wrong\x18\x02 \x03(\tR\x05wrong\"3\n" +
 	"\vNoteSetback\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\"B\n" +
@@ -5561,7 +5637,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -5569,313 +5645,315 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Bulk)(nil),                  // 3: licet.fsm.v1.Bulk
 	(*Initialise)(nil),            // 4: licet.fsm.v1.Initialise
 	(*AdoptRules)(nil),            // 5: licet.fsm.v1.AdoptRules
-	(*NoteSetback)(nil),           // 6: licet.fsm.v1.NoteSetback
-	(*Expire)(nil),                // 7: licet.fsm.v1.Expire
-	(*PutSettings)(nil),           // 8: licet.fsm.v1.PutSettings
-	(*PutContract)(nil),           // 9: licet.fsm.v1.PutContract
-	(*CreateInstance)(nil),        // 10: licet.fsm.v1.CreateInstance
-	(*ResizeInstance)(nil),        // 11: licet.fsm.v1.ResizeInstance
-	(*RemoveInstance)(nil),        // 12: licet.fsm.v1.RemoveInstance
-	(*ActivateInstance)(nil),      // 13: licet.fsm.v1.ActivateInstance
-	(*AddReported)(nil),           // 14: licet.fsm.v1.AddReported
-	(*ForgetReport)(nil),          // 15: licet.fsm.v1.ForgetReport
-	(*Settings)(nil),              // 16: licet.fsm.v1.Settings
-	(*Outcome)(nil),               // 17: licet.fsm.v1.Outcome
-	(*Version)(nil),               // 18: licet.fsm.v1.Version
-	(*ContractTerms)(nil),         // 19: licet.fsm.v1.ContractTerms
-	(*BulkDone)(nil),              // 20: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 21: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 22: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 23: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 24: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 25: licet.fsm.v1.Expired
-	(*Record)(nil),                // 26: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 27: licet.fsm.v1.MetaRecord
-	(*Setback)(nil),               // 28: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 29: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 30: licet.fsm.v1.ContractRecord
-	(*InstanceRecord)(nil),        // 31: licet.fsm.v1.InstanceRecord
-	(*WriteRecord)(nil),           // 32: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 33: licet.fsm.v1.SnapshotHeader
-	(*CreateAccount)(nil),         // 34: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 35: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 36: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 37: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 38: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 39: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 40: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 41: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 42: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 43: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 44: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 45: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 46: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 47: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 48: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 49: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 50: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 51: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 52: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 53: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 54: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 55: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 56: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 57: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 58: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 59: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 60: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 61: licet.fsm.v1.MoveSeats
-	(*ChangeGroup)(nil),           // 62: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 63: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 64: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 65: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 66: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 67: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 68: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 69: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 70: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 71: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 72: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 73: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 74: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 75: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 76: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 77: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 78: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 79: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 80: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 81: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 82: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 83: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 84: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 85: licet.fsm.v1.PutDormancyRule
-	(*AdmitVendor)(nil),           // 86: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 87: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 88: licet.fsm.v1.RemoveVendor
-	(*Confirmation)(nil),          // 89: licet.fsm.v1.Confirmation
-	(*Quantity)(nil),              // 90: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 91: licet.fsm.v1.SeatChange
-	(*AccountStatus)(nil),         // 92: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 93: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 94: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 95: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 96: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 97: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 98: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 99: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 100: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 101: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 102: licet.fsm.v1.ProjectStatus
-	(*GroupChanged)(nil),          // 103: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 104: licet.fsm.v1.DarkSite
-	(*TokenRecord)(nil),           // 105: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 106: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 107: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 108: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 109: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 110: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 111: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 112: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 113: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 114: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 115: licet.fsm.v1.VendorStatus
-	(*PoolRecord)(nil),            // 116: licet.fsm.v1.PoolRecord
-	(*AccountRecord)(nil),         // 117: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 118: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 119: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 120: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 121: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 122: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 123: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 124: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 125: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 126: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 127: licet.fsm.v1.EndingRecord
-	(*ToldRecord)(nil),            // 128: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 129: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 130: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 131: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 132: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 133: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 134: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 135: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 136: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 137: licet.fsm.v1.OwnSeats
+	(*Recount)(nil),               // 6: licet.fsm.v1.Recount
+	(*NoteSetback)(nil),           // 7: licet.fsm.v1.NoteSetback
+	(*Expire)(nil),                // 8: licet.fsm.v1.Expire
+	(*PutSettings)(nil),           // 9: licet.fsm.v1.PutSettings
+	(*PutContract)(nil),           // 10: licet.fsm.v1.PutContract
+	(*CreateInstance)(nil),        // 11: licet.fsm.v1.CreateInstance
+	(*ResizeInstance)(nil),        // 12: licet.fsm.v1.ResizeInstance
+	(*RemoveInstance)(nil),        // 13: licet.fsm.v1.RemoveInstance
+	(*ActivateInstance)(nil),      // 14: licet.fsm.v1.ActivateInstance
+	(*AddReported)(nil),           // 15: licet.fsm.v1.AddReported
+	(*ForgetReport)(nil),          // 16: licet.fsm.v1.ForgetReport
+	(*Settings)(nil),              // 17: licet.fsm.v1.Settings
+	(*Outcome)(nil),               // 18: licet.fsm.v1.Outcome
+	(*Version)(nil),               // 19: licet.fsm.v1.Version
+	(*ContractTerms)(nil),         // 20: licet.fsm.v1.ContractTerms
+	(*BulkDone)(nil),              // 21: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 22: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 23: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 24: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 25: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 26: licet.fsm.v1.Expired
+	(*Record)(nil),                // 27: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 28: licet.fsm.v1.MetaRecord
+	(*Setback)(nil),               // 29: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 30: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 31: licet.fsm.v1.ContractRecord
+	(*InstanceRecord)(nil),        // 32: licet.fsm.v1.InstanceRecord
+	(*WriteRecord)(nil),           // 33: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 34: licet.fsm.v1.SnapshotHeader
+	(*CreateAccount)(nil),         // 35: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 36: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 37: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 38: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 39: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 40: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 41: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 42: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 43: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 44: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 45: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 46: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 47: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 48: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 49: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 50: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 51: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 52: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 53: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 54: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 55: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 56: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 57: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 58: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 59: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 60: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 61: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 62: licet.fsm.v1.MoveSeats
+	(*ChangeGroup)(nil),           // 63: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 64: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 65: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 66: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 67: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 68: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 69: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 70: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 71: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 72: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 73: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 74: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 75: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 76: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 77: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 78: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 79: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 80: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 81: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 82: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 83: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 84: licet.fsm.v1.SetClock
+	(*BlockDormant)(nil),          // 85: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 86: licet.fsm.v1.PutDormancyRule
+	(*AdmitVendor)(nil),           // 87: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 88: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 89: licet.fsm.v1.RemoveVendor
+	(*Confirmation)(nil),          // 90: licet.fsm.v1.Confirmation
+	(*Quantity)(nil),              // 91: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 92: licet.fsm.v1.SeatChange
+	(*AccountStatus)(nil),         // 93: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 94: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 95: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 96: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 97: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 98: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 99: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 100: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 101: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 102: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 103: licet.fsm.v1.ProjectStatus
+	(*GroupChanged)(nil),          // 104: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 105: licet.fsm.v1.DarkSite
+	(*TokenRecord)(nil),           // 106: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 107: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 108: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 109: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 110: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 111: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 112: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 113: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 114: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 115: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 116: licet.fsm.v1.VendorStatus
+	(*PoolRecord)(nil),            // 117: licet.fsm.v1.PoolRecord
+	(*AccountRecord)(nil),         // 118: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 119: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 120: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 121: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 122: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 123: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 124: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 125: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 126: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 127: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 128: licet.fsm.v1.EndingRecord
+	(*ToldRecord)(nil),            // 129: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 130: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 131: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 132: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 133: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 134: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 135: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 136: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 137: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 138: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
 	4,   // 1: licet.fsm.v1.Body.initialise:type_name -> licet.fsm.v1.Initialise
-	7,   // 2: licet.fsm.v1.Body.expire:type_name -> licet.fsm.v1.Expire
-	8,   // 3: licet.fsm.v1.Body.put_settings:type_name -> licet.fsm.v1.PutSettings
-	9,   // 4: licet.fsm.v1.Body.put_contract:type_name -> licet.fsm.v1.PutContract
-	10,  // 5: licet.fsm.v1.Body.create_instance:type_name -> licet.fsm.v1.CreateInstance
-	11,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
-	12,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
-	13,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
-	14,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
-	15,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	34,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	35,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	36,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	37,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	38,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	39,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	40,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	41,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	42,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	43,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	44,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	45,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	46,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	47,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	48,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	49,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	50,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	51,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	52,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	53,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	54,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	55,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	56,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	57,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	58,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	59,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	60,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	8,   // 2: licet.fsm.v1.Body.expire:type_name -> licet.fsm.v1.Expire
+	9,   // 3: licet.fsm.v1.Body.put_settings:type_name -> licet.fsm.v1.PutSettings
+	10,  // 4: licet.fsm.v1.Body.put_contract:type_name -> licet.fsm.v1.PutContract
+	11,  // 5: licet.fsm.v1.Body.create_instance:type_name -> licet.fsm.v1.CreateInstance
+	12,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
+	13,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
+	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
+	15,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
+	16,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
+	35,  // 11: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	36,  // 12: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	37,  // 13: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	38,  // 14: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	39,  // 15: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	40,  // 16: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	41,  // 17: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	42,  // 18: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	43,  // 19: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	44,  // 20: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	45,  // 21: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	46,  // 22: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	47,  // 23: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	48,  // 24: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	49,  // 25: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	50,  // 26: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	51,  // 27: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	52,  // 28: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	53,  // 29: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	54,  // 30: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	55,  // 31: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	56,  // 32: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	57,  // 33: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	58,  // 34: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	59,  // 35: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	60,  // 36: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	61,  // 37: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 38: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	61,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	62,  // 40: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	63,  // 41: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	64,  // 42: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	65,  // 43: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	66,  // 44: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	67,  // 45: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	68,  // 46: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	69,  // 47: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	70,  // 48: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	71,  // 49: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	72,  // 50: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	73,  // 51: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	74,  // 52: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	75,  // 53: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	76,  // 54: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	77,  // 55: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	78,  // 56: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	62,  // 39: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	63,  // 40: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	64,  // 41: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	65,  // 42: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	66,  // 43: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	67,  // 44: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	68,  // 45: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	69,  // 46: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	70,  // 47: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	71,  // 48: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	72,  // 49: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	73,  // 50: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	74,  // 51: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	75,  // 52: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	76,  // 53: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	77,  // 54: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	78,  // 55: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	79,  // 56: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 57: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	6,   // 58: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	79,  // 59: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	80,  // 60: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	81,  // 61: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	82,  // 62: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	83,  // 63: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	84,  // 64: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	85,  // 65: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	86,  // 66: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	87,  // 67: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	88,  // 68: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	2,   // 69: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	89,  // 70: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	16,  // 71: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	90,  // 72: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	90,  // 73: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	90,  // 74: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	21,  // 75: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	91,  // 76: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	52,  // 77: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	18,  // 78: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	18,  // 79: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	23,  // 80: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	24,  // 81: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	16,  // 82: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	25,  // 83: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	20,  // 84: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	92,  // 85: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	93,  // 86: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	94,  // 87: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	95,  // 88: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	96,  // 89: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	97,  // 90: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	98,  // 91: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	99,  // 92: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	100, // 93: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	101, // 94: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	102, // 95: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	103, // 96: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	104, // 97: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	105, // 98: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	106, // 99: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	107, // 100: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	108, // 101: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	109, // 102: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	110, // 103: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	111, // 104: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	112, // 105: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	113, // 106: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	114, // 107: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	115, // 108: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	116, // 109: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	31,  // 110: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	117, // 111: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	16,  // 112: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	19,  // 113: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	97,  // 114: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	111, // 115: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	105, // 116: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	109, // 117: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	90,  // 118: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	90,  // 119: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	17,  // 120: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	22,  // 121: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	90,  // 122: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	31,  // 123: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	90,  // 124: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	114, // 125: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	27,  // 126: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	30,  // 127: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	31,  // 128: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	32,  // 129: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	29,  // 130: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	117, // 131: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	118, // 132: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	96,  // 133: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	119, // 134: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	120, // 135: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	110, // 136: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	116, // 137: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	121, // 138: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	122, // 139: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	123, // 140: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	124, // 141: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	125, // 142: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	126, // 143: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	127, // 144: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	105, // 145: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	108, // 146: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	109, // 147: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	128, // 148: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	129, // 149: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	111, // 150: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	105, // 151: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	130, // 152: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	131, // 153: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	132, // 154: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	133, // 155: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	30,  // 156: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	16,  // 157: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	134, // 158: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	28,  // 159: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	135, // 160: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	136, // 161: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 162: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	137, // 163: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	30,  // 164: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	90,  // 165: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	90,  // 166: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	90,  // 167: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	168, // [168:168] is the sub-list for method output_type
-	168, // [168:168] is the sub-list for method input_type
-	168, // [168:168] is the sub-list for extension type_name
-	168, // [168:168] is the sub-list for extension extendee
-	0,   // [0:168] is the sub-list for field type_name
+	7,   // 58: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 59: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	80,  // 60: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	81,  // 61: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	82,  // 62: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	83,  // 63: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	84,  // 64: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	85,  // 65: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	86,  // 66: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	87,  // 67: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	88,  // 68: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	89,  // 69: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	2,   // 70: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	90,  // 71: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	17,  // 72: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	91,  // 73: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	91,  // 74: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	91,  // 75: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	22,  // 76: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	92,  // 77: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	53,  // 78: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 79: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 80: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	24,  // 81: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 82: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 83: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 84: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 85: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	93,  // 86: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	94,  // 87: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	95,  // 88: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	96,  // 89: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	97,  // 90: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	98,  // 91: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	99,  // 92: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	100, // 93: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	101, // 94: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	102, // 95: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	103, // 96: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	104, // 97: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	105, // 98: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	106, // 99: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	107, // 100: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	108, // 101: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	109, // 102: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	110, // 103: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	111, // 104: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	112, // 105: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	113, // 106: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	114, // 107: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	115, // 108: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	116, // 109: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	117, // 110: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	32,  // 111: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	118, // 112: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 113: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 114: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	98,  // 115: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	112, // 116: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	106, // 117: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	110, // 118: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	91,  // 119: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	91,  // 120: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 121: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 122: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	91,  // 123: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	32,  // 124: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	91,  // 125: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	115, // 126: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 127: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	31,  // 128: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	32,  // 129: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	33,  // 130: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	30,  // 131: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	118, // 132: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	119, // 133: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	97,  // 134: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	120, // 135: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	121, // 136: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	111, // 137: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	117, // 138: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	122, // 139: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	123, // 140: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	124, // 141: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	125, // 142: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	126, // 143: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	127, // 144: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	128, // 145: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	106, // 146: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	109, // 147: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	110, // 148: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	129, // 149: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	130, // 150: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	112, // 151: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	106, // 152: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	131, // 153: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	132, // 154: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	133, // 155: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	134, // 156: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 157: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	17,  // 158: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	135, // 159: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 160: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	136, // 161: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	137, // 162: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 163: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	138, // 164: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	31,  // 165: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	91,  // 166: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	91,  // 167: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	91,  // 168: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	169, // [169:169] is the sub-list for method output_type
+	169, // [169:169] is the sub-list for method input_type
+	169, // [169:169] is the sub-list for extension type_name
+	169, // [169:169] is the sub-list for extension extendee
+	0,   // [0:169] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -5957,6 +6035,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_CompleteRestoration)(nil),
 		(*Body_AdoptRules)(nil),
 		(*Body_NoteSetback)(nil),
+		(*Body_Recount)(nil),
 		(*Body_PutShare)(nil),
 		(*Body_LimitToken)(nil),
 		(*Body_NoteAccess)(nil),
@@ -5968,9 +6047,9 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_RenameVendor)(nil),
 		(*Body_RemoveVendor)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[11].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[16].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[17].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[12].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[17].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{
 		(*Outcome_Contract)(nil),
 		(*Outcome_Instance)(nil),
 		(*Outcome_Settings)(nil),
@@ -6001,7 +6080,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Dormant)(nil),
 		(*Outcome_Vendor)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{
 		(*Version_Pool)(nil),
 		(*Version_Instance)(nil),
 		(*Version_Account)(nil),
@@ -6012,11 +6091,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Version_Token)(nil),
 		(*Version_Webhook)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[23].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[26].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -6055,7 +6134,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

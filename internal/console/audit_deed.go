@@ -28,6 +28,7 @@ const (
 var deeds = []deed{
 	{kind: "initialise", verb: "founded/found", what: "the cluster"},
 	{kind: "adopt_rules", verb: "adopted/adopt", what: "the rules of a newer version"},
+	{kind: "recount", verb: "mended/mend", what: "the counts that a node had found wrong"},
 	{kind: "put_settings", verb: "changed/change", what: "the settings"},
 	{kind: "set_clock", verb: "corrected/correct", what: "the cluster's clock[ from {time:from_ms}][ to {time:to_ms}]"},
 	{kind: "note_setback", verb: "noticed/notice", what: "that the cluster had gone back to an older copy of its data"},
