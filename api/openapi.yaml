@@ -7963,6 +7963,7 @@ components:
         certificate_ends: {type: string, format: date-time, description: When the first of its certificates ends.}
         safeguards: {$ref: "#/components/schemas/Safeguards"}
         rollback: {$ref: "#/components/schemas/Rollback"}
+        miscounted: {type: string, description: "The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew.", x-go-type-skip-optional-pointer: true}
     Safeguards:
       type: object
       additionalProperties: false

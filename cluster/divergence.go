@@ -91,7 +91,7 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 	fault := n.oddness(servers, next)
 	switch before := c.fault.Swap(fault); {
 	case fault != nil && before == nil:
-		n.log.Error("this node's state differs, so it does not serve", "reason", fault)
+		n.log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.next)
 	case fault == nil && before != nil:
 		n.log.Info("this node's state agrees with the cluster's, so it serves again")
 	}
@@ -121,7 +121,10 @@ func (n *Node) oddness(servers []raft.Server, with map[string]comparison) *Error
 		return nil
 	}
 	fault := errorf(NotReady, "Node %s has another state than node %s at index %d.", n.options.ID, other, with[other].index)
-	fault.next = replaceOdd(n.options.ID)
+	if fault.next = replaceOdd(n.options.ID); n.View().Rules() == fsm.RulesOfYears {
+		// A replaced node would replay the log as this one did, and differ again.
+		fault.next = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.next
+	}
 	return fault
 }
 

@@ -24,6 +24,7 @@
 //   - signingkey holds the private keys, and derives secrets from them.
 //   - rotation sends new gossip and signing keys to the members.
 //   - history writes the audit trail.
+//   - recount checks the state's counts against its rows.
 //   - anchor extends leases while the node is cut off.
 //   - duty and pilot do the leader's own work, on the state and on the members.
 //   - repeats keeps recurring failures from filling the log.

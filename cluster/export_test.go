@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
+	"io"
 	"slices"
 	"time"
 
@@ -183,3 +185,15 @@ func (n *Node) Bars(node string) bool { return n.identity.barred(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
 func (n *Node) Diverge() { n.replica.state.Recovered(0) }
+
+// AwaitsRules reports whether the node knows that all members support newer rules.
+func (n *Node) AwaitsRules() bool { return n.awaitsRules(n.View()) }
+
+// StartFromOwnSnapshot replaces the state of a quiet node by one that is restored from it.
+func (n *Node) StartFromOwnSnapshot() error {
+	var snapshot bytes.Buffer
+	if err := n.View().Snapshot(&snapshot); err != nil {
+		return err
+	}
+	return n.replica.Restore(io.NopCloser(&snapshot))
+}

@@ -70,6 +70,11 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 		n.log.Warn("the term could not be opened yet", "term", term, "reason", err)
 		return false
 	}
+	if v := n.View(); v.Rules() < fsm.RulesOfCounts && n.awaitsRules(v) {
+		// The log of an older version can have brought wrong counts. Mend them before the first request.
+		n.replica.counts.CheckIfDue(ctx, v)
+		n.mendCounts(term, answers)
+	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
 	// entry.
 	// gofail: var afterTermOpens struct{}
@@ -146,12 +151,13 @@ func (n *Node) lastLedMs(answers map[string]probed) int64 {
 
 // guardMembers runs on the leader, and processes the probe replies that autopilot collects every
 // second. It compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts
-// new rules, and keeps the members' gossip and signing keys in sync.
+// new rules, mends wrong counts, and keeps the members' gossip and signing keys in sync.
 func (n *Node) guardMembers(ctx context.Context, term uint64) {
 	for {
 		select {
 		case answers := <-n.rounds:
 			n.adoptRules(term, n.rulesKnownFor(answers))
+			n.mendCounts(term, answers)
 			n.noteSeen(answers)
 			n.checkClock(answers)
 			n.spreadKeys(ctx, answers)

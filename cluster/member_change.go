@@ -32,6 +32,8 @@ type Member struct {
 	// Differs is set if the member's data belongs to another cluster, or its state differs from
 	// this cluster's.
 	Differs bool
+	// Miscounted names the counts that the member has found wrong, until the cluster has counted anew.
+	Miscounted []string
 	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
 	LastIndex, AppliedIndex uint64
 	Digest                  string
@@ -72,6 +74,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.reply.LastIndex, a.reply.AppliedIndex, a.reply.Digest
 			list[i].Contact = time.Duration(a.reply.ContactMs) * time.Millisecond
 			list[i].ClockDifference = a.difference(n.clock)
+			list[i].Miscounted = a.reply.Miscounted
 			list[i].takeUpkeep(a.reply)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // rare lists the series that may stay at zero in a healthy cluster.
 var rare = []string{
 	`licet_raft_timeouts_total{timeout="lease"}`, `licet_raft_restore_seconds`,
-	`licet_raft_rpc_seconds{rpc="install_snapshot"}`, `licet_snapshot_faults_total`,
+	`licet_raft_rpc_seconds{rpc="install_snapshot"}`, `licet_snapshot_faults_total`, `licet_miscounts_total`,
 	`licet_gossip_health_score`, `licet_gossip_degraded_total`, `licet_gossip_degraded_total{what="probe"}`, `licet_gossip_degraded_total{what="timeout"}`,
 	`licet_gossip_nodes{state="suspect"}`, `licet_gossip_nodes{state="dead"}`, `licet_gossip_nodes{state="left"}`,
 	`licet_gossip_messages_total{message="suspect"}`, `licet_gossip_messages_total{message="dead"}`,

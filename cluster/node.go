@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/transport"
@@ -211,6 +212,7 @@ func (n *Node) open() error {
 	}
 	n.replica.trail, n.replica.snapshots, n.replica.metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
 	n.replica.readable, n.replica.members = n.snapshotReadable, n.noteMembers
+	n.replica.counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
 	n.peers = newPeers(o.Certificates, n.refusals, n.locate, n.clock.steady)
 	n.peers.heard, n.peers.dial, n.peers.identity = n.meet, o.Dial, n.identity
 	if err := n.openRaft(); err != nil {
@@ -338,6 +340,7 @@ func (n *Node) run() {
 	n.start(n.keepHistory)
 	n.start(n.watchSigningKeys)
 	n.start(n.watchRollback)
+	n.start(n.watchCounts)
 	n.start(func() {
 		n.form(n.ctx)
 		n.watchMembership()

@@ -65,6 +65,7 @@ func (n *Node) propose(batch []*proposal) {
 	if len(batch) == 0 {
 		return
 	}
+	n.adoptBeforeMiscount(batch)
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command

@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/metrics"
@@ -48,6 +49,8 @@ type replica struct {
 	// readable returns an error if some member couldn't read this build's snapshots. It may be nil
 	// in tests.
 	readable func() error
+	// counts checks the derived data. It may be nil in tests.
+	counts *recount.Checker
 	// members is called with each committed configuration. It may be nil in tests.
 	members func(index uint64, servers []raft.Server)
 
@@ -199,7 +202,7 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 			return nil, err
 		}
 	}
-	return snapshot{r.view.Load(), r.trail, r.snapshots, r.metrics, &r.pacer}, nil
+	return snapshot{r.view.Load(), r.trail, r.snapshots, r.metrics, &r.pacer, r.counts}, nil
 }
 
 // Restore implements raft.FSM. It builds the new state separately, and switches to it only when it
@@ -225,11 +228,17 @@ type snapshot struct {
 	dir     string
 	metrics *metrics.Metrics
 	pacer   *pace.Pacer
+	counts  *recount.Checker
 }
 
 // Persist implements raft.FSMSnapshot. It syncs the audit rows first, because a replay starts at
 // the snapshot and can't recreate earlier rows.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
+	if s.counts != nil {
+		if err := s.counts.AllowSnapshot(s.view); err != nil {
+			return errors.Join(err, sink.Cancel())
+		}
+	}
 	began := time.Now()
 	err := s.write(sink)
 	switch {

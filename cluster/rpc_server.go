@@ -69,7 +69,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	}
 	reply.Leads = decided && n.leadsTerm.Load() != 0
 	reply.Nonvoter, reply.PreferredSites = n.options.Nonvoter, n.policy.Load().PreferredSites
-	reply.CertificateEndsMs = n.certificateEndsMs()
+	reply.CertificateEndsMs, reply.Miscounted = n.certificateEndsMs(), n.replica.counts.Wrong(view)
 	if request.Thorough {
 		reply.Safeguards, reply.Rollback = n.safeguards(), n.rollback()
 	}

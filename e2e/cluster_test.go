@@ -558,8 +558,11 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 	return first.State, nil
 }
 
+// wrongCounts is what a node logs when its counts are not those of its rows (rule D6).
+const wrongCounts = "counts differ from its data"
+
 // finish is what holds at the end of every test: what runs has one state and
-// stops well, and no log tells of a crash.
+// stops well, and no log tells of a crash or of wrong counts.
 func (c *Cluster) finish() {
 	c.t.Helper()
 	for _, n := range c.nodes {
@@ -587,7 +590,7 @@ func (c *Cluster) finish() {
 		if c.setup.forgiven != nil {
 			log = c.setup.forgiven(log)
 		}
-		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE", "goroutine 1 ["} {
+		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE", "goroutine 1 [", wrongCounts} {
 			if strings.Contains(log, bad) {
 				c.t.Errorf("the log of %s has %q", n.id, bad)
 			}

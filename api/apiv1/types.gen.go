@@ -2350,6 +2350,9 @@ type Member struct {
 	LastContactMs *int64 `json:"last_contact_ms,omitempty"`
 	Leader        bool   `json:"leader"`
 
+	// Miscounted The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew.
+	Miscounted string `json:"miscounted,omitempty"`
+
 	// Replica It never gets a vote.
 	Replica bool `json:"replica,omitempty"`
 

@@ -208,6 +208,7 @@ schemas:
       certificate_ends: {type: string, format: date-time, description: When the first of its certificates ends., pointer: true}
       safeguards: Safeguards
       rollback: Rollback
+      miscounted: {type: string, description: "The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew."}
 
   Safeguards:
     description: What a member keeps for a disaster.

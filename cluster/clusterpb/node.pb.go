@@ -360,8 +360,11 @@ type ProbeReply struct {
 	CertificateEndsMs int64       `protobuf:"varint,102,opt,name=certificate_ends_ms,json=certificateEndsMs,proto3" json:"certificate_ends_ms,omitempty"`
 	Safeguards        *Safeguards `protobuf:"bytes,103,opt,name=safeguards,proto3" json:"safeguards,omitempty"`
 	Rollback          *Rollback   `protobuf:"bytes,104,opt,name=rollback,proto3" json:"rollback,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The names of the counts that the node has found wrong, and that no Recount up to applied_index
+	// has mended.
+	Miscounted    []string `protobuf:"bytes,105,rep,name=miscounted,proto3" json:"miscounted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProbeReply) Reset() {
@@ -684,6 +687,13 @@ func (x *ProbeReply) GetSafeguards() *Safeguards {
 func (x *ProbeReply) GetRollback() *Rollback {
 	if x != nil {
 		return x.Rollback
+	}
+	return nil
+}
+
+func (x *ProbeReply) GetMiscounted() []string {
+	if x != nil {
+		return x.Miscounted
 	}
 	return nil
 }
@@ -3066,7 +3076,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\acluster\x18F \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
-	"\bthorough\x18I \x01(\bR\bthorough\"\x83\v\n" +
+	"\bthorough\x18I \x01(\bR\bthorough\"\xa3\v\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3118,7 +3128,10 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\n" +
 	"safeguards\x18g \x01(\v2\x1c.licet.cluster.v1.SafeguardsR\n" +
 	"safeguards\x126\n" +
-	"\brollback\x18h \x01(\v2\x1a.licet.cluster.v1.RollbackR\brollbackB\x11\n" +
+	"\brollback\x18h \x01(\v2\x1a.licet.cluster.v1.RollbackR\brollback\x12\x1e\n" +
+	"\n" +
+	"miscounted\x18i \x03(\tR\n" +
+	"miscountedB\x11\n" +
 	"\x0f_rules_known_ms\"\xf9\x01\n" +
 	"\n" +
 	"Safeguards\x12\x1b\n" +

@@ -154,6 +154,13 @@ groups:
           summary: "The disk of {{ $labels.instance }} is slow"
           description: "One write of the log in a hundred takes more than {{ $value | printf \"%.2f\" }} s; some milliseconds are usual. Every write to the cluster waits for a majority of the disks."
           next: "Run `licet doctor --config FILE` there: it measures. Put node.data_dir on a disk of its own, without neighbours that write much."
+      - alert: LicetMiscounted
+        expr: increase(licet_miscounts_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} found that its counts differ from its data"
+          description: "The cluster counts anew by itself, once no node runs an older version. Until then, requests may be granted or refused wrongly."
+          next: "Run `licet doctor`. If an upgrade is under way, finish it. Otherwise this is a bug: please report it with the node's log."
       - alert: LicetSnapshotFails
         expr: increase(licet_snapshot_faults_total[1h]) > 0
         labels: {severity: ticket}

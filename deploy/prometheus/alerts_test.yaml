@@ -189,6 +189,15 @@ tests:
       - eval_time: 20m
         expr: 'ALERTS{alertname="LicetDiskSlow", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetDiskSlow",alertstate="firing",severity="ticket",job="licet",instance="a:1"}', value: 1}]
+  - name: LicetMiscounted
+    interval: 1m
+    input_series:
+      - {series: 'licet_miscounts_total{job="licet",instance="a:1"}', values: '0x10 1x20'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="LicetMiscounted", alertstate="firing"}', exp_samples: []}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname="LicetMiscounted", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetMiscounted",alertstate="firing",severity="ticket",job="licet",instance="a:1"}', value: 1}]
   - name: LicetSnapshotFails
     interval: 1m
     input_series:

@@ -138,6 +138,9 @@ func (x *witness) apply(s *site) {
 		return
 	}
 	for i, c := range entry.Commands {
+		if fsm.CommandName(c) == "recount" {
+			x.world.violate("D6: entry %d mends counts that a node found wrong", l.Index)
+		}
 		x.decide(c, outcomes[i])
 	}
 	if n := len(x.restorations); n > 0 && x.restorations[n-1] == l.Index {

@@ -25,6 +25,7 @@ var requestFamilies = []Family{
 	{"licet_ticket_wait_seconds", histogram, nil, "seconds", "How long a ticket waited for its offer. Only the leader that made the offer counts it."},
 	{"licet_snapshot_seconds", histogram, nil, "seconds", "Time to write a snapshot of the state."},
 	{"licet_snapshot_faults_total", counter, nil, "", "Snapshots that could not be written."},
+	{"licet_miscounts_total", counter, nil, "", "How often this node found that its counts differ from its data. The cluster then counts anew."},
 	{"licet_extensions_total", counter, nil, "", "Renewals that this node answered by itself, because it was cut off."},
 	{"licet_leader_changes_total", counter, nil, "", "How often this node learned of a leader: at its start, after a change, after a time without one."},
 }
@@ -35,8 +36,8 @@ type Requests struct {
 	Propose, Forward, Commit, Apply, QueueWait, ReadIndex, Snapshot, TicketWait prometheus.Observer
 	// Entry and Frame are numbers of commands, EntryBytes is a size.
 	Entry, Frame, EntryBytes prometheus.Observer
-	// SnapshotFaults, LeaderChanges and Extensions count.
-	SnapshotFaults, LeaderChanges, Extensions prometheus.Counter
+	// SnapshotFaults, Miscounts, LeaderChanges and Extensions count.
+	SnapshotFaults, Miscounts, LeaderChanges, Extensions prometheus.Counter
 
 	http     *prometheus.HistogramVec
 	underway prometheus.Gauge
@@ -55,8 +56,8 @@ func newRequests(registry *prometheus.Registry) Requests {
 		Snapshot: m.histogram("licet_snapshot_seconds", slow), TicketWait: m.histogram("licet_ticket_wait_seconds", waits),
 		Entry: batches.WithLabelValues("commit"), Frame: batches.WithLabelValues("forward"), EntryBytes: m.histogram("licet_batch_bytes", byteSizes),
 		SnapshotFaults: m.counter("licet_snapshot_faults_total"), LeaderChanges: m.counter("licet_leader_changes_total"),
-		Extensions: m.counter("licet_extensions_total"),
-		http:       m.histograms("licet_http_request_seconds", seconds), underway: m.gauge("licet_http_requests_underway"),
+		Extensions: m.counter("licet_extensions_total"), Miscounts: m.counter("licet_miscounts_total"),
+		http: m.histograms("licet_http_request_seconds", seconds), underway: m.gauge("licet_http_requests_underway"),
 		commands: m.counters("licet_commands_total"), faults: m.counters("licet_command_faults_total"), refused: m.counters("licet_refused_total"),
 	}
 	r.startAtZero()

@@ -252,7 +252,8 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	for _, m := range members {
 		member := apiv1.Member{
 			ID: m.ID, Address: m.Address, HTTP: m.HTTPAddress, Site: m.Site, Version: m.Version, Voter: m.Voter, Replica: m.Replica, Leader: m.Leader,
-			Healthy: m.Reachable && !m.Differs && (m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter),
+			Healthy:    m.Reachable && !m.Differs && (m.Leader || m.Contact >= 0 && m.Contact < unhealthyAfter),
+			Miscounted: strings.Join(m.Miscounted, ", "),
 		}
 		if m.Leader {
 			list.Leader = m.ID

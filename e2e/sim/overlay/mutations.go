@@ -240,6 +240,19 @@ var mutations = []mutation{
 	{name: "a node that differs from the others serves", edits: []edit{
 		{"cluster/divergence.go", "own != theirs, !r.Differs}", `theirs == "?", !r.Differs}`},
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
+	// Counts.
+	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
+		{"fsm/pool_stock_change.go", "if !countsAlike(old, next) &&", "if old == nil &&"},
+	}, test: "./fsm TestMixedSettings"},
+	{name: "a returned lease stays in the counts of limits", edits: []edit{
+		{"fsm/seat_index.go", "if t.limits > 0 {\n\t\tt.tallyLease(d, l)", "if t.limits > 0 && d == comes {\n\t\tt.tallyLease(d, l)"},
+	}, test: "./fsm TestMixedSettings"},
+	{name: "wrong counts get into a snapshot", edits: []edit{
+		{"cluster/replica.go", "if s.counts != nil {", "if s.view == nil {"},
+	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
+	{name: "the leader mends only its own counts", edits: []edit{
+		{"cluster/leader_recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},
+	}, test: "./cluster TestFollowerAloneHasWrongCounts"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{"cluster/internal/raftnet/heartbeat.go", "(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.heartbeat)", "(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)"},

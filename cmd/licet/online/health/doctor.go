@@ -202,6 +202,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	} else {
 		d.ok("versions", "all members run %s", strings.Join(versions, ""))
 	}
+	d.examineCounts(members)
 	d.examineSafeguards(members)
 	d.examineContracts(c)
 	d.examineTokens(c)

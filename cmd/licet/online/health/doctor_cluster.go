@@ -100,6 +100,16 @@ func (d *doctor) examineSetback(nodes []Asked) {
 	}
 }
 
+// examineCounts warns of the wrong counts that the cluster has not mended yet (rule D6).
+func (d *doctor) examineCounts(members []apiv1.Member) {
+	for _, m := range members {
+		if m.Miscounted != "" {
+			d.warn("counts", "Finish the upgrade of all nodes, if one is under way. The cluster then counts anew by itself.",
+				"the counts of %s differ from its data (%s), so requests may be granted or refused wrongly", m.ID, m.Miscounted)
+		}
+	}
+}
+
 // examineTokens warns of API tokens that expire within 30 days.
 func (d *doctor) examineTokens(c *client.Client) {
 	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {

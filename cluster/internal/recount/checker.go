@@ -1,0 +1,142 @@
+// Package recount finds out whether a node's counts and indexes still follow from its rows (rule
+// D6).
+//
+// A node never mends them by itself, since it would then decide differently from the nodes that have
+// not. It reports them, and the leader proposes a Recount, which all nodes apply at the same index.
+package recount
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/pace"
+)
+
+const (
+	// A check reads the whole state. The pause after it is restFactor times as long as it took, within
+	// these bounds.
+	minRest, maxRest = 10 * time.Second, time.Hour
+	restFactor       = 1000
+	// maxHold is how long wrong counts hold snapshots back. The log grows meanwhile.
+	maxHold = time.Hour
+)
+
+// Checker checks one node's state, and remembers what it has found. It is safe for concurrent use.
+type Checker struct {
+	Log   hclog.Logger
+	Pacer *pace.Pacer
+	// Found is called for each new finding.
+	Found func()
+
+	mu   sync.Mutex
+	last finding
+	// next is when the pause after the last check ends.
+	next time.Time
+	// heldSince is when the first snapshot in a row was held back, or zero.
+	heldSince time.Time
+}
+
+// finding is the result of one check.
+type finding struct {
+	// index and countedAt are those of the view that was checked.
+	index, countedAt uint64
+	wrong            []string
+}
+
+// Watch checks the state from time to time, until ctx ends. current returns nil while the node has
+// not caught up with the cluster.
+func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
+	for pace.Beat(ctx, time.Second) {
+		if v := current(); v != nil {
+			c.CheckIfDue(ctx, v)
+		}
+	}
+}
+
+// CheckIfDue checks a view, unless it is no newer than the last one or the pause has not ended.
+func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
+	c.mu.Lock()
+	due := v.Index() > c.last.index && !time.Now().Before(c.next)
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	if _, err := c.check(ctx, v); err != nil && ctx.Err() == nil {
+		c.Log.Error("this node's counts could not be checked; that is a bug, please report it", "index", v.Index(), "reason", err)
+	}
+}
+
+func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
+	began := time.Now()
+	wrong, err := miscounted(v, c.Pacer.Job(ctx))
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if c.note(finding{v.Index(), v.CountedAt(), wrong}, time.Since(began)) {
+		c.Found()
+		c.Log.Warn("this node's counts differ from its data; the cluster counts anew, once no node runs an older version",
+			"counts", strings.Join(wrong, ", "), "index", v.Index())
+	}
+	return wrong, err
+}
+
+// miscounted turns a panic into an error. The check looks for bugs, and all nodes would hit the same.
+func miscounted(v *fsm.View, yield func() error) (wrong []string, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("rebuild the state from its rows: %v\n%s", p, debug.Stack())
+		}
+	}()
+	return v.Miscounted(yield)
+}
+
+// note keeps the finding for the newest view, and reports whether it has wrong counts that are new.
+func (c *Checker) note(f finding, took time.Duration) (news bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.next = time.Now().Add(min(max(restFactor*took, minRest), maxRest))
+	if f.index < c.last.index {
+		return false
+	}
+	news = len(f.wrong) > 0 && (f.countedAt != c.last.countedAt || !slices.Equal(f.wrong, c.last.wrong))
+	c.last = f
+	return news
+}
+
+// Wrong returns the names of the counts that were found wrong, unless v has been counted anew since.
+func (c *Checker) Wrong(v *fsm.View) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last.countedAt != v.CountedAt() {
+		return nil
+	}
+	return c.last.wrong
+}
+
+// AllowSnapshot returns an error if a view has wrong counts. A node that started from its snapshot
+// would have the right ones, and decide differently from its peers. From an earlier snapshot and the
+// log it gets the same as they have.
+func (c *Checker) AllowSnapshot(v *fsm.View) error {
+	wrong, err := c.check(context.Background(), v)
+	if len(wrong) > 0 {
+		err = fmt.Errorf("the snapshot waits until the cluster has counted anew; these counts are wrong: %s", strings.Join(wrong, ", "))
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case err == nil, !c.heldSince.IsZero() && time.Since(c.heldSince) >= maxHold:
+		c.heldSince = time.Time{}
+		return nil
+	case c.heldSince.IsZero():
+		c.heldSince = time.Now()
+	}
+	return err
+}

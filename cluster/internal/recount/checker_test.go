@@ -1,0 +1,108 @@
+package recount
+
+import (
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/fsm"
+)
+
+// goldenViews replays the golden log of fsm. It returns the state before revision 4 miscounts a limit,
+// the two states after that, and the one after the Recount.
+func goldenViews(t *testing.T) (right, wrong, stillWrong, mended *fsm.View) {
+	t.Helper()
+	files, _ := filepath.Glob("../../../fsm/testdata/golden/entries/*.txt")
+	state := fsm.New()
+	for i, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		entry, _ := hex.DecodeString(strings.Fields(string(text))[1])
+		if _, err := state.Apply(uint64(i+1), 1, entry); err != nil {
+			t.Fatal(err)
+		}
+		if right, wrong, stillWrong, mended = wrong, stillWrong, mended, state.View(); strings.HasSuffix(file, "-recount.txt") {
+			return right, wrong, stillWrong, mended
+		}
+	}
+	t.Fatal("the golden log has no Recount")
+	return nil, nil, nil, nil
+}
+
+// D6: a node finds wrong counts by itself, tells of them once, and forgets them with the Recount.
+func TestWatch(t *testing.T) {
+	right, wrong, stillWrong, mended := goldenViews(t)
+	synctest.Test(t, func(t *testing.T) {
+		var current atomic.Pointer[fsm.View]
+		var told atomic.Int64
+		c := &Checker{Log: hclog.NewNullLogger(), Found: func() { told.Add(1) }}
+		go c.Watch(t.Context(), current.Load)
+		for _, step := range []struct {
+			view  *fsm.View
+			after time.Duration
+			want  string
+			told  int64
+		}{
+			{right, time.Second, "", 0},
+			{wrong, minRest - time.Second, "", 0},
+			{wrong, time.Second, "tallies", 1},
+			{stillWrong, minRest, "tallies", 1},
+			{mended, 0, "", 1},
+		} {
+			current.Store(step.view)
+			<-time.After(step.after)
+			synctest.Wait()
+			if got := strings.Join(c.Wrong(step.view), " "); got != step.want || told.Load() != step.told {
+				t.Fatalf("at index %d it has found %q, and told of it %d times", step.view.Index(), got, told.Load())
+			}
+		}
+	})
+}
+
+// D6: wrong counts hold snapshots back, but not until the log has filled the disk.
+func TestSnapshotsWaitForAnHour(t *testing.T) {
+	right, wrong, _, mended := goldenViews(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := &Checker{Log: hclog.NewNullLogger(), Found: func() {}}
+		for i, step := range []struct {
+			view    *fsm.View
+			after   time.Duration
+			allowed bool
+		}{
+			{right, 0, true}, {wrong, maxHold, false}, {wrong, maxHold - time.Second, false}, {wrong, time.Second, true}, {wrong, 0, false}, {mended, 0, true},
+		} {
+			<-time.After(step.after)
+			if err := c.AllowSnapshot(step.view); (err == nil) != step.allowed {
+				t.Fatalf("snapshot %d came to %v", i+1, err)
+			}
+		}
+	})
+}
+
+func TestPauseGrowsWithTheCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for took, want := range map[time.Duration]time.Duration{time.Millisecond: 10 * time.Second, time.Second: 1000 * time.Second, time.Minute: time.Hour} {
+			var c Checker
+			if c.note(finding{}, took); time.Until(c.next) != want {
+				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.next))
+			}
+		}
+	})
+}
+
+// A state that can't be rebuilt ends no node, and gets no snapshot, since nobody could load that.
+func TestStateThatCannotBeRebuilt(t *testing.T) {
+	c := &Checker{Log: hclog.NewNullLogger()}
+	if err := c.AllowSnapshot(new(fsm.View)); err == nil || !strings.Contains(err.Error(), "nil pointer") {
+		t.Errorf("a view without tables came to %v", err)
+	}
+}

@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
+func (n *Node) watchCounts() {
+	n.replica.counts.Watch(n.ctx, func() *fsm.View {
+		if n.Ready() != nil {
+			return nil
+		}
+		return n.View()
+	})
+}
+
+// mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
+// older version would stop at that command, so it waits until no member runs one.
+func (n *Node) mendCounts(term uint64, answers map[string]probed) {
+	v := n.View()
+	found := &fsmpb.Recount{Node: n.options.ID, Wrong: n.replica.counts.Wrong(v)}
+	for _, a := range answers {
+		// A member that is behind the last Recount still reports what that has mended.
+		if r := a.reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
+			found.Node, found.Wrong = r.Node, r.Miscounted
+		}
+	}
+	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !n.awaitsRules(v) {
+		return
+	}
+	switch o, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
+	case err != nil:
+		n.log.Warn("the cluster could not count anew yet", "reason", err)
+	case o.Refusal != nil:
+		n.log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
+	default:
+		n.log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
+	}
+}
+
+// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command
+// of the batch, and all members know better.
+func (n *Node) adoptBeforeMiscount(batch []*proposal) {
+	v := n.View()
+	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
+		n.adoptRules(n.leadsTerm.Load(), adoptAfter)
+	}
+}
