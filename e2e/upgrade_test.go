@@ -8,6 +8,8 @@ import (
 	"flag"
 	"strings"
 	"testing"
+
+	"github.com/licet/licet/api/apiv1"
 )
 
 // older is the program of an earlier commit; `make upgrade` builds it.
@@ -76,6 +78,10 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	c.on(c.Leader(), "person", "forget", "quistgaard@acme.example")
 	c.forgotten("quistgaard")
 	c.on(c.Leader(), "pool", "own", "rigs", "3")
+	// Every release lacks the rules that a new limit needs in a busy pool of two purchases.
+	c.busyPurchases()
+	c.limitPurchases()
+	c.seatsForAnn(1, apiv1.CodeLimitReached)
 	if said := c.on(c.Leader(), "status"); !strings.Contains(said, "You can't roll back to version "+before.version) {
 		t.Errorf("after a command that needs the new rules, status says\n%s", said)
 	}
