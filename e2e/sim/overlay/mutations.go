@@ -36,7 +36,7 @@ var mutations = []mutation{
 		{"cluster/proposer.go", "p.done <- answer{outcome: done.outcomes[i]}", "p.done <- answer{outcome: done.outcomes[len(done.outcomes)-1-i]}"},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
-		{"cluster/proposer.go", "done, err := appliedOf(future)\n", "done, err := &applied{outcomes: make([]*fsmpb.Outcome, len(commands))}, error(nil)\n\tfor i := range done.outcomes {\n\t\tdone.outcomes[i] = &fsmpb.Outcome{Index: n.replica.view.Load().Index()}\n\t}\n"},
+		{"cluster/proposer.go", "done, err := appliedOf(future)\n", "done, err := &applied{outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.outcomes {\n\t\tdone.outcomes[i] = &fsmpb.Outcome{Index: n.replica.view.Load().Index()}\n\t}\n"},
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
