@@ -2,6 +2,8 @@ package api
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -98,6 +100,8 @@ func usagePage(v *fsm.View, x *fsm.Contract, from, until time.Time) *signed.Usag
 			}
 		}
 	}
+	keepMost(page.Products, signed.MaxProducts, func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} })
+	keepMost(page.Areas, signed.MaxAreas, func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} })
 	switch since, ok := v.DetailedSince(); {
 	case !ok || !since.Before(until):
 		page = page.Plain()
@@ -116,6 +120,16 @@ func usagePage(v *fsm.View, x *fsm.Contract, from, until time.Time) *signed.Usag
 		}
 	}
 	return page
+}
+
+// keepMost cuts a page's lines down to the number that verifiers accept, and lets the least used go
+// first. The lines of several revisions together can be more than one contract may have.
+func keepMost[T any](lines map[string]T, most int, use func(T) []uint64) {
+	names := slices.Sorted(maps.Keys(lines))
+	slices.SortStableFunc(names, func(a, b string) int { return slices.Compare(use(lines[b]), use(lines[a])) })
+	for _, name := range names[min(most, len(names)):] {
+		delete(lines, name)
+	}
 }
 
 // noteSetback records that the caller has already seen a higher index than this cluster has

@@ -24,7 +24,7 @@ func (s *service) getUsage(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if product != "" && productOf(pool, product) == nil {
+	if product != "" && productOf(pool, product) == nil && !slices.Contains(v.ProductsWithUsage(pool.Name), product) {
 		return nil, refusal(&fsmpb.Refusal{Code: string(fsm.ProductNotInPool), Facts: []*fsmpb.Fact{
 			{Name: "pool", Value: &fsmpb.Fact_Text{Text: pool.Name}}, {Name: "product", Value: &fsmpb.Fact_Text{Text: product}},
 		}})

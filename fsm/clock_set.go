@@ -124,9 +124,10 @@ func (s *State) formerRevision(c *Contract) *Contract {
 	return former
 }
 
-// keepFormer stores in next the last revision with an earlier start, in case the clock turns out to
-// be wrong.
+// keepFormer keeps what must outlast old: the overdraft of its months, and in next the last revision
+// with an earlier start, in case the clock turns out to be wrong.
 func (s *State) keepFormer(old, next *Contract) {
+	s.closeMonths(old, next)
 	switch {
 	case s.meta.Rules < RulesOfYears || next.former != nil || max(next.Doc.Revision, next.highest.number) < old.Doc.Revision:
 	case old.startMs() < next.startMs() && next.startMs() <= s.clock.WallMs:

@@ -141,7 +141,7 @@ func (s *State) Succeed(present *View, r Restoration) error {
 		s.clearAPITokens()
 	}
 	s.dropAllAnchors()
-	s.takeMeters(present)
+	s.takeMeters(present, before.WallMs)
 	s.giveUpLate()
 	s.dropRestoration()
 	known := s.counters.lastWrite

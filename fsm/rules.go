@@ -59,6 +59,9 @@ const (
 	// endingFollowsWithdrawals notes whether an ended pool has work left each time that one of its
 	// leases is withdrawn or removed (S4).
 	endingFollowsWithdrawals ruleChange = RulesOfCounts
+	// metersFollowContracts measures overdraft against what a contract granted at the time, also below
+	// the month's peak, and goes on counting the accounts of an area that a revision has dropped (C4).
+	metersFollowContracts ruleChange = RulesOfCounts
 )
 
 // follows reports whether the cluster has adopted a change.

@@ -64,6 +64,8 @@ type State struct {
 	story story
 	// recounted lists the contracts whose accounts the current command changes.
 	recounted []accountsBefore
+	// revised lists the contracts that the current command replaces. It is empty between commands.
+	revised []string
 }
 
 // New returns the empty state that every log starts from.
@@ -179,6 +181,7 @@ func (s *State) step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		s.decideAndTell(o, body, len(c.Body) > maxKeptBody)
 	}
 	s.meterAccounts()
+	s.meterRevised(o.GetExpired().GetLines())
 	if o.Refusal != nil && s.meta != before {
 		s.setMeta(before)
 	}

@@ -14,6 +14,9 @@ import (
 // MeteredMonths is how many months of contract peaks the state keeps.
 const MeteredMonths = 36
 
+// lastMonth comes after the month of every row.
+const lastMonth = 1 << 40
+
 // Meter is the use of a product over all pools of a contract during one month, or that of an area
 // over all instances. Months without a change have no row; their use equals Open in the next row.
 // It is immutable.
@@ -24,7 +27,7 @@ type Meter struct {
 	// Month is the number of months since January of year 0.
 	Month int64
 	// Peak is the most seats in use at once. Open is the number in use before the month's first
-	// change. Overdraft is the highest excess over the contract's quantity.
+	// change. Overdraft is the highest excess over what the contract granted at the time.
 	Peak, Open, Overdraft uint64
 	// SeatMs is the seats in use multiplied by their time in milliseconds, up to countedMs.
 	SeatMs    uint64
@@ -100,18 +103,33 @@ func (s *State) measure(of *Meter, before, after uint64) *Meter {
 	month := MonthOf(s.clock.Wall())
 	key := of.keyOf(month)
 	row, ok := s.meters.get(key)
+	c, known := s.contracts.get(of.Contract)
+	var over uint64
+	switch {
+	case !known:
+	case s.follows(metersFollowContracts):
+		if !ok {
+			over = s.openingExcess(c, of, month, before)
+		}
+		if after >= before {
+			over = max(over, of.excess(c, after))
+		}
+	case !ok:
+		over = of.excess(c, max(before, after))
+	case after > row.Peak:
+		over = of.excess(c, after)
+	}
 	switch {
 	case !ok:
 		row = &Meter{Contract: of.Contract, Product: of.Product, Area: of.Area, Month: month, Peak: before, Open: before}
 		s.forgetMonths(row)
-	case after <= row.Peak && (s.meta.Rules < RulesOfYears || row.countedMs == s.clock.WallMs):
+	case after <= row.Peak && over <= row.Overdraft && (s.meta.Rules < RulesOfYears || row.countedMs == s.clock.WallMs):
 		return row
 	default:
 		row = edit(row)
 	}
-	if c, known := s.contracts.get(of.Contract); known && (!ok || after > row.Peak) {
-		row.Peak = max(row.Peak, after)
-		row.Overdraft = max(row.Overdraft, of.excess(c, row.Peak))
+	if known {
+		row.Peak, row.Overdraft = max(row.Peak, after), max(row.Overdraft, over)
 	}
 	s.countUntil(row, before, s.clock.WallMs)
 	s.meters.set(&s.digest, key, row)
@@ -175,15 +193,20 @@ func (t *tables) activeAccounts(contract string) Quantities {
 }
 
 // meterAccounts records the peaks of accounts at the end of a command. A sync that adds one account
-// and then removes another therefore raises no peak. Only the contract's own areas get rows,
-// because a reporting instance can invent any number of others.
+// and then removes another therefore raises no peak. Only areas that the contract has or had get
+// rows, because a reporting instance can invent any number of others.
 func (s *State) meterAccounts() {
 	for _, before := range s.recounted {
 		c, _ := s.contracts.get(before.contract)
 		now := s.activeAccounts(before.contract)
-		for _, area := range c.Users {
-			if was, is := before.active.Get(area.Name), now.Get(area.Name); was != is {
-				s.measure(&Meter{Contract: before.contract, Product: area.Name, Area: true}, was, is)
+		// An area that is in both lists is measured twice, and the second time changes nothing.
+		for _, areas := range [...]Quantities{before.active, now} {
+			for _, area := range areas {
+				of := &Meter{Contract: before.contract, Product: area.Name, Area: true}
+				was, is := before.active.Get(area.Name), now.Get(area.Name)
+				if was != is && (of.grantedBy(c) || s.follows(metersFollowContracts) && s.rowBefore(of, lastMonth) != nil) {
+					s.measure(of, was, is)
+				}
 			}
 		}
 	}
@@ -205,8 +228,14 @@ func (s *State) forgetMonths(beside *Meter) {
 }
 
 // takeMeters merges the present meters into a restored backup, because the use since the backup
-// must still be billed.
-func (s *State) takeMeters(present *View) {
+// must still be billed. backupMs is when the backup was taken.
+func (s *State) takeMeters(present *View, backupMs int64) {
+	for _, row := range s.meters.rows.Values() {
+		// A later revision has closed these months as if the backup's use had gone on.
+		if s.follows(metersFollowContracts) && row.Month > MonthOf(time.UnixMilli(backupMs)) {
+			s.meters.delete(&s.digest, row.key())
+		}
+	}
 	for _, now := range present.meters.rows.Values() {
 		next := edit(now)
 		if old, ok := s.meters.get(next.key()); ok {
@@ -222,16 +251,21 @@ func (s *State) takeMeters(present *View) {
 	}
 	// The present use lasted until now, and the backup's use begins.
 	for _, c := range slices.Concat(present.contracts.rows.Values(), s.contracts.rows.Values()) {
-		for _, of := range meteredLines(c) {
+		lines := grantedLines(c)
+		if s.follows(metersFollowContracts) {
+			lines = s.meteredLines(c)
+		}
+		for _, of := range lines {
 			if was, is := present.inUse(of), s.inUse(of); was != is {
 				s.measure(of, was, is)
 			}
 		}
 	}
+	s.meterRevised(nil)
 }
 
-// meteredLines names the products and areas of a contract.
-func meteredLines(c *Contract) (lines []*Meter) {
+// grantedLines names the products and areas of a contract.
+func grantedLines(c *Contract) (lines []*Meter) {
 	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
 		lines = append(lines, &Meter{Contract: c.Key(), Product: product})
 		if c.Doc.Terms[product].Uses != "" {
@@ -261,31 +295,34 @@ func (s *State) earliest(a, b int64) int64 {
 }
 
 // Metered returns the use of each product and area of a contract in a month, even if that month has
-// no rows. Seat hours are counted up to the month's end, or up to until if that is earlier.
-func (v *View) Metered(c *Contract, month int64, until time.Time) []*Meter {
-	lines := meteredLines(c)
-	for _, out := range lines {
-		var row *Meter
-		// last is the use after the month's last change.
-		last, end := v.inUse(out), out.keyOf(1<<40)
-		v.meters.rows.Ascend(out.keyOf(month), func(key string, x *Meter) bool {
-			if key < end && x.Month == month {
-				row = x
-				return true
-			}
-			if key < end {
-				last = x.Open
-			}
-			return false
-		})
-		if row != nil {
-			*out = *row
-		} else {
-			out.Month, out.Peak, out.Open, out.Overdraft = month, last, last, out.excess(c, last)
+// no rows. Those that a revision has dropped come last, if they were used in that month. Seat hours
+// are counted up to the month's end, or up to until if that is earlier.
+func (v *View) Metered(c *Contract, month int64, until time.Time) (rows []*Meter) {
+	for _, of := range v.meteredLines(c) {
+		if row, last := v.monthOf(c, of, month); row.Peak > 0 || of.grantedBy(c) {
+			v.countUntil(row, last, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
+			rows = append(rows, row)
 		}
-		v.countUntil(out, last, min(until.UnixMilli(), MonthBegins(month+1).UnixMilli()))
 	}
-	return lines
+	return rows
+}
+
+// monthOf returns a copy of a month's row, or makes one up if the use did not change in that month.
+// last is the use after the month's last change.
+func (t *tables) monthOf(c *Contract, of *Meter, month int64) (row *Meter, last uint64) {
+	last, end := t.inUse(of), of.keyOf(lastMonth)
+	t.meters.rows.Ascend(of.keyOf(month+1), func(key string, next *Meter) bool {
+		if key < end {
+			last = next.Open
+		}
+		return false
+	})
+	if stored, ok := t.meters.get(of.keyOf(month)); ok {
+		return edit(stored), last
+	}
+	row = &Meter{Contract: of.Contract, Product: of.Product, Area: of.Area, Month: month, Peak: last, Open: last}
+	row.Overdraft = t.openingExcess(c, of, month, last)
+	return row, last
 }
 
 // MeteredSince returns when the cluster began to record peaks, or false if it has not begun.

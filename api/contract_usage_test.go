@@ -1,0 +1,37 @@
+package api_test
+
+import (
+	"crypto/ed25519"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// C4: both signed pages and the hourly figures keep a product that contract and pool have dropped. With
+// it there are more products than a verifier accepts, so an unused one goes.
+func TestUsageOfADroppedProduct(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.pool(`{"name":"lab","contract":"acme","size":4,"products":{"cad":{}}}`)
+	f.returned(f.take("lab", "cad", "ann", `,"count":3`).want(201))
+	products := map[string]signed.Product{}
+	for i := range signed.MaxProducts {
+		products[fmt.Sprint("a", i)] = signed.Product{Model: signed.Floating, Quantity: 4}
+	}
+	f.putContract("acme", 2, map[string]uint64{"primary": 30}, func(c *signed.Contract) { c.Products = products })
+	f.do(request{method: "PUT", path: "/v1/pools/lab", body: `{"name":"lab","contract":"acme","size":4,"products":{"a1":{}}}`}).want(200)
+	f.node.setNow(f.node.now.Add(time.Minute))
+
+	page := into[apiv1.ContractUsage](f.get("/v1/contracts/acme/usage?month=" + f.node.now.Format("2006-01")).want(200))
+	for _, document := range []string{page.Document, page.FullDocument} {
+		u, err := signed.VerifyUsage(document, []ed25519.PublicKey{public(clusterKey)})
+		if err != nil || u.Products["cad"].Peak != 3 || page.Products["cad"].Peak != 3 || len(u.Products) != signed.MaxProducts {
+			t.Errorf("%+v, %v", page.Products["cad"], err)
+		}
+	}
+	if hours := into[apiv1.Usage](f.get("/v1/pools/lab/usage?product=cad").want(200)).Hours; len(hours) != 1 || hours[0].HighWater != 3 {
+		t.Errorf("%+v", hours)
+	}
+}
