@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 )
 
 // operation is an OpenAPI operation with its method and path.
@@ -83,6 +84,19 @@ func TestDocumentProblems(t *testing.T) {
 					t.Errorf("%s: code %s is documented as %s, served as %d", op.OperationID, code, status, got)
 				}
 			}
+		}
+	}
+}
+
+// Each refusal that is special to a checkout has a row that names its classes, and no other has one.
+func TestEveryDenialIsClassed(t *testing.T) {
+	codes := func(path string) (all []string) {
+		return slices.Concat(slices.Collect(maps.Values(problemsOf(spec.Paths.Value(path).Post)))...)
+	}
+	ofCheckouts, ofAnyWrite := codes("/v1/checkouts"), codes("/v1/notices/test")
+	for code := range fsm.Codes() {
+		if denial := slices.Contains(ofCheckouts, string(code)) && !slices.Contains(ofAnyWrite, string(code)); denial != code.Is(fsm.Denial) {
+			t.Errorf("%s: its row in fsm/refusal_codes.go must use newDenial if, and only if, api/spec names it for checkouts", code)
 		}
 	}
 }

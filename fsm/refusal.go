@@ -15,8 +15,41 @@ import (
 // Code says which rule refused a command. Codes are stable: scripts rely on them.
 type Code string
 
+// Class is a set of flags that say how licet treats a denial, the refusal of a checkout.
+type Class uint16
+
+// The state machine decides by the flags that are not exported. Changing those of a released code
+// needs a new revision of the rules.
+const (
+	// Denial marks every code that a checkout can get for what it asks.
+	Denial Class = 1 << iota
+	// Scarce means that more seats would have helped. Reports count these.
+	Scarce
+	// Bursts means that many get it at once, because seats run out, or a rule or a date keeps people
+	// out. Its metric starts at zero.
+	Bursts
+	// SeeAccess and SeeHolders make the console lead to who may use the pool, or to who has its seats.
+	SeeAccess
+	SeeHolders
+	// queues lets the request wait (rule Q1).
+	queues
+	// weighed restates the seats that were asked for in units (rule U2).
+	weighed
+	// The other flags rank a pool's answer when licet chooses one (rule K8), and a code has at most one.
+	// Without any, another request would avoid the denial.
+	heldByProject
+	notNow
+	notYet
+	notForYou
+	notAnyMore
+)
+
+// Is reports whether a code is in any of the classes. A code that this build does not know is in none.
+func (c Code) Is(class Class) bool { return meanings[c].class&class != 0 }
+
 type meaning struct {
 	status       int
+	class        Class
 	detail, next string
 }
 
@@ -27,7 +60,14 @@ func newCode(code Code, status int, detail, next string) Code {
 	if _, twice := meanings[code]; twice {
 		panic("fsm: two refusals have the code " + code)
 	}
-	meanings[code] = meaning{status, detail, next}
+	meanings[code] = meaning{status: status, detail: detail, next: next}
+	return code
+}
+
+func newDenial(code Code, status int, class Class, detail, next string) Code {
+	m := meanings[newCode(code, status, detail, next)]
+	m.class = Denial | class
+	meanings[code] = m
 	return code
 }
 

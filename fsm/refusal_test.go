@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,6 +17,26 @@ func TestEveryCodeHasSentences(t *testing.T) {
 	for code, m := range meanings {
 		if m.status < 400 || m.detail == "" || m.next == "" {
 			t.Errorf("code %s has no status, no sentence or no next step", code)
+		}
+	}
+}
+
+// Q1, U2, K8: logs replay by these classes, so a released code stays in them. A new code is added here.
+func TestClassesThatDecide(t *testing.T) {
+	waiting := []Code{CapReached, LimitReached, PoolFull, QuantityReached, QueueAhead, SeatsReserved}
+	for class, want := range map[Class][]Code{
+		queues:        waiting,
+		weighed:       append([]Code{BorrowLowWater, LimitTooSmall}, waiting...),
+		notNow:        append([]Code{BorrowLowWater}, waiting...),
+		heldByProject: {ProjectBusy, ProjectOpenAsMono, ProjectOpenAsTeam},
+		notYet:        {ContractPending, PoolInactive},
+		notForYou:     {UserBarred},
+		notAnyMore:    {ContractEnded, PoolEnded, ProductNotGranted},
+	} {
+		for code := range meanings {
+			if code.Is(class) != slices.Contains(want, code) {
+				t.Errorf("%s: a class that should have %v says %t", code, want, code.Is(class))
+			}
 		}
 	}
 }

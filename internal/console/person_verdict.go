@@ -109,10 +109,10 @@ func (x *portrait) remedies(pool string, code apiv1.Code) []link {
 		return nil
 	}
 	to := x.thing("pool", pool).To
-	switch code {
-	case apiv1.CodeUserBarred, apiv1.CodeBorrowBarred, apiv1.CodeSeatsReserved, apiv1.CodeLimitReached:
+	switch {
+	case fsm.Code(code).Is(fsm.SeeAccess):
 		return either(to == "", nil, []link{{Text: "See who may use the pool", To: to + "/access"}})
-	case apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeQuantityReached, apiv1.CodeQueueAhead, apiv1.CodeQueueFull:
+	case fsm.Code(code).Is(fsm.SeeHolders):
 		return []link{{Text: "See who has the seats", To: either(to == "", "/seats"+asking("pool", pool), to)}}
 	}
 	return either(to == "", nil, []link{{Text: "See the pool", To: to}})

@@ -64,15 +64,6 @@ func newRequests(registry *prometheus.Registry) Requests {
 	return r
 }
 
-// denials are the refusals of a checkout that come in bursts: seats run out, or a rule or a date
-// keeps people out.
-var denials = []fsm.Code{
-	fsm.PoolFull, fsm.CapReached, fsm.SeatsReserved, fsm.QuantityReached, fsm.QueueAhead, fsm.QueueFull, fsm.UserQueueFull, fsm.ClientLimitReached,
-	fsm.LimitReached, fsm.LimitTooSmall, fsm.CountAboveLimit, fsm.UserBarred, fsm.ProjectBusy, fsm.ReleaseNotCovered, fsm.TTLOutOfBounds,
-	fsm.ContractEnded, fsm.ContractPending, fsm.PoolEnded, fsm.PoolInactive, fsm.PoolNotFound, fsm.NoPool, fsm.ProductAmbiguous,
-	fsm.ProductNotInPool, fsm.ProductNotGranted,
-}
-
 // startAtZero creates the series of faults before the first one happens. Prometheus' increase()
 // does not see the step from no series to its first value.
 func (r *Requests) startAtZero() {
@@ -82,8 +73,10 @@ func (r *Requests) startAtZero() {
 	for _, kind := range []string{"rate_principal", "rate_address", "rate_unknown", "waits", "connections", "connections_of_address"} {
 		r.refused.WithLabelValues(kind)
 	}
-	for _, code := range denials {
-		r.commands.WithLabelValues("checkout", string(code))
+	for code := range fsm.Codes() {
+		if code.Is(fsm.Bursts) {
+			r.commands.WithLabelValues("checkout", string(code))
+		}
 	}
 }
 

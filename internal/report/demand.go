@@ -242,7 +242,7 @@ func (d *Demand) takeMoved(e *Event) {
 
 func (d *Demand) takeDenied(e *Event) {
 	d.mono[e.Product] = d.mono[e.Product] || e.Code == fsm.ProjectBusy
-	if slices.Contains(Scarce, e.Code) && e.Ticket == 0 {
+	if scarce(e.Code) && e.Ticket == 0 {
 		d.need(e)
 	}
 }

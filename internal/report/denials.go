@@ -12,8 +12,8 @@ import (
 // Queueing is the reason of a request that was not refused, but had to wait in the queue.
 const Queueing fsm.Code = "queued"
 
-// Scarce are the reasons that more seats would do away with.
-var Scarce = []fsm.Code{fsm.PoolFull, fsm.CapReached, fsm.SeatsReserved, fsm.QuantityReached, fsm.QueueAhead, fsm.QueueFull, fsm.BorrowLowWater, Queueing}
+// scarce reports whether more seats would do away with a reason.
+func scarce(reason fsm.Code) bool { return reason == Queueing || reason.Is(fsm.Scarce) }
 
 // DenialCount counts requests that got no seat at once, of one group and for one reason.
 type DenialCount struct {
@@ -97,7 +97,7 @@ func (d *Denials) note(e *Event, reason fsm.Code) {
 	}
 	c := d.counts[of]
 	if c == nil {
-		c = &DenialCount{Of: of.of, Reason: reason, Scarce: slices.Contains(Scarce, reason), users: map[string]struct{}{}}
+		c = &DenialCount{Of: of.of, Reason: reason, Scarce: scarce(reason), users: map[string]struct{}{}}
 		d.counts[of] = c
 	}
 	c.Requests += 1 + e.Repeats

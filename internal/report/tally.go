@@ -34,7 +34,7 @@ func changeOf(e *Event) (c change, counts bool) {
 	case Dequeued:
 		c.tickets = -1
 	case Denied:
-		c.denials, c.scarce = 1+e.Repeats, slices.Contains(Scarce, e.Code)
+		c.denials, c.scarce = 1+e.Repeats, scarce(e.Code)
 	default:
 		return c, false
 	}
