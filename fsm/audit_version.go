@@ -13,42 +13,30 @@ import (
 // version returns the present values of what a command can change, or nil if the command changes
 // nothing that exists. Done says that the command has been decided.
 func (t *tables) version(body *fsmpb.Body, done bool) *fsmpb.Version {
-	switch k := body.Kind.(type) {
-	case *fsmpb.Body_PutPool:
-		return t.poolVersion(k.PutPool.GetPool().GetName())
-	case *fsmpb.Body_ActivatePool:
-		return t.poolVersion(k.ActivatePool.GetPool())
-	case *fsmpb.Body_ResizeInstance:
-		return t.instanceVersion(k.ResizeInstance.GetSerial())
-	case *fsmpb.Body_PutDormancyRule:
-		return t.instanceVersion(k.PutDormancyRule.GetSerial())
-	case *fsmpb.Body_BlockAccount:
-		return t.accountVersion(k.BlockAccount.GetSerial(), k.BlockAccount.GetName())
-	case *fsmpb.Body_UnblockAccount:
-		return t.accountVersion(k.UnblockAccount.GetSerial(), k.UnblockAccount.GetName())
-	case *fsmpb.Body_MoveAccount:
-		return t.accountVersion(k.MoveAccount.GetSerial(), k.MoveAccount.GetName())
-	case *fsmpb.Body_RenameAccount:
-		if done {
-			return t.accountVersion(k.RenameAccount.GetSerial(), k.RenameAccount.GetNewName())
-		}
-		return t.accountVersion(k.RenameAccount.GetSerial(), k.RenameAccount.GetName())
-	case *fsmpb.Body_PutSettings:
-		x := t.meta.Settings
-		p := x.proto()
-		p.WarnPercent, p.AlarmPercent, p.OfflineHours = x.WarnPercent, x.AlarmPercent, x.OfflineHours
-		return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: p}}
-	case *fsmpb.Body_SetResponsible:
-		r := &fsmpb.ResponsibleStatus{Address: t.responsible(k.SetResponsible.GetContract())}
-		return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
-	case *fsmpb.Body_PutShare:
-		return t.shareVersion(k.PutShare.GetShare())
-	case *fsmpb.Body_LimitToken:
-		return t.tokenVersion(k.LimitToken.GetToken())
-	case *fsmpb.Body_PutWebhook:
-		return t.webhookVersion(k.PutWebhook.GetName())
+	if version := kindFor(body).version; version != nil {
+		return version(t, body, done)
 	}
 	return nil
+}
+
+func settingsVersion(t *tables, _ *fsmpb.PutSettings, _ bool) *fsmpb.Version {
+	x := t.meta.Settings
+	p := x.proto()
+	p.WarnPercent, p.AlarmPercent, p.OfflineHours = x.WarnPercent, x.AlarmPercent, x.OfflineHours
+	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: p}}
+}
+
+func responsibleVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
+	r := &fsmpb.ResponsibleStatus{Address: t.responsible(cmd.GetContract())}
+	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
+}
+
+func definitionVersion(t *tables, cmd *fsmpb.PutPool, _ bool) *fsmpb.Version {
+	return t.poolVersion(cmd.GetPool().GetName())
+}
+
+func activationVersion(t *tables, cmd *fsmpb.ActivatePool, _ bool) *fsmpb.Version {
+	return t.poolVersion(cmd.GetPool())
 }
 
 func (t *tables) poolVersion(name string) *fsmpb.Version {
@@ -59,8 +47,8 @@ func (t *tables) poolVersion(name string) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active}}}
 }
 
-func (t *tables) instanceVersion(serial uint64) *fsmpb.Version {
-	i, ok := t.instances.get(serial)
+func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool) *fsmpb.Version {
+	i, ok := t.instances.get(cmd.GetSerial())
 	if !ok {
 		return nil
 	}
@@ -68,24 +56,31 @@ func (t *tables) instanceVersion(serial uint64) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Instance{Instance: r}}
 }
 
-func (t *tables) accountVersion(serial uint64, name string) *fsmpb.Version {
-	a, ok := t.accounts.get(accountKey(serial, name))
+func renamedVersion(t *tables, cmd *fsmpb.RenameAccount, done bool) *fsmpb.Version {
+	if done {
+		cmd = &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()}
+	}
+	return accountVersion(t, cmd, done)
+}
+
+func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
+	a, ok := t.accounts.get(accountKey(cmd.GetSerial(), cmd.GetName()))
 	if !ok {
 		return nil
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Account{Account: &fsmpb.AccountRecord{Name: a.Name, Area: a.Area, Blocked: a.Blocked}}}
 }
 
-func (t *tables) shareVersion(of *fsmpb.ShareRecord) *fsmpb.Version {
-	r := new(fsmpb.ShareRecord)
+func shareVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
+	of, r := cmd.GetShare(), new(fsmpb.ShareRecord)
 	if x, ok := t.shares.get(nameKey(of.GetContract(), of.GetSite())); ok {
 		r.Areas, r.Products = x.Areas.proto(), x.Products.proto()
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Share{Share: r}}
 }
 
-func (t *tables) tokenVersion(id uint64) *fsmpb.Version {
-	x, ok := t.tokens.get(id)
+func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
+	x, ok := t.tokens.get(cmd.GetToken())
 	if !ok {
 		return nil
 	}
@@ -93,8 +88,8 @@ func (t *tables) tokenVersion(id uint64) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: &fsmpb.TokenRecord{MaxLeases: r.MaxLeases, MaxTickets: r.MaxTickets}}}
 }
 
-func (t *tables) webhookVersion(name string) *fsmpb.Version {
-	w, ok := t.webhooks.get(name)
+func webhookVersion(t *tables, cmd *fsmpb.PutWebhook, _ bool) *fsmpb.Version {
+	w, ok := t.webhooks.get(cmd.GetName())
 	if !ok {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -366,108 +367,90 @@ func (v *View) poolOfTarget(t target) (pool, user string, seen bool) {
 	return t.pool, t.user, t.pool != ""
 }
 
-// targetOf returns the right that a command needs and the objects that it touches. Only root may
-// send a kind that is not listed here.
-//
-//nolint:cyclop,funlen // One case for each kind is the whole list of who may send what.
-func targetOf(body *fsmpb.Body, v *View) target {
-	switch k := body.GetKind().(type) {
-	case *fsmpb.Body_ChangeGroup, *fsmpb.Body_PutShare, *fsmpb.Body_ForgetPerson, *fsmpb.Body_PutSettings, *fsmpb.Body_SetResponsible, *fsmpb.Body_PutWebhook, *fsmpb.Body_DeleteWebhook, *fsmpb.Body_ResendDelivery, *fsmpb.Body_TestNotice:
-		return target{right: MayAdminister}
-	case *fsmpb.Body_PutContract:
-		return target{right: MayLoadContracts, document: k.PutContract.GetDocument()}
-	case *fsmpb.Body_ChangeVendorKeys:
-		return target{right: MayChangeVendorKeys, document: k.ChangeVendorKeys.GetStatement()}
-	case *fsmpb.Body_AdmitVendor, *fsmpb.Body_RenameVendor, *fsmpb.Body_RemoveVendor:
-		return target{right: MayAdminister}
-	case *fsmpb.Body_NoteSetback:
-		return target{right: MaySelf}
-	case *fsmpb.Body_SetClock, *fsmpb.Body_DeclareDark, *fsmpb.Body_AddSigningKey, *fsmpb.Body_RetireSigningKey, *fsmpb.Body_ExportSigningKey:
-		return target{right: MayAdminister}
-	case *fsmpb.Body_CreateToken, *fsmpb.Body_RevokeToken, *fsmpb.Body_LimitToken:
-		return target{right: MayMakeTokens}
-	case *fsmpb.Body_OpenLicenseRequest:
-		return target{right: MayOpenRequests, contract: k.OpenLicenseRequest.GetContract()}
-	case *fsmpb.Body_CloseLicenseRequest:
-		t := target{right: MayCloseRequests, rejects: !k.CloseLicenseRequest.GetWithdrawn()}
-		if r, ok := v.requests.get(k.CloseLicenseRequest.GetId()); ok {
-			t.contract = r.Contract
-		}
-		return t
-	case *fsmpb.Body_AddReported:
-		return target{right: MayActivate, serial: k.AddReported.GetSerial()}
-	case *fsmpb.Body_ForgetReport:
-		return target{right: MayActivate, serial: k.ForgetReport.GetSerial()}
-	case *fsmpb.Body_CreateInstance:
-		return target{right: MayManageInstances, fresh: true, site: k.CreateInstance.GetSite(), contract: k.CreateInstance.GetContract()}
-	case *fsmpb.Body_ResizeInstance:
-		return target{right: MayManageInstances, serial: k.ResizeInstance.GetSerial(), relabels: k.ResizeInstance.Site != nil}
-	case *fsmpb.Body_RemoveInstance:
-		return target{right: MayManageInstances, serial: k.RemoveInstance.GetSerial()}
-	case *fsmpb.Body_ActivateInstance:
-		// The state machine refuses an invalid key, so it needs no check here.
-		key, err := signed.VerifyLicenseKey(k.ActivateInstance.GetKey(), v.meta.SigningKeys)
-		if err != nil {
-			return target{right: MaySelf}
-		}
-		return target{right: MayActivate, serial: key.Serial}
-	case *fsmpb.Body_CreateAccount:
-		return target{right: MayKeepAccounts, serial: k.CreateAccount.GetSerial()}
-	case *fsmpb.Body_BlockAccount:
-		return target{right: MayKeepAccounts, serial: k.BlockAccount.GetSerial()}
-	case *fsmpb.Body_UnblockAccount:
-		return target{right: MayKeepAccounts, serial: k.UnblockAccount.GetSerial()}
-	case *fsmpb.Body_MoveAccount:
-		return target{right: MayKeepAccounts, serial: k.MoveAccount.GetSerial()}
-	case *fsmpb.Body_DeleteAccount:
-		return target{right: MayKeepAccounts, serial: k.DeleteAccount.GetSerial()}
-	case *fsmpb.Body_RenameAccount:
-		return target{right: MayKeepAccounts, serial: k.RenameAccount.GetSerial()}
-	case *fsmpb.Body_BlockDormant:
-		return target{right: MayKeepAccounts, serial: k.BlockDormant.GetSerial()}
-	case *fsmpb.Body_PutDormancyRule:
-		return target{right: MayKeepAccounts, serial: k.PutDormancyRule.GetSerial()}
-	case *fsmpb.Body_PutProfile:
-		return target{right: MayKeepAccounts, serial: k.PutProfile.GetSerial()}
-	case *fsmpb.Body_ImportAccounts:
-		return target{right: MayKeepAccounts, serial: k.ImportAccounts.GetSerial()}
-	case *fsmpb.Body_StageAccounts:
-		return target{right: MayKeepAccounts, serial: k.StageAccounts.GetSerial()}
-	case *fsmpb.Body_DropStaged:
-		return target{right: MayKeepAccounts, serial: k.DropStaged.GetSerial()}
-	case *fsmpb.Body_SyncAccounts:
-		return target{right: MayKeepAccounts, serial: k.SyncAccounts.GetSerial()}
-	case *fsmpb.Body_PutPool:
-		spec := k.PutPool.GetPool()
-		return target{right: MayManagePools, pool: spec.GetName(), site: spec.GetSite(), contract: spec.GetContract(), more: spec.GetMoreContracts(), fresh: true}
-	case *fsmpb.Body_ActivatePool:
-		return target{right: MayManagePools, pool: k.ActivatePool.GetPool()}
-	case *fsmpb.Body_DeletePool:
-		return target{right: MayManagePools, pool: k.DeletePool.GetPool()}
-	case *fsmpb.Body_Revoke:
-		return target{right: MayEndSeats, lease: k.Revoke.GetLease()}
-	case *fsmpb.Body_Checkout:
-		return target{right: MayHaveSeats, pool: k.Checkout.GetPool(), user: k.Checkout.GetUser(), choice: k.Checkout.GetChoice()}
-	case *fsmpb.Body_Renew:
-		return target{right: MayHaveSeats, lease: k.Renew.GetLease(), held: true}
-	case *fsmpb.Body_CheckIn:
-		return target{right: MayHaveSeats, lease: k.CheckIn.GetLease(), held: true}
-	case *fsmpb.Body_ConvertProject:
-		return target{right: MayHaveSeats, pool: k.ConvertProject.GetPool(), held: true}
-	case *fsmpb.Body_KeepTicket:
-		return target{right: MayHaveSeats, ticket: k.KeepTicket.GetTicket(), held: true}
-	case *fsmpb.Body_ClaimOffer:
-		return target{right: MayHaveSeats, ticket: k.ClaimOffer.GetTicket(), held: true}
-	case *fsmpb.Body_LeaveQueue:
-		return target{right: MayHaveSeats, ticket: k.LeaveQueue.GetTicket(), held: true}
-	case *fsmpb.Body_ReturnBorrow:
-		b, err := signed.VerifyBorrow(k.ReturnBorrow.GetToken(), v.meta.SigningKeys)
-		if err != nil {
-			return target{right: MaySelf}
-		}
-		return target{right: MayHaveSeats, pool: b.Pool, user: b.User}
+// targetOf returns the right that a command needs and the objects that it touches.
+func targetOf(body *fsmpb.Body, v *View) (t target) {
+	k := kindFor(body)
+	if k.reach != nil {
+		t = k.reach(v, body)
 	}
-	return target{right: "none"}
+	t.right = cmp.Or(t.right, k.right)
+	return t
+}
+
+func reachInstance[C interface{ GetSerial() uint64 }](_ *View, cmd C) target {
+	return target{serial: cmd.GetSerial()}
+}
+
+func reachNewInstance(_ *View, cmd *fsmpb.CreateInstance) target {
+	return target{fresh: true, site: cmd.GetSite(), contract: cmd.GetContract()}
+}
+
+func reachResized(_ *View, cmd *fsmpb.ResizeInstance) target {
+	return target{serial: cmd.GetSerial(), relabels: cmd.Site != nil}
+}
+
+func reachLicenseKey(v *View, cmd *fsmpb.ActivateInstance) target {
+	// The state machine refuses an invalid key, so it needs no check here.
+	key, err := signed.VerifyLicenseKey(cmd.GetKey(), v.meta.SigningKeys)
+	if err != nil {
+		return target{right: MaySelf}
+	}
+	return target{serial: key.Serial}
+}
+
+func reachContract(_ *View, cmd *fsmpb.PutContract) target {
+	return target{document: cmd.GetDocument()}
+}
+
+func reachStatement(_ *View, cmd *fsmpb.ChangeVendorKeys) target {
+	return target{document: cmd.GetStatement()}
+}
+
+func reachNewRequest(_ *View, cmd *fsmpb.OpenLicenseRequest) target {
+	return target{contract: cmd.GetContract()}
+}
+
+func reachRequest(v *View, cmd *fsmpb.CloseLicenseRequest) target {
+	t := target{rejects: !cmd.GetWithdrawn()}
+	if r, ok := v.requests.get(cmd.GetId()); ok {
+		t.contract = r.Contract
+	}
+	return t
+}
+
+func reachPool[C interface{ GetPool() string }](_ *View, cmd C) target {
+	return target{pool: cmd.GetPool()}
+}
+
+func reachDefinition(_ *View, cmd *fsmpb.PutPool) target {
+	spec := cmd.GetPool()
+	return target{pool: spec.GetName(), site: spec.GetSite(), contract: spec.GetContract(), more: spec.GetMoreContracts(), fresh: true}
+}
+
+func reachCheckout(_ *View, cmd *fsmpb.Checkout) target {
+	return target{pool: cmd.GetPool(), user: cmd.GetUser(), choice: cmd.GetChoice()}
+}
+
+func reachProject(_ *View, cmd *fsmpb.ConvertProject) target {
+	return target{pool: cmd.GetPool(), held: true}
+}
+
+func reachLease(_ *View, cmd *fsmpb.Revoke) target { return target{lease: cmd.GetLease()} }
+
+func reachHeldLease[C interface{ GetLease() uint64 }](_ *View, cmd C) target {
+	return target{lease: cmd.GetLease(), held: true}
+}
+
+func reachHeldTicket[C interface{ GetTicket() uint64 }](_ *View, cmd C) target {
+	return target{ticket: cmd.GetTicket(), held: true}
+}
+
+func reachBorrow(v *View, cmd *fsmpb.ReturnBorrow) target {
+	b, err := signed.VerifyBorrow(cmd.GetToken(), v.meta.SigningKeys)
+	if err != nil {
+		return target{right: MaySelf}
+	}
+	return target{pool: b.Pool, user: b.User}
 }
 
 // Forbid builds the refusal for a principal who lacks permission.

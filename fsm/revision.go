@@ -94,7 +94,11 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 // Outdated refuses a command unless what it replaces has the expected revision (rule E4). If the
 // command names nothing that exists, its own rule refuses it.
 func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
-	switch what, revision := t.replaced(body); {
+	replaced := kindFor(body).replaced
+	if replaced == nil {
+		return nil
+	}
+	switch what, revision := replaced(t, body); {
 	case revision == 0, revision == expected:
 		return nil
 	case expected == AbsentRevision:
@@ -106,61 +110,11 @@ func (t *tables) Outdated(body *fsmpb.Body, expected uint64) *fsmpb.Refusal {
 	}
 }
 
-// replaced returns what a command replaces, in words that name no person, and its revision or 0.
-//
-//nolint:cyclop // One case for each kind is the whole list of what can name a revision.
-func (t *tables) replaced(body *fsmpb.Body) (what string, revision uint64) {
-	switch k := body.Kind.(type) {
-	case *fsmpb.Body_ResizeInstance:
-		return t.replacedInstance(k.ResizeInstance.GetSerial())
-	case *fsmpb.Body_PutDormancyRule:
-		return t.replacedInstance(k.PutDormancyRule.GetSerial())
-	case *fsmpb.Body_BlockAccount:
-		return t.replacedAccount(k.BlockAccount)
-	case *fsmpb.Body_UnblockAccount:
-		return t.replacedAccount(k.UnblockAccount)
-	case *fsmpb.Body_MoveAccount:
-		return t.replacedAccount(k.MoveAccount)
-	case *fsmpb.Body_RenameAccount:
-		return t.replacedAccount(k.RenameAccount)
-	case *fsmpb.Body_SyncAccounts:
-		if i, ok := t.instances.get(k.SyncAccounts.GetSerial()); ok {
-			return fmt.Sprint("the accounts of instance ", i.Serial), t.AccountsRevision(i.Serial)
-		}
-	case *fsmpb.Body_PutSettings:
-		return "the settings", t.meta.Settings.Revision()
-	case *fsmpb.Body_SetResponsible:
-		if c, ok := t.contracts.get(k.SetResponsible.GetContract()); ok {
-			return "the responsible address of contract " + c.Key(), AddressRevision(t.responsible(c.Key()))
-		}
-	case *fsmpb.Body_LimitToken:
-		if x, ok := t.tokens.get(k.LimitToken.GetToken()); ok {
-			return fmt.Sprint("the limits of token ", x.ID), x.Revision()
-		}
-	case *fsmpb.Body_RenameVendor:
-		if x, ok := t.vendorNamed(k.RenameVendor.GetName()); ok {
-			return "the name of vendor " + x.name, VendorRevision(x.name)
-		}
-	case *fsmpb.Body_ChangeGroup:
-		g, _ := t.groups.get(k.ChangeGroup.GetGroup())
-		return fmt.Sprintf("group %.64s", k.ChangeGroup.GetGroup()), g.Revision()
-	case *fsmpb.Body_PutShare:
-		of := k.PutShare.GetShare()
-		x, _ := t.shares.get(nameKey(of.GetContract(), of.GetSite()))
-		return fmt.Sprintf("the share of site %.64s", of.GetSite()), x.Revision()
-	case *fsmpb.Body_PutWebhook:
-		return t.replacedWebhook(k.PutWebhook.GetName())
-	case *fsmpb.Body_DeleteWebhook:
-		return t.replacedWebhook(k.DeleteWebhook.GetName())
-	}
-	return "", 0
-}
-
-func (t *tables) replacedInstance(serial uint64) (what string, revision uint64) {
-	if i, ok := t.instances.get(serial); ok {
+func replacedInstance[C interface{ GetSerial() uint64 }](t *tables, cmd C) (what string, revision uint64) {
+	if i, ok := t.instances.get(cmd.GetSerial()); ok {
 		revision = i.Revision()
 	}
-	return fmt.Sprint("instance ", serial), revision
+	return fmt.Sprint("instance ", cmd.GetSerial()), revision
 }
 
 type accountCommand interface {
@@ -168,14 +122,57 @@ type accountCommand interface {
 	GetName() string
 }
 
-func (t *tables) replacedAccount(cmd accountCommand) (what string, revision uint64) {
+func replacedAccount[C accountCommand](t *tables, cmd C) (what string, revision uint64) {
 	if a, ok := t.accounts.get(accountKey(cmd.GetSerial(), cmd.GetName())); ok {
 		revision = a.Revision()
 	}
 	return "the account", revision
 }
 
-func (t *tables) replacedWebhook(name string) (what string, revision uint64) {
-	w, _ := t.webhooks.get(name)
-	return fmt.Sprintf("webhook %.64s", name), w.Revision()
+func replacedAccounts(t *tables, cmd *fsmpb.SyncAccounts) (what string, revision uint64) {
+	if i, ok := t.instances.get(cmd.GetSerial()); ok {
+		return fmt.Sprint("the accounts of instance ", i.Serial), t.AccountsRevision(i.Serial)
+	}
+	return "", 0
+}
+
+func replacedSettings(t *tables, _ *fsmpb.PutSettings) (what string, revision uint64) {
+	return "the settings", t.meta.Settings.Revision()
+}
+
+func replacedResponsible(t *tables, cmd *fsmpb.SetResponsible) (what string, revision uint64) {
+	if c, ok := t.contracts.get(cmd.GetContract()); ok {
+		return "the responsible address of contract " + c.Key(), AddressRevision(t.responsible(c.Key()))
+	}
+	return "", 0
+}
+
+func replacedToken(t *tables, cmd *fsmpb.LimitToken) (what string, revision uint64) {
+	if x, ok := t.tokens.get(cmd.GetToken()); ok {
+		return fmt.Sprint("the limits of token ", x.ID), x.Revision()
+	}
+	return "", 0
+}
+
+func replacedVendor(t *tables, cmd *fsmpb.RenameVendor) (what string, revision uint64) {
+	if x, ok := t.vendorNamed(cmd.GetName()); ok {
+		return "the name of vendor " + x.name, VendorRevision(x.name)
+	}
+	return "", 0
+}
+
+func replacedGroup(t *tables, cmd *fsmpb.ChangeGroup) (what string, revision uint64) {
+	g, _ := t.groups.get(cmd.GetGroup())
+	return fmt.Sprintf("group %.64s", cmd.GetGroup()), g.Revision()
+}
+
+func replacedShare(t *tables, cmd *fsmpb.PutShare) (what string, revision uint64) {
+	of := cmd.GetShare()
+	x, _ := t.shares.get(nameKey(of.GetContract(), of.GetSite()))
+	return fmt.Sprintf("the share of site %.64s", of.GetSite()), x.Revision()
+}
+
+func replacedWebhook[C interface{ GetName() string }](t *tables, cmd C) (what string, revision uint64) {
+	w, _ := t.webhooks.get(cmd.GetName())
+	return fmt.Sprintf("webhook %.64s", cmd.GetName()), w.Revision()
 }

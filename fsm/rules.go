@@ -75,32 +75,21 @@ func (v *View) Rules() uint32 { return v.meta.Rules }
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
 func RulesFor(body *fsmpb.Body) uint32 {
-	switch k := body.Kind.(type) {
-	case *fsmpb.Body_Initialise:
-		return k.Initialise.Rules
-	case *fsmpb.Body_AdoptRules:
-		return k.AdoptRules.Rules
-	case *fsmpb.Body_PutContract:
-		return k.PutContract.Rules
-	case *fsmpb.Body_ChangeVendorKeys:
-		return k.ChangeVendorKeys.Rules
-	case *fsmpb.Body_CreateToken:
-		return rulesForToken(k.CreateToken)
-	case *fsmpb.Body_PutPool:
-		return max(k.PutPool.Rules, rulesForPool(k.PutPool.Pool))
-	case *fsmpb.Body_Recount:
-		return RulesOfCounts
-	case *fsmpb.Body_PutShare, *fsmpb.Body_LimitToken, *fsmpb.Body_NoteAccess, *fsmpb.Body_ForgetPerson:
-		return RulesOfPrivacy
-	case *fsmpb.Body_MoveSeats, *fsmpb.Body_ChangeGroup, *fsmpb.Body_DeclareDark, *fsmpb.Body_BlockDormant, *fsmpb.Body_PutDormancyRule,
-		*fsmpb.Body_AdmitVendor, *fsmpb.Body_RenameVendor, *fsmpb.Body_RemoveVendor:
-		return RulesOfYears
-	case *fsmpb.Body_PutSettings:
-		if x := k.PutSettings.GetSettings(); x != nil && (x.RetentionDays != nil || x.PseudonymDays != nil) {
-			return RulesOfPrivacy
-		}
+	if rules := kindFor(body).rules; rules != nil {
+		return rules(body)
 	}
 	return 0
+}
+
+func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
+	if x := cmd.GetSettings(); x != nil && (x.RetentionDays != nil || x.PseudonymDays != nil) {
+		return RulesOfPrivacy
+	}
+	return 0
+}
+
+func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
+	return max(cmd.GetRules(), rulesForPool(cmd.GetPool()))
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
@@ -135,7 +124,7 @@ func (s *State) adopt(rules uint32) {
 
 // noteSetback records a client's report that the cluster continued from an older copy of its data.
 // Seats that the cluster does not know about may then be in use.
-func (s *State) noteSetback(cmd *fsmpb.NoteSetback) {
+func (s *State) noteSetback(_ *fsmpb.Outcome, cmd *fsmpb.NoteSetback) {
 	if last := s.meta.Setback; last != nil && cmd.Seen <= last.Seen {
 		return
 	}

@@ -127,7 +127,7 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if outcome := s.stepRestoration(c, body); outcome != nil {
 		return outcome
 	}
-	if leaderOnly(body) {
+	if kindFor(body).leaderOnly {
 		s.forgetWrites()
 		outcome := s.step(c, body)
 		s.record(requestKey("", ""), "", c.Body, outcome, false)
@@ -159,17 +159,6 @@ func (s *State) refused(r *fsmpb.Refusal) *fsmpb.Outcome {
 	return &fsmpb.Outcome{Index: s.index, Term: s.term, Refusal: r}
 }
 
-// leaderOnly reports whether a command is one that nodes propose themselves. These are safe to
-// repeat and need no request id.
-func leaderOnly(body *fsmpb.Body) bool {
-	switch body.Kind.(type) {
-	case *fsmpb.Body_Initialise, *fsmpb.Body_AdoptRules, *fsmpb.Body_Recount, *fsmpb.Body_Expire,
-		*fsmpb.Body_NoteTokenUses, *fsmpb.Body_NoteLogin, *fsmpb.Body_PostNotices, *fsmpb.Body_NoteDelivery:
-		return true
-	}
-	return false
-}
-
 func (s *State) step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.index, Term: s.term}
 	s.spilled, s.recounted = "", s.recounted[:0]
@@ -189,149 +178,9 @@ func (s *State) step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 }
 
 // decide applies one command and fills in its outcome.
-//
-//nolint:cyclop,funlen // One line for each kind is the whole list of what the state machine does.
 func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
-	switch k := body.Kind.(type) {
-	case *fsmpb.Body_Initialise:
-		o.Refusal = s.initialise(k.Initialise)
-	case *fsmpb.Body_AdoptRules:
-		// step has already adopted the rules.
-	case *fsmpb.Body_Recount:
-		s.recountAll(o)
-	case *fsmpb.Body_NoteSetback:
-		s.noteSetback(k.NoteSetback)
-	case *fsmpb.Body_SetClock:
-		s.setClock(o, k.SetClock)
-	case *fsmpb.Body_Expire:
-		o.Result = &fsmpb.Outcome_Expired{Expired: s.expire(k.Expire)}
-	case *fsmpb.Body_PutSettings:
-		s.putSettings(o, k.PutSettings)
-	case *fsmpb.Body_PutContract:
-		s.putContract(o, k.PutContract)
-	case *fsmpb.Body_CreateInstance:
-		s.createInstance(o, k.CreateInstance)
-	case *fsmpb.Body_ResizeInstance:
-		s.resizeInstance(o, k.ResizeInstance)
-	case *fsmpb.Body_RemoveInstance:
-		s.removeInstance(o, k.RemoveInstance)
-	case *fsmpb.Body_ActivateInstance:
-		s.activateInstance(o, k.ActivateInstance)
-	case *fsmpb.Body_AddReported:
-		s.addReported(o, k.AddReported)
-	case *fsmpb.Body_ForgetReport:
-		s.forgetReport(o, k.ForgetReport)
-	case *fsmpb.Body_NoteLogin:
-		s.noteLogin(o, k.NoteLogin)
-	case *fsmpb.Body_BlockDormant:
-		s.blockDormant(o, k.BlockDormant)
-	case *fsmpb.Body_PutDormancyRule:
-		s.putDormancyRule(o, k.PutDormancyRule)
-	case *fsmpb.Body_CreateAccount:
-		s.createAccount(o, k.CreateAccount)
-	case *fsmpb.Body_BlockAccount:
-		s.blockAccount(o, k.BlockAccount)
-	case *fsmpb.Body_UnblockAccount:
-		s.unblockAccount(o, k.UnblockAccount)
-	case *fsmpb.Body_MoveAccount:
-		s.moveAccount(o, k.MoveAccount)
-	case *fsmpb.Body_DeleteAccount:
-		s.deleteAccount(o, k.DeleteAccount)
-	case *fsmpb.Body_RenameAccount:
-		s.renameAccount(o, k.RenameAccount)
-	case *fsmpb.Body_PutProfile:
-		s.putProfile(o, k.PutProfile)
-	case *fsmpb.Body_OpenLicenseRequest:
-		s.openLicenseRequest(o, k.OpenLicenseRequest)
-	case *fsmpb.Body_CloseLicenseRequest:
-		s.closeLicenseRequest(o, k.CloseLicenseRequest)
-	case *fsmpb.Body_SetResponsible:
-		s.setResponsible(o, k.SetResponsible)
-	case *fsmpb.Body_ImportAccounts:
-		s.importAccounts(o, k.ImportAccounts)
-	case *fsmpb.Body_StageAccounts:
-		s.stageAccounts(o, k.StageAccounts)
-	case *fsmpb.Body_DropStaged:
-		s.dropStaged(o, k.DropStaged)
-	case *fsmpb.Body_SyncAccounts:
-		s.syncAccounts(o, k.SyncAccounts)
-	case *fsmpb.Body_PutPool:
-		s.putAnyPool(o, k.PutPool)
-	case *fsmpb.Body_ActivatePool:
-		s.activatePool(o, k.ActivatePool)
-	case *fsmpb.Body_MoveSeats:
-		s.moveSeats(o, k.MoveSeats)
-	case *fsmpb.Body_DeletePool:
-		s.deletePool(o, k.DeletePool)
-	case *fsmpb.Body_Checkout:
-		if s.checkout(o, k.Checkout); s.limits > 0 {
-			s.inviteNew(o)
-		}
-	case *fsmpb.Body_Renew:
-		s.renew(o, k.Renew)
-	case *fsmpb.Body_CheckIn:
-		s.checkIn(o, k.CheckIn)
-	case *fsmpb.Body_ReturnBorrow:
-		s.returnBorrow(o, k.ReturnBorrow)
-	case *fsmpb.Body_Revoke:
-		s.revoke(o, k.Revoke)
-	case *fsmpb.Body_DeclareDark:
-		s.declareDark(o, k.DeclareDark)
-	case *fsmpb.Body_ConvertProject:
-		s.convertProject(o, k.ConvertProject)
-	case *fsmpb.Body_KeepTicket:
-		s.keepTicket(o, k.KeepTicket)
-	case *fsmpb.Body_ClaimOffer:
-		s.claimOffer(o, k.ClaimOffer)
-	case *fsmpb.Body_LeaveQueue:
-		s.leaveQueue(o, k.LeaveQueue)
-	case *fsmpb.Body_Bulk:
-		s.bulk(o, k.Bulk)
-	case *fsmpb.Body_CreateToken:
-		s.createToken(o, k.CreateToken)
-	case *fsmpb.Body_RevokeToken:
-		s.revokeToken(o, k.RevokeToken)
-	case *fsmpb.Body_NoteTokenUses:
-		s.noteTokenUses(o, k.NoteTokenUses)
-	case *fsmpb.Body_ChangeVendorKeys:
-		s.changeVendorKeys(o, k.ChangeVendorKeys)
-	case *fsmpb.Body_AdmitVendor:
-		s.admitVendor(o, k.AdmitVendor)
-	case *fsmpb.Body_RenameVendor:
-		s.renameVendor(o, k.RenameVendor)
-	case *fsmpb.Body_RemoveVendor:
-		s.removeVendor(o, k.RemoveVendor)
-	case *fsmpb.Body_AddSigningKey:
-		s.addSigningKey(o, k.AddSigningKey)
-	case *fsmpb.Body_RetireSigningKey:
-		s.retireSigningKey(o, k.RetireSigningKey)
-	case *fsmpb.Body_ExportSigningKey:
-		// The command exists only to leave an audit row.
-	case *fsmpb.Body_PostNotices:
-		s.postNotices(o, k.PostNotices)
-	case *fsmpb.Body_NoteDelivery:
-		s.noteDelivery(o, k.NoteDelivery)
-	case *fsmpb.Body_ResendDelivery:
-		s.resendDelivery(o, k.ResendDelivery)
-	case *fsmpb.Body_PutWebhook:
-		s.putWebhook(o, k.PutWebhook)
-	case *fsmpb.Body_DeleteWebhook:
-		s.deleteWebhook(o, k.DeleteWebhook)
-	case *fsmpb.Body_TestNotice:
-		s.testNotice(o, k.TestNotice)
-	case *fsmpb.Body_ChangeGroup:
-		s.changeGroup(o, k.ChangeGroup)
-	case *fsmpb.Body_PutShare:
-		s.putShare(o, k.PutShare)
-	case *fsmpb.Body_LimitToken:
-		s.limitToken(o, k.LimitToken)
-	case *fsmpb.Body_NoteAccess:
-		s.noteAccess(o, k.NoteAccess)
-	case *fsmpb.Body_ForgetPerson:
-		s.forgetPerson(o, k.ForgetPerson)
-	default:
-		// DecodeBody rejects unknown kinds, so this can't happen.
-		o.Refusal = invalid(fmt.Errorf("kind %T", k))
+	if decide := kindFor(body).decide; decide != nil {
+		decide(s, o, body)
 	}
 	if len(s.stirred) > 0 {
 		s.settle()
@@ -348,9 +197,7 @@ func (s *State) bulk(o *fsmpb.Outcome, cmd *fsmpb.Bulk) {
 		return
 	}
 	for i, item := range cmd.Items {
-		switch item.GetKind().(type) {
-		case *fsmpb.Body_Checkout, *fsmpb.Body_Renew, *fsmpb.Body_CheckIn:
-		default:
+		if !kindFor(item).inBulk {
 			o.Refusal = invalid(fmt.Errorf("items: item %d is not a checkout, renewal or check-in", i+1))
 			return
 		}

@@ -1,0 +1,37 @@
+package fsm
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// Every kind of command has exactly one row, which says who decides it and who may send it.
+func TestEveryKindHasARow(t *testing.T) {
+	undecided := []string{"adopt_rules", "export_signing_key", "stage_restoration", "complete_restoration"}
+	// Judge has its own way with the first three, and only root restores.
+	withoutRight := []string{"bulk", "move_seats", "note_access", "stage_restoration", "complete_restoration"}
+	fields := new(fsmpb.Body).ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		body, name := new(fsmpb.Body), string(fields.Get(i).Name())
+		body.ProtoReflect().Mutable(fields.Get(i))
+		k := kindFor(body)
+		switch {
+		case k == unknownKind:
+			t.Errorf("%s has no row in command_kinds.go", name)
+		case (k.decide == nil) != slices.Contains(undecided, name):
+			t.Errorf("%s: its row is wrong about whether there is something to decide", name)
+		case (k.right == unknownKind.right) != (k.leaderOnly || slices.Contains(withoutRight, name)):
+			t.Errorf("%s: its row must name either a right or the leader", name)
+		}
+		if reflect.ValueOf(body.Kind).Elem().SetZero(); kindFor(body) != k {
+			t.Errorf("%s has another row if its message is nil", name)
+		}
+	}
+	equal(t, "the number of rows", len(commandKinds), fields.Len())
+	for _, empty := range []*fsmpb.Body{nil, {}} {
+		equal(t, "the right for an empty body", targetOf(empty, New().View()).right, "none")
+	}
+}

@@ -1,0 +1,110 @@
+package fsm
+
+import "github.com/licet/licet/fsm/fsmpb"
+
+// Each kind of command has one row here, and command_kind.go explains its words. The rows can't be a
+// variable's value, because some of the commands look up rows themselves.
+//
+//nolint:funlen // It is the whole list of what the state machine does.
+func init() {
+	type body = fsmpb.Body
+
+	// Seats.
+	on((*body).GetRenew, (*State).renew).by(MayHaveSeats, reachHeldLease).orInBulk()
+	on((*body).GetCheckout, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
+		if s.checkout(o, cmd); s.limits > 0 {
+			s.inviteNew(o)
+		}
+	}).by(MayHaveSeats, reachCheckout).orInBulk()
+	on((*body).GetCheckIn, (*State).checkIn).by(MayHaveSeats, reachHeldLease).orInBulk()
+	// Judge asks about each item of a Bulk.
+	on((*body).GetBulk, (*State).bulk)
+	on((*body).GetKeepTicket, (*State).keepTicket).by(MayHaveSeats, reachHeldTicket)
+	on((*body).GetClaimOffer, (*State).claimOffer).by(MayHaveSeats, reachHeldTicket)
+	on((*body).GetLeaveQueue, (*State).leaveQueue).by(MayHaveSeats, reachHeldTicket)
+	on((*body).GetConvertProject, (*State).convertProject).by(MayHaveSeats, reachProject)
+	on((*body).GetReturnBorrow, (*State).returnBorrow).by(MayHaveSeats, reachBorrow)
+	on((*body).GetRevoke, (*State).revoke).by(MayEndSeats, reachLease)
+
+	// Accounts.
+	on((*body).GetCreateAccount, (*State).createAccount).by(MayKeepAccounts, reachInstance)
+	on((*body).GetBlockAccount, (*State).blockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	on((*body).GetUnblockAccount, (*State).unblockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	on((*body).GetMoveAccount, (*State).moveAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	on((*body).GetRenameAccount, (*State).renameAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(renamedVersion)
+	on((*body).GetDeleteAccount, (*State).deleteAccount).by(MayKeepAccounts, reachInstance)
+	on((*body).GetPutProfile, (*State).putProfile).by(MayKeepAccounts, reachInstance)
+	on((*body).GetImportAccounts, (*State).importAccounts).by(MayKeepAccounts, reachInstance)
+	on((*body).GetStageAccounts, (*State).stageAccounts).by(MayKeepAccounts, reachInstance)
+	on((*body).GetDropStaged, (*State).dropStaged).by(MayKeepAccounts, reachInstance)
+	on((*body).GetSyncAccounts, (*State).syncAccounts).by(MayKeepAccounts, reachInstance).replaces(replacedAccounts)
+	on((*body).GetBlockDormant, (*State).blockDormant).by(MayKeepAccounts, reachInstance).since(RulesOfYears)
+	on((*body).GetPutDormancyRule, (*State).putDormancyRule).by(MayKeepAccounts, reachInstance).since(RulesOfYears).replaces(replacedInstance).tells(instanceVersion)
+
+	// Instances.
+	on((*body).GetCreateInstance, (*State).createInstance).by(MayManageInstances, reachNewInstance)
+	on((*body).GetResizeInstance, (*State).resizeInstance).by(MayManageInstances, reachResized).replaces(replacedInstance).tells(instanceVersion)
+	on((*body).GetRemoveInstance, (*State).removeInstance).by(MayManageInstances, reachInstance)
+	on((*body).GetActivateInstance, (*State).activateInstance).by(MayActivate, reachLicenseKey)
+	on((*body).GetAddReported, (*State).addReported).by(MayActivate, reachInstance)
+	on((*body).GetForgetReport, (*State).forgetReport).by(MayActivate, reachInstance)
+
+	// Pools.
+	on((*body).GetPutPool, (*State).putAnyPool).by(MayManagePools, reachDefinition).needs(rulesForPutPool).tells(definitionVersion)
+	on((*body).GetActivatePool, (*State).activatePool).by(MayManagePools, reachPool).tells(activationVersion)
+	on((*body).GetDeletePool, (*State).deletePool).by(MayManagePools, reachPool)
+	// Judge asks about each pool of a MoveSeats.
+	on((*body).GetMoveSeats, (*State).moveSeats).since(RulesOfYears)
+	on((*body).GetChangeGroup, (*State).changeGroup).by(MayAdminister, nil).since(RulesOfYears).replaces(replacedGroup)
+	on((*body).GetPutShare, (*State).putShare).by(MayAdminister, nil).since(RulesOfPrivacy).replaces(replacedShare).tells(shareVersion)
+	on((*body).GetDeclareDark, (*State).declareDark).by(MayAdminister, nil).since(RulesOfYears)
+
+	// Contracts and vendors.
+	on((*body).GetPutContract, (*State).putContract).by(MayLoadContracts, reachContract).needs((*fsmpb.PutContract).GetRules)
+	on((*body).GetSetResponsible, (*State).setResponsible).by(MayAdminister, nil).replaces(replacedResponsible).tells(responsibleVersion)
+	on((*body).GetOpenLicenseRequest, (*State).openLicenseRequest).by(MayOpenRequests, reachNewRequest)
+	on((*body).GetCloseLicenseRequest, (*State).closeLicenseRequest).by(MayCloseRequests, reachRequest)
+	on((*body).GetChangeVendorKeys, (*State).changeVendorKeys).by(MayChangeVendorKeys, reachStatement).needs((*fsmpb.ChangeVendorKeys).GetRules)
+	on((*body).GetAdmitVendor, (*State).admitVendor).by(MayAdminister, nil).since(RulesOfYears)
+	on((*body).GetRenameVendor, (*State).renameVendor).by(MayAdminister, nil).since(RulesOfYears).replaces(replacedVendor)
+	on((*body).GetRemoveVendor, (*State).removeVendor).by(MayAdminister, nil).since(RulesOfYears)
+
+	// Tokens, keys and people.
+	on((*body).GetCreateToken, (*State).createToken).by(MayMakeTokens, nil).needs(rulesForToken)
+	on((*body).GetRevokeToken, (*State).revokeToken).by(MayMakeTokens, nil)
+	on((*body).GetLimitToken, (*State).limitToken).by(MayMakeTokens, nil).since(RulesOfPrivacy).replaces(replacedToken).tells(tokenVersion)
+	on((*body).GetAddSigningKey, (*State).addSigningKey).by(MayAdminister, nil)
+	on((*body).GetRetireSigningKey, (*State).retireSigningKey).by(MayAdminister, nil)
+	// ExportSigningKey exists only to leave an audit row.
+	on((*body).GetExportSigningKey, nil).by(MayAdminister, nil)
+	// Judge lets every role send a NoteAccess.
+	on((*body).GetNoteAccess, (*State).noteAccess).since(RulesOfPrivacy)
+	on((*body).GetForgetPerson, (*State).forgetPerson).by(MayAdminister, nil).since(RulesOfPrivacy)
+
+	// Notices.
+	on((*body).GetPutWebhook, (*State).putWebhook).by(MayAdminister, nil).replaces(replacedWebhook).tells(webhookVersion)
+	on((*body).GetDeleteWebhook, (*State).deleteWebhook).by(MayAdminister, nil).replaces(replacedWebhook)
+	on((*body).GetResendDelivery, (*State).resendDelivery).by(MayAdminister, nil)
+	on((*body).GetTestNotice, (*State).testNotice).by(MayAdminister, nil)
+
+	// The cluster.
+	on((*body).GetPutSettings, (*State).putSettings).by(MayAdminister, nil).needs(rulesForSettings).replaces(replacedSettings).tells(settingsVersion)
+	on((*body).GetSetClock, (*State).setClock).by(MayAdminister, nil)
+	on((*body).GetNoteSetback, (*State).noteSetback).by(MaySelf, nil)
+	// stepRestoration decides these two, because they leave no audit rows of their own.
+	on((*body).GetStageRestoration, nil)
+	on((*body).GetCompleteRestoration, nil)
+
+	// What nodes propose by themselves.
+	on((*body).GetExpire, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Expire) {
+		o.Result = &fsmpb.Outcome_Expired{Expired: s.expire(cmd)}
+	}).byLeader()
+	on((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) { o.Refusal = s.initialise(cmd) }).byLeader().needs((*fsmpb.Initialise).GetRules)
+	// step adopts the rules that a command needs, so AdoptRules has nothing left to do.
+	on((*body).GetAdoptRules, nil).byLeader().needs((*fsmpb.AdoptRules).GetRules)
+	on((*body).GetRecount, func(s *State, o *fsmpb.Outcome, _ *fsmpb.Recount) { s.recountAll(o) }).byLeader().since(RulesOfCounts)
+	on((*body).GetNoteTokenUses, (*State).noteTokenUses).byLeader()
+	on((*body).GetNoteLogin, (*State).noteLogin).byLeader()
+	on((*body).GetPostNotices, (*State).postNotices).byLeader()
+	on((*body).GetNoteDelivery, (*State).noteDelivery).byLeader()
+}
