@@ -58,7 +58,7 @@ func TestDocumentAndRoutesAgree(t *testing.T) {
 		described[op.method+" "+op.path] = takes
 	}
 	if diff := cmp.Diff(described, api.Routes()); diff != "" {
-		t.Errorf("api/spec (-) and route.go (+) differ:\n%s", diff)
+		t.Errorf("openapi.yaml (-) and route.gen.go (+) differ:\n%s", diff)
 	}
 }
 

@@ -48,7 +48,7 @@ func Routes() map[string]Takes {
 	all := make(map[string]Takes)
 	for _, rt := range routes {
 		all[rt.method+" "+rt.path] = Takes{
-			Query: slices.Sorted(slices.Values(slices.Concat(rt.params, kindParams[rt.kind]))),
+			Query: slices.Sorted(slices.Values(rt.params)),
 			Open:  rt.open, Body: rt.body != noBody, OptionalBody: rt.body == optionalBody, IfMatch: rt.takesIfMatch, Proof: rt.proves,
 		}
 	}

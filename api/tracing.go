@@ -4,7 +4,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -70,7 +69,7 @@ func publicPath(r *http.Request, rt *route) string {
 // redacted.
 func publicQuery(query url.Values, rt *route) string {
 	told := url.Values{}
-	for _, name := range slices.Concat(rt.params, kindParams[rt.kind]) {
+	for _, name := range rt.params {
 		if query.Has(name) {
 			told.Set(name, redacted)
 		}

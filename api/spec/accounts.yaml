@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/instances/{serial}/accounts
     operationId: listAccounts
-    kinds: [read]
+    kinds: [read, MayReadInstance, scoped]
     summary: Lists accounts of an instance by name (rule A1).
     parameters: [Serial, Search, DormantDays, WaitingIn, AfterAccount, Limit]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/accounts
     operationId: createAccount
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Creates an account (rules A1, A2).
     description: The account is active and takes a seat, unless you create it blocked.
     parameters: [Serial]
@@ -23,7 +23,7 @@ routes:
 
   - route: GET /v1/instances/{serial}/accounts/{account}
     operationId: getAccount
-    kinds: [read]
+    kinds: [read, MayReadInstance, scoped]
     summary: Returns an account.
     parameters: [Serial, AccountName]
     responses:
@@ -32,7 +32,7 @@ routes:
 
   - route: PATCH /v1/instances/{serial}/accounts/{account}
     operationId: changeAccount
-    kinds: [replace]
+    kinds: [replace, MayKeepAccounts, scoped]
     summary: Blocks or unblocks an account, moves it to another area, or renames it (rules A1, A2, A4).
     description: >-
       Blocking keeps the account and frees its seat. Unblocking an account or moving an active one takes a seat. A renamed account keeps its state
@@ -46,7 +46,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/accounts/{account}
     operationId: deleteAccount
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Removes an account for good (rule A4).
     parameters: [Serial, AccountName]
     responses:
@@ -55,7 +55,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/dormant/block
     operationId: blockDormant
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Blocks the accounts that have not logged in for some days (rule A9).
     description: >-
       They are marked `dormant`, and get their seat back at the next login if one is free. The first 1,000 are blocked at once, and the others
@@ -68,7 +68,7 @@ routes:
 
   - route: PUT /v1/instances/{serial}/dormant/rule
     operationId: setDormancyRule
-    kinds: [replace]
+    kinds: [replace, MayKeepAccounts, scoped]
     summary: Blocks dormant accounts now, and from now on whenever one is due (rule A9).
     description: The instance shows the rule as `dormant_days`. Accounts become due at midnight (UTC).
     parameters: [Serial]
@@ -79,7 +79,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/dormant/rule
     operationId: removeDormancyRule
-    kinds: [replace]
+    kinds: [replace, MayKeepAccounts, scoped]
     summary: Stops blocking dormant accounts (rule A9).
     description: Those that are blocked stay so until their next login.
     parameters: [Serial]
@@ -89,7 +89,7 @@ routes:
 
   - route: GET /v1/instances/{serial}/totals
     operationId: getInstanceTotals
-    kinds: [read]
+    kinds: [read, MayReadInstance, scoped]
     summary: Returns maximum, active and blocked accounts of an instance by area (rule A5).
     parameters: [Serial]
     responses:
@@ -98,7 +98,7 @@ routes:
 
   - route: GET /v1/instances/{serial}/export
     operationId: exportAccounts
-    kinds: [read]
+    kinds: [read, MayReadInstance, scoped]
     summary: Returns all accounts of an instance as CSV (rule A5).
     description: >-
       RFC 4180 with the columns name, area and account state (Yes is active, No is blocked), sorted by name. The file shows one moment, however long
@@ -110,7 +110,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/imports
     operationId: importAccounts
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Creates the accounts of a CSV file, all or none (rule A2).
     description: >-
       The file is a directory's export as it was saved, or has the columns name, area and account state (Yes or No). docs/directories.md lists
@@ -123,7 +123,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/imports/staged
     operationId: importStaged
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Creates the accounts of a staged list, all or none (rule A2).
     parameters: [Serial]
     body: {schema: StagedList}
@@ -134,7 +134,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/stagings/{staging}
     operationId: dropStaged
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Deletes a staged list that you don't need.
     description: >-
       After a dry run or a refusal, the list is still there, so you can send the request again. If you don't delete it, it takes space from other
@@ -146,7 +146,7 @@ routes:
 
   - route: PUT /v1/instances/{serial}/stagings/{staging}/{part}
     operationId: stageAccounts
-    kinds: [write]
+    kinds: [write, MayKeepAccounts, scoped]
     summary: Stores one part of a list of accounts that is too long for one request.
     description: If you send a part again, it replaces the former one. The list is deleted once it is used, or an hour after its last part.
     parameters: [Serial, Staging, Part]
@@ -157,7 +157,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/syncs
     operationId: syncAccounts
-    kinds: [replace]
+    kinds: [replace, MayKeepAccounts, scoped]
     summary: Makes an instance's accounts match a directory's list, all at once (rule A3).
     description: >-
       It does not fail if seats are missing: accounts without a seat are created blocked. Later syncs activate them, first blocked first. Accounts
@@ -171,7 +171,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/syncs/staged
     operationId: syncStaged
-    kinds: [replace]
+    kinds: [replace, MayKeepAccounts, scoped]
     summary: Makes an instance's accounts match a staged list, all at once (rule A3).
     parameters: [Serial, BlockMissing, EmptiedAreas]
     body: {schema: StagedList}
@@ -182,7 +182,7 @@ routes:
 
   - route: GET /v1/contracts/{id}/totals
     operationId: getContractTotals
-    kinds: [read]
+    kinds: [read, MayReadContracts, scoped]
     summary: Returns maximum, active and blocked accounts over all instances of a contract by area (rule A5).
     parameters: [ContractID]
     responses:
@@ -191,7 +191,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/logins
     operationId: logIn
-    kinds: [read]
+    kinds: [read, MayLogIn, scoped]
     summary: Answers whether somebody may log in (rule A8).
     description: >-
       The answer considers the account, the instance and the contract. A no is an answer with status 200. The first yes of a day notes that day in
@@ -204,7 +204,7 @@ routes:
 
   - route: GET /v1/instances/{serial}/permit
     operationId: getPermit
-    kinds: [read]
+    kinds: [read, MayReadPermit, scoped]
     summary: Returns the signed permit with which an application works offline (rule I7).
     description: It holds for `offline_hours`, and never beyond the contract's end. If your token is the license key, the permit is for no accounts.
     parameters: [Serial, ProofVersion]

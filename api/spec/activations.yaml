@@ -1,7 +1,7 @@
 routes:
   - route: POST /v1/activations
     operationId: activate
-    kinds: [write]
+    kinds: [write, MayActivate]
     summary: Activates an instance with its license key (rules I4, I5, I6).
     description: >-
       An instance that keeps its own accounts reports its active counts in `active`. Areas that you leave out keep their last count. The answer says
@@ -15,7 +15,7 @@ routes:
 
   - route: POST /v1/instances/{serial}/additions
     operationId: addReported
-    kinds: [write]
+    kinds: [write, MayActivate, scoped]
     summary: Asks whether an instance that keeps its own accounts may add one (rule I6).
     description: A yes counts the account at once. Create it within a minute, then report your counts. Until then, a lower report does not free the seat.
     parameters: [Serial]
@@ -26,7 +26,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}/report
     operationId: forgetReport
-    kinds: [write]
+    kinds: [write, MayActivate, scoped]
     summary: Undoes the reports of an instance (rule I5).
     description: The instance stays activated, and can have its accounts in the cluster.
     parameters: [Serial]

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/audit
     operationId: listAudit
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists rows of the audit trail, one for each decided write.
     description: >-
       Without `after`, you get the newest rows that match, or the newest ones before `before`. With `after`, you get the rows that follow it. Rows
@@ -29,7 +29,7 @@ routes:
 
   - route: GET /v1/audit/{seq}
     operationId: getAuditRow
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Returns a row of the audit trail, with the reason if the write was refused.
     parameters: [Row]
     responses:
@@ -38,7 +38,7 @@ routes:
 
   - route: GET /v1/events
     operationId: followEvents
-    kinds: [cluster]
+    kinds: [cluster, MayRead, streams]
     summary: Sends each write as a server-sent event as soon as it is decided.
     description: >-
       Each event is a row of the audit trail. Every node sends the same events with the same ids, in the same order. The stream goes on until the
@@ -55,7 +55,7 @@ routes:
 
   - route: POST /v1/people/search
     operationId: showPerson
-    kinds: [read]
+    kinds: [read, MayRead, streams]
     summary: Returns all that is stored about a person (rule R4).
     description: >-
       The node searches its whole audit trail, and sends the answer as it goes. Other people's names are left out. The name is in the body, so that proxies don't log it.
@@ -65,7 +65,7 @@ routes:
 
   - route: POST /v1/people/forget
     operationId: forgetPerson
-    kinds: [write]
+    kinds: [write, MayAdminister, waits]
     summary: Erases a person's name everywhere (rule R4).
     description: The node first searches its history for former names and machines, for up to a minute. The state then forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
     body: {schema: PersonName}
@@ -75,7 +75,7 @@ routes:
 
   - route: GET /v1/reports/{report}
     operationId: getReport
-    kinds: [read]
+    kinds: [read, MayReport, streams]
     summary: Makes a report from this node's audit trail.
     description: >-
       The answer is lines of JSON, each with `percent`. Some have parts of `points`, `holders`, `verdicts` or `charges`. The last one has `answer`, or `fault` with `code` and `detail`. docs/reports.md explains the figures.

@@ -1,7 +1,7 @@
 routes:
   - route: POST /v1/checkouts
     operationId: checkout
-    kinds: [write]
+    kinds: [write, MayHaveSeats]
     summary: Takes seats, or queues for them (rules K1 to K6, Q1).
     description: >-
       The answer has a secret `handle`. You need it to renew or return the lease, and to keep or claim the ticket. A repeat with the same
@@ -21,7 +21,7 @@ routes:
 
   - route: POST /v1/checkouts/explain
     operationId: explainCheckout
-    kinds: [read]
+    kinds: [read, MayReadSeats]
     summary: Checks all conditions of a checkout and shows the result of each (rule K7).
     description: It changes nothing. A checkout would be denied for the first condition that fails. Without `pool`, it shows the answer of each pool.
     parameters:
@@ -33,7 +33,7 @@ routes:
 
   - route: POST /v1/bulk
     operationId: bulk
-    kinds: [write]
+    kinds: [write, MayHaveSeats]
     summary: Handles up to 1,000 checkouts, renewals and check-ins, one after the other and independently.
     description: They are one write, so a repeat returns the same results. If an item is refused, its result says why.
     body: {schema: Bulk}

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/cluster/members
     operationId: listMembers
-    kinds: [cluster]
+    kinds: [cluster, MayRead]
     summary: Lists the members of the cluster.
     description: The node that you ask asks all members.
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: DELETE /v1/cluster/members/{id}
     operationId: removeMember
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Removes a member from the cluster.
     description: >-
       Use it for a node that is gone for good; a node that still runs leaves with `POST /v1/cluster/leave`. It can come back only with `POST
@@ -22,7 +22,7 @@ routes:
 
   - route: POST /v1/cluster/members/{id}/replace
     operationId: replaceMember
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Brings a node that lost its data back under its name.
     description: >-
       For 30 s, the leader accepts a node without data that has the certificate of this name. The node replaces the present or former member. Send
@@ -34,7 +34,7 @@ routes:
 
   - route: POST /v1/cluster/transfer
     operationId: transferLeadership
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Moves leadership to another voter.
     description: >-
       Without a body or `to`, the leader chooses a voter that it can reach: from the most preferred site, then the most up to date.
@@ -45,7 +45,7 @@ routes:
 
   - route: POST /v1/cluster/clock
     operationId: setClock
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Sets the cluster's time to the clocks of its nodes.
     description: >-
       The time goes back if it is at least a minute ahead of the leader's clock (rule D5). Contracts and pools that only the wrong time ended
@@ -56,7 +56,7 @@ routes:
 
   - route: GET /v1/cluster/gossip-key
     operationId: listGossipKeys
-    kinds: [local]
+    kinds: [local, MayRead]
     summary: Lists the gossip keys of each member.
     description: The node that you ask asks the others. Each key appears as the first digits of its hash; the keys themselves never leave the nodes.
     parameters: [Timeout]
@@ -66,7 +66,7 @@ routes:
 
   - route: POST /v1/cluster/gossip-key/rotate
     operationId: rotateGossipKey
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Replaces the gossip key of all members.
     description: >-
       All nodes accept the new key before any uses it, and all use it before any forgets the old one. Members that do not answer get it when they
@@ -77,7 +77,7 @@ routes:
 
   - route: GET /v1/cluster/signing-key
     operationId: listSigningKeys
-    kinds: [local]
+    kinds: [local, MayRead]
     summary: Shows the cluster's signing keys, and which members can sign with the current one.
     description: The node that you ask asks the others. Private keys leave the nodes only in a backup that you request with them.
     parameters: [Timeout]
@@ -87,7 +87,7 @@ routes:
 
   - route: POST /v1/cluster/signing-key/rotate
     operationId: rotateSigningKey
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Gives the cluster a new signing key.
     description: >-
       All members that answer store the private half before the cluster signs with it; the others get it when they are back. Existing signatures
@@ -99,7 +99,7 @@ routes:
 
   - route: DELETE /v1/cluster/signing-key/{key}
     operationId: retireSigningKey
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Retires a former signing key of the cluster.
     description: >-
       From then on, the cluster refuses license keys, borrow tokens, join tokens and backups that this key signed, and no longer lists it among the
@@ -111,7 +111,7 @@ routes:
 
   - route: POST /v1/cluster/join-tokens
     operationId: createJoinToken
-    kinds: [local]
+    kinds: [local, MayAdminister]
     summary: Makes a token that lets one node join.
     description: >-
       If `cluster.require_join_token` is set, nodes need one besides their certificate. It is valid for the node that it names until it expires, and
@@ -124,7 +124,7 @@ routes:
 
   - route: POST /v1/cluster/leave
     operationId: leaveCluster
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister]
     summary: Takes this node out of the cluster.
     description: If the node leads, it hands leadership over first. It is removed from the voters, and then stops serving.
     responses:
@@ -133,7 +133,7 @@ routes:
 
   - route: GET /v1/backup
     operationId: getBackup
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Returns a backup of the cluster's state.
     description: >-
       The backup shows one moment, however long it takes, and is signed with the cluster's signing key. It contains the private key only if an
@@ -146,7 +146,7 @@ routes:
 
   - route: POST /v1/restore
     operationId: restoreBackup
-    kinds: [cluster]
+    kinds: [cluster, MayAdminister, streams]
     summary: Replaces the cluster's data with a backup.
     description: >-
       Only the leader accepts this. Contracts, instances, accounts, pools, leases, tickets and settings come from the backup. The cluster keeps its

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/contracts
     operationId: listContracts
-    kinds: [read]
+    kinds: [read, MayReadContracts]
     summary: Lists the contracts, by id.
     description: Listed contracts have no `document`.
     parameters: [AfterContract, Limit]
@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/contracts
     operationId: putContract
-    kinds: [write]
+    kinds: [write, MayLoadContracts]
     summary: Imports a contract or its next revision.
     description: >-
       A higher revision replaces a lower one (rule C3), at its start if that is still to come. The same revision with the same content changes nothing. But if the key that signed it was
@@ -22,7 +22,7 @@ routes:
 
   - route: GET /v1/contracts/{id}
     operationId: getContract
-    kinds: [read]
+    kinds: [read, MayReadContracts, scoped]
     summary: Returns a contract.
     parameters: [ContractID]
     responses:
@@ -31,7 +31,7 @@ routes:
 
   - route: GET /v1/contracts/{id}/usage
     operationId: getContractUsage
-    kinds: [read]
+    kinds: [read, MayReadContracts, scoped]
     summary: Returns how many seats and accounts of a contract were in use in a month, signed for a bill.
     parameters: [ContractID, Month, ProofVersion]
     responses:
@@ -40,7 +40,7 @@ routes:
 
   - route: GET /v1/contracts/{id}/shares
     operationId: listShares
-    kinds: [read]
+    kinds: [read, MayReadShares, scoped]
     summary: Lists what sites may have of a contract, and what they have.
     parameters: [ContractID]
     responses:
@@ -49,7 +49,7 @@ routes:
 
   - route: PUT /v1/contracts/{id}/shares/{site}
     operationId: putShare
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Limits what the instances and pools of a site may have of a contract (rule P8).
     description: The site gets nothing of what the share does not name. If it has more already, it keeps that.
     parameters:
@@ -62,7 +62,7 @@ routes:
 
   - route: DELETE /v1/contracts/{id}/shares/{site}
     operationId: removeShare
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Removes a site's limit.
     parameters:
       - ContractID

@@ -8,7 +8,8 @@ kinds:
 routes:
   - route: GET /scim/v2/instances/{serial}/{area}/ServiceProviderConfig
     operationId: getScimConfig
-    kinds: [read, scim]
+    handler: scimHandler(scim.GetConfig)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Says which parts of SCIM 2.0 licet supports (RFC 7643, section 5).
     parameters: [Serial, ScimArea]
     responses:
@@ -16,7 +17,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/ResourceTypes
     operationId: listScimTypes
-    kinds: [read, scim]
+    handler: scimHandler(scim.ListTypes)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Lists the types that you can provision (RFC 7643, section 6).
     parameters: [Serial, ScimArea]
     responses:
@@ -24,7 +26,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/ResourceTypes/{type}
     operationId: getScimType
-    kinds: [read, scim]
+    handler: scimHandler(scim.GetType)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Returns a type by its name (RFC 7644, section 4).
     parameters:
       - Serial
@@ -35,7 +38,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/Schemas
     operationId: listScimSchemas
-    kinds: [read, scim]
+    handler: scimHandler(scim.ListSchemas)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Lists the attributes that licet keeps (RFC 7643, section 7).
     parameters: [Serial, ScimArea]
     responses:
@@ -43,7 +47,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/Schemas/{schema}
     operationId: getScimSchema
-    kinds: [read, scim]
+    handler: scimHandler(scim.GetSchema)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Returns a schema by its URN (RFC 7644, section 4).
     parameters:
       - Serial
@@ -54,7 +59,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/Groups
     operationId: listScimGroups
-    kinds: [read, scim]
+    handler: scimHandler(scim.ListGroups)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Returns an empty list, as there are no groups.
     description: Providers ask for groups even if they provision none.
     parameters: [Serial, ScimArea]
@@ -63,7 +69,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/Users
     operationId: listScimUsers
-    kinds: [read, scim]
+    handler: scimHandler(scim.ListUsers)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Finds the accounts of an area (RFC 7644, section 3.4.2).
     parameters: [Serial, ScimArea, ScimFilter, ScimStartIndex, ScimCount, ScimAttributes, ScimExcluded]
     responses:
@@ -71,7 +78,8 @@ routes:
 
   - route: POST /scim/v2/instances/{serial}/{area}/Users
     operationId: createScimUser
-    kinds: [write, scim]
+    handler: scimHandler(scim.CreateUser)
+    kinds: [write, scim, MayKeepAccounts, scoped]
     summary: Creates an account (rules A1, A3).
     description: >-
       If no seat is free, the account is created blocked, and the answer has `active: false`. If an account of the area has the `externalId` under
@@ -85,7 +93,8 @@ routes:
 
   - route: GET /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: getScimUser
-    kinds: [read, scim]
+    handler: scimHandler(scim.GetUser)
+    kinds: [read, scim, MayReadInstance, scoped]
     summary: Returns an account.
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
     responses:
@@ -94,7 +103,8 @@ routes:
 
   - route: PUT /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: replaceScimUser
-    kinds: [write, scim]
+    handler: scimHandler(scim.ReplaceUser)
+    kinds: [write, scim, MayKeepAccounts, scoped]
     summary: Blocks or unblocks an account (rules A3, A4).
     description: >-
       Another userName renames the account, but its id stays. If no seat is free, the account waits for one, and the answer has `active: false`.
@@ -106,7 +116,8 @@ routes:
 
   - route: PATCH /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: changeScimUser
-    kinds: [write, scim]
+    handler: scimHandler(scim.PatchUser)
+    kinds: [write, scim, MayKeepAccounts, scoped]
     summary: Blocks or unblocks an account by operations (RFC 7644, section 3.5.2).
     description: It works like PUT, for the attributes that you name.
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
@@ -117,7 +128,8 @@ routes:
 
   - route: DELETE /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: deleteScimUser
-    kinds: [write, scim]
+    handler: scimHandler(scim.DeleteUser)
+    kinds: [write, scim, MayKeepAccounts, scoped]
     summary: Removes an account for good (rule A4).
     description: A repeat gets 404.
     parameters: [Serial, ScimArea, ScimID]

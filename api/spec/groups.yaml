@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/groups
     operationId: listGroups
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists the groups that the cluster keeps, by name and without their members.
     parameters: [AfterGroup, Limit]
     responses:
@@ -9,7 +9,7 @@ routes:
 
   - route: GET /v1/groups/{group}
     operationId: getGroup
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Returns a group with its members.
     parameters: [GroupName]
     responses:
@@ -18,7 +18,7 @@ routes:
 
   - route: PUT /v1/groups/{group}
     operationId: putGroup
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Creates a group, or replaces its members (rule W2).
     description: Holders keep their seats. Tickets that could never be served any more are dropped.
     parameters: [GroupName]
@@ -29,7 +29,7 @@ routes:
 
   - route: PATCH /v1/groups/{group}
     operationId: editGroup
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Removes members from a group, and then adds others.
     parameters: [GroupName]
     body: {schema: GroupEdit}
@@ -39,7 +39,7 @@ routes:
 
   - route: DELETE /v1/groups/{group}
     operationId: deleteGroup
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Deletes a group that no pool names.
     parameters: [GroupName]
     responses:

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/instances
     operationId: listInstances
-    kinds: [read]
+    kinds: [read, MayList]
     summary: Lists the instances, by serial number.
     description: Listed instances have no `key`.
     parameters: [ContractFilter, AfterInstance, Limit]
@@ -11,7 +11,7 @@ routes:
 
   - route: POST /v1/instances
     operationId: createInstance
-    kinds: [write]
+    kinds: [write, MayManageInstances]
     summary: Creates an instance of a contract (rules I1, I4).
     description: The answer has the serial number and the signed license key.
     body: {schema: InstanceCreation}
@@ -22,7 +22,7 @@ routes:
 
   - route: GET /v1/instances/{serial}
     operationId: getInstance
-    kinds: [read]
+    kinds: [read, MayReadInstance, scoped]
     summary: Returns an instance.
     parameters: [Serial]
     responses:
@@ -31,7 +31,7 @@ routes:
 
   - route: PATCH /v1/instances/{serial}
     operationId: resizeInstance
-    kinds: [replace]
+    kinds: [replace, MayManageInstances, scoped]
     summary: Changes the allocation of the areas that you name (rules I1, I2, I4).
     description: You can always reduce an allocation. The answer has the new license key; the old one is now refused.
     parameters: [Serial]
@@ -42,7 +42,7 @@ routes:
 
   - route: DELETE /v1/instances/{serial}
     operationId: removeInstance
-    kinds: [write]
+    kinds: [write, MayManageInstances, scoped]
     summary: Removes an instance (rule I3).
     description: >-
       The instance stops, its key ends, and its allocation is free at once. Its serial number is never used again. The answer shows the instance as
@@ -54,7 +54,7 @@ routes:
 
   - route: GET /v1/instances/{serial}/key
     operationId: getInstanceKey
-    kinds: [read]
+    kinds: [read, MayReadKey, scoped]
     summary: Returns the license key in force (rule I4).
     parameters: [Serial, ProofVersion]
     responses:

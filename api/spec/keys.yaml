@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/keys
     operationId: getKeys
-    kinds: [read]
+    kinds: [read, MaySelf]
     summary: Returns the public keys of the vendors and of the cluster.
     description: The signing keys verify license keys offline.
     responses:
@@ -9,7 +9,7 @@ routes:
 
   - route: GET /v1/vendor-keys
     operationId: listVendorKeys
-    kinds: [read]
+    kinds: [read, MayReadVendorKeys]
     summary: Lists the keys of vendors, in force or revoked, the most senior first.
     description: A key can revoke itself and the later keys of its vendor. The role vendor sees only its own. The cluster accepts contracts that a key in force signed.
     responses:
@@ -17,7 +17,7 @@ routes:
 
   - route: POST /v1/vendor-keys
     operationId: changeVendorKeys
-    kinds: [write]
+    kinds: [write, MayChangeVendorKeys]
     summary: Adds, revokes or replaces a vendor key with a signed statement.
     description: >-
       The signature must come from a vendor key in force that is not junior to the one that it revokes (rule C2). Sending the statement again

@@ -1,5 +1,6 @@
 # What routes have in common. A route names its kinds, and gets all that they and their own kinds list.
-# The kinds read, write and open must match the route's row in api/route.go; TestDocumentAndRoutesAgree checks that.
+# Among them it names the right that it needs, such as MayRead of fsm/role.go, unless it is open or personal.
+# `serve` sets fields of the type route in api/route.go, which explains them.
 kinds:
   # All routes.
   any:
@@ -22,12 +23,14 @@ kinds:
   # Reads the state.
   read:
     kinds: [cluster]
+    serve: ["kind: read"]
     parameters: [Consistency, MinIndex]
     headers: [Licet-Index, Licet-Term, Licet-Age-Ms]
     problems: [not_initialised, index_timeout]
   # Proposes a command.
   write:
     kinds: [cluster]
+    serve: ["kind: write"]
     parameters: [DryRun, IdempotencyKey]
     headers: [Licet-Index, Licet-Term, Licet-Repeated, Licet-Dry-Run, Idempotency-Key]
     problems: [idempotency_mismatch, invalid, clock_skew, not_initialised, superseded, outcome_unknown]
@@ -39,6 +42,12 @@ kinds:
   # Every route that has a body gets this kind.
   body:
     problems: [body_too_large, unsupported_media_type]
+  # The first parameter of the path is checked against the caller's scope.
+  scoped: {serve: ["scopeParam: FIRST"]}
+  personal: {serve: ["personal: true"]}
+  waits: {serve: ["waits: true"]}
+  streams: {serve: ["streams: true"]}
+  whileDraining: {serve: ["whileDraining: true"]}
 
 parameters:
   Consistency:

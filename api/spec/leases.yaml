@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/me/seats
     operationId: getMySeats
-    kinds: [read]
+    kinds: [read, personal]
     summary: Lists your own leases and tickets.
     description: >-
       The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools.
@@ -10,7 +10,7 @@ routes:
 
   - route: GET /v1/me/pools
     operationId: listMyPools
-    kinds: [read]
+    kinds: [read, personal]
     summary: Lists the pools that you may use, and whether a seat is free for you.
     parameters: [AfterPool, Limit]
     responses:
@@ -18,7 +18,7 @@ routes:
 
   - route: DELETE /v1/me/leases/{lease}
     operationId: returnMyLease
-    kinds: [write]
+    kinds: [write, personal]
     summary: Returns a lease of your own without its handle. A borrow needs its token.
     parameters: [LeaseID]
     responses:
@@ -27,7 +27,7 @@ routes:
 
   - route: GET /v1/leases
     operationId: listLeases
-    kinds: [read]
+    kinds: [read, MayListSeats]
     summary: Lists the leases, by id.
     parameters: [PoolFilter, UserFilter, ProjectFilter, Search, AfterLease, Limit]
     responses:
@@ -35,7 +35,7 @@ routes:
 
   - route: GET /v1/leases/{lease}
     operationId: getLease
-    kinds: [read]
+    kinds: [read, MayReadSeats, scoped]
     summary: Returns a lease.
     parameters:
       - LeaseID
@@ -46,7 +46,7 @@ routes:
 
   - route: DELETE /v1/leases/{lease}
     operationId: revokeLease
-    kinds: [write]
+    kinds: [write, MayEndSeats, scoped]
     summary: Lets an operator end a lease without its handle (rule K6).
     parameters: [LeaseID, Reason]
     responses:
@@ -55,7 +55,7 @@ routes:
 
   - route: POST /v1/leases/{lease}/renew
     operationId: renewLease
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Renews a lease (rule K2).
     description: You can't renew a lease that has ended. A shorter TTL never makes a lease end earlier than before. An extension by a node that is cut off has `cut_off`, and its index and term are 0 (rule S2).
     parameters: [LeaseID, DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut, MayWait]
@@ -66,7 +66,7 @@ routes:
 
   - route: POST /v1/leases/{lease}/return
     operationId: returnLease
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Returns a lease (rule K3).
     description: If the lease has already ended, that is no error; the answer says so.
     parameters: [LeaseID]
@@ -77,7 +77,7 @@ routes:
 
   - route: POST /v1/borrows/return
     operationId: returnBorrow
-    kinds: [write]
+    kinds: [write, MayHaveSeats]
     summary: Returns a borrow early, with its token (rule K4).
     body: {schema: BorrowReturn}
     responses:

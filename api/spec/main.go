@@ -1,5 +1,5 @@
-// Spec generates api/openapi.yaml and internal/noun/fields.gen.go from the YAML files in this
-// directory. `make generate` runs it.
+// Spec generates api/openapi.yaml, api/route.gen.go and internal/noun/fields.gen.go from the YAML
+// files in this directory. `make generate` runs it.
 //
 // document.yaml is the beginning of the document. Every other file can have the sections of
 // [source]. Parameters, headers and schemas are written as in OpenAPI, with these shortcuts:
@@ -29,6 +29,9 @@ import (
 
 	"github.com/goccy/go-yaml"
 )
+
+// generated begins a file of Go.
+const generated = "// Code generated from api/spec by `make generate`. DO NOT EDIT.\n\n"
 
 // source is the content of one YAML file. All files share one namespace.
 type source struct {
@@ -82,10 +85,14 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	table, err := all.table()
+	if err != nil {
+		return nil, err
+	}
 	components := append(as[object](take(&document, "components")), all.components()...)
 	document = append(document, entry("paths", paths), entry("components", components))
 	public, overlay := split(document)
-	made := map[string][]byte{"internal/noun/fields.gen.go": nouns}
+	made := map[string][]byte{"internal/noun/fields.gen.go": nouns, "api/route.gen.go": table}
 	for name, content := range map[string]any{"api/openapi.yaml": public, "api/apiv1/overlay.gen.yaml": overlay} {
 		text, err := yaml.MarshalWithOptions(compact(content), yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
 		if err != nil {

@@ -26,6 +26,7 @@ func TestMistakesAreNamed(t *testing.T) {
 		"routes: [{route: GET /x, problems: [pool_lost]}]":                                      "pools.yaml: GET /x: neither fsm/refusal_codes.go nor problems.yaml has the code pool_lost",
 		"routes: [{route: GET /x, problems: [pool_not_found]}]":                                 "problems.yaml has no refusal with the status 404",
 		"routes: [{route: GET /x, title: X.}]":                                                  `unknown field "title"`,
+		"routes: [{route: GET /x, kinds: [read]}]":                                              "pools.yaml: GET /x: its kinds name no right",
 		"schemas: {Name: {type: string}}":                                                       "pools.yaml: Name is already defined",
 		"schemas: {A: {properties: {x: {like: Name}}}}":                                         "A.x: the schema Name does not spell out such a property",
 		"schemas: {A: {noun: true, properties: {x: B}}, B: {}}":                                 "A.x: its schema B must say `noun: true`, too",

@@ -1,7 +1,7 @@
 routes:
   - route: GET /healthz
     operationId: getHealth
-    kinds: [open]
+    kinds: [open, whileDraining]
     summary: Checks whether the process answers.
     description: It checks nothing else. Use it to decide whether to restart the process.
     responses:
@@ -18,14 +18,14 @@ routes:
 
   - route: GET /v1/openapi.yaml
     operationId: getDocument
-    kinds: [open]
+    kinds: [open, whileDraining]
     summary: Returns this document.
     responses:
       200: {description: This document., mediaType: application/yaml, schema: {type: string}}
 
   - route: GET /metrics
     operationId: getMetrics
-    kinds: [local]
+    kinds: [local, MayMeasure, whileDraining]
     summary: Returns this node's metrics for Prometheus.
     description: >-
       The format is Prometheus text, version 0.0.4; docs/metrics.md lists the names. The node answers from its own data. You need the role operator
@@ -36,7 +36,7 @@ routes:
 
   - route: GET /debug/pprof/{profile}
     operationId: getProfile
-    kinds: [local]
+    kinds: [local, MayAdminister, waits]
     summary: Takes a profile of this node's process for pprof.
     description: >-
       The node's configuration must have `http.profiling`. A node takes one profile at a time, only of itself. A CPU profile counts as a waiting
@@ -58,7 +58,7 @@ routes:
 
   - route: GET /v1/status
     operationId: getStatus
-    kinds: [local]
+    kinds: [local, MaySelf, whileDraining]
     summary: Returns this node's status.
     description: The node answers quickly and by itself, even when it is cut off.
     responses:

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/contracts/{id}/responsible
     operationId: getResponsible
-    kinds: [read]
+    kinds: [read, MayReadContracts, scoped]
     summary: Returns the address that is notified when a limit stops somebody (rule A6).
     parameters: [ContractID]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: PUT /v1/contracts/{id}/responsible
     operationId: setResponsible
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Changes the address that is notified (rule A6).
     parameters: [ContractID]
     body: {schema: ResponsibleChange}
@@ -20,7 +20,7 @@ routes:
 
   - route: DELETE /v1/contracts/{id}/responsible
     operationId: resetResponsible
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Goes back to notifying the contract's own address (rule A6).
     parameters: [ContractID]
     responses:
@@ -29,7 +29,7 @@ routes:
 
   - route: GET /v1/notices
     operationId: listNotices
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists notices, the oldest first (rule A6).
     description: If a limit stops people, there is one notice for each episode. The newest 10,000 notices are kept.
     parameters: [AfterNumber, Limit]
@@ -38,7 +38,7 @@ routes:
 
   - route: POST /v1/notices/test
     operationId: testNotice
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Sends a test notice to an address or a webhook.
     description: It takes the same way as all notices. listDeliveries with its number shows whether it has arrived.
     body: {schema: NoticeTest}
@@ -48,7 +48,7 @@ routes:
 
   - route: GET /v1/deliveries
     operationId: listDeliveries
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists the deliveries of notices to their receivers, in order.
     description: Deliveries are kept as long as their notices. Those that were given up are `dead`.
     parameters: [AfterNumber, Limit, NoticeOfDelivery, StateOfDelivery]
@@ -57,7 +57,7 @@ routes:
 
   - route: POST /v1/deliveries/{delivery}/resend
     operationId: resendDelivery
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Repeats a delivery at once, even if it was given up.
     parameters: [DeliveryID]
     responses:
@@ -66,14 +66,14 @@ routes:
 
   - route: GET /v1/webhooks
     operationId: listWebhooks
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists the webhooks that get notices.
     responses:
       200: {description: All webhooks., schema: WebhookList}
 
   - route: PUT /v1/webhooks/{webhook}
     operationId: putWebhook
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Makes or replaces a webhook.
     description: It gets notices in the format of Standard Webhooks, signed with the cluster's key (getKeys). See docs/notifications.md.
     parameters: [WebhookName]
@@ -84,7 +84,7 @@ routes:
 
   - route: DELETE /v1/webhooks/{webhook}
     operationId: deleteWebhook
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Removes a webhook.
     parameters: [WebhookName]
     responses:

@@ -40,7 +40,7 @@ func (s *source) inherit() error {
 
 // nouns generates Go source that lists the fields of each schema with `noun: true`.
 func (s *source) nouns() ([]byte, error) {
-	text := "// Code generated from api/spec by `make generate`. DO NOT EDIT.\n\npackage noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
+	text := generated + "package noun\n\nimport \"github.com/licet/licet/api/apiv1\"\n"
 	for _, e := range s.Schemas {
 		schema := as[object](e.Value)
 		if !as[bool](get(schema, "noun")) {

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/search
     operationId: find
-    kinds: [read]
+    kinds: [read, MaySelf, personal]
     summary: Finds people, machines, pools and products by a part of their names.
     description: >-
       You find only what your role may read. People are found by their seats, their requests of the last 31 days, their accounts, and the lists of
@@ -13,7 +13,7 @@ routes:
 
   - route: GET /v1/person
     operationId: getPerson
-    kinds: [read]
+    kinds: [read, MayListSeats, personal]
     summary: Says what a person holds and waits for, what happened to them, and whether they would get a seat.
     description: >-
       Whoever may list leases may ask about anybody, within their own scope. Any person may ask about themselves. The events reach back 31 days.

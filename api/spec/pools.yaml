@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/pools
     operationId: listPools
-    kinds: [read]
+    kinds: [read, MayList]
     summary: Lists the pools, by name.
     parameters: [PoolContractFilter, Search, OnlyFull, AfterPool, Limit]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/pools
     operationId: createPool
-    kinds: [write]
+    kinds: [write, MayManagePools]
     summary: Creates a pool (rules P1 to P7).
     description: >-
       Fields that you leave out get their default values. With the contract `own:NAME`, where NAME is the pool's, the pool has the company's own
@@ -23,7 +23,7 @@ routes:
 
   - route: GET /v1/pools/{pool}
     operationId: getPool
-    kinds: [read]
+    kinds: [read, MayReadPool, scoped]
     summary: Returns a pool and its use.
     parameters: [PoolName]
     responses:
@@ -32,7 +32,7 @@ routes:
 
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
-    kinds: [write]
+    kinds: [write, MayManagePools, scoped]
     summary: Replaces the definition of a pool (rules P1 to P7).
     description: >-
       Fields that you leave out go back to their default values. The pool stays active or inactive, and its leases stay. Tickets that it could never
@@ -47,7 +47,7 @@ routes:
 
   - route: DELETE /v1/pools/{pool}
     operationId: deletePool
-    kinds: [write]
+    kinds: [write, MayManagePools, scoped]
     summary: Deletes a pool.
     description: A pool with seats in use or tickets waiting is deleted only with `force`, which ends them.
     parameters: [PoolName, Force]
@@ -57,7 +57,7 @@ routes:
 
   - route: POST /v1/pools/{pool}/activate
     operationId: activatePool
-    kinds: [write]
+    kinds: [write, MayManagePools, scoped]
     summary: Activates a pool (rule P6).
     parameters: [PoolName]
     responses:
@@ -66,7 +66,7 @@ routes:
 
   - route: POST /v1/pools/{pool}/deactivate
     operationId: deactivatePool
-    kinds: [write]
+    kinds: [write, MayManagePools, scoped]
     summary: Stops new checkouts and offers of a pool (rule P6).
     description: Leases in use run on until check-in or expiry. Offers are withdrawn; their tickets keep their places.
     parameters: [PoolName]
@@ -76,7 +76,7 @@ routes:
 
   - route: POST /v1/seat-moves
     operationId: moveSeats
-    kinds: [write]
+    kinds: [write, MayManagePools]
     summary: Moves seats of a product between pools, all or none (rule P10).
     description: >-
       Leases stay. In a pool with several products, the others keep their numbers through caps. You need the right to change each of the pools.
@@ -87,7 +87,7 @@ routes:
 
   - route: GET /v1/pools/{pool}/usage
     operationId: getUsage
-    kinds: [read]
+    kinds: [read, MayReadUse, scoped]
     summary: Returns the high-water mark and the denials of each hour.
     description: You can ask for at most 1,000 hours. Hours before the pool was created, or too old to be kept (setting `usage_hours`), are left out.
     parameters: [PoolName, UsageProduct, From, To]

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/pools/{pool}/projects
     operationId: listProjects
-    kinds: [read]
+    kinds: [read, MayReadUse, scoped]
     summary: Lists the open projects of a pool, by name.
     parameters: [PoolName, AfterProject, Limit]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/pools/{pool}/projects/convert
     operationId: convertProject
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Switches an open project to a product of the other model (rule T5).
     description: The project swaps its token for one of the other product at once, or not at all. It can become mono only with at most one connection.
     parameters: [PoolName, DryRun, IdempotencyKey, Prove, ProofVersion, Seen]

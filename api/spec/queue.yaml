@@ -1,7 +1,7 @@
 routes:
   - route: DELETE /v1/me/tickets/{ticket}
     operationId: leaveMyTicket
-    kinds: [write]
+    kinds: [write, personal]
     summary: Gives up a ticket of your own without its handle.
     parameters: [TicketID]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: GET /v1/pools/{pool}/tickets
     operationId: listTickets
-    kinds: [read]
+    kinds: [read, MayReadUse, scoped]
     summary: Lists the tickets of a pool in the order of the queue, including those with an offer.
     parameters: [PoolName, AfterTicket, Limit]
     responses:
@@ -19,7 +19,7 @@ routes:
 
   - route: GET /v1/tickets/{ticket}
     operationId: getTicket
-    kinds: [read]
+    kinds: [read, MayReadSeats, scoped, waits]
     summary: Returns a ticket, or waits until it changes (rule Q3).
     description: >-
       With `wait`, the node answers as soon as seats are offered, or when the number ahead has changed (after one second at the earliest), or when
@@ -35,7 +35,7 @@ routes:
 
   - route: POST /v1/tickets/{ticket}/keep
     operationId: keepTicket
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Keeps a ticket whose holder still waits (rule Q3).
     description: A ticket that nobody keeps is dropped when its time is up. This does not extend an offer.
     parameters: [TicketID]
@@ -46,7 +46,7 @@ routes:
 
   - route: POST /v1/tickets/{ticket}/claim
     operationId: claimOffer
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Turns a ticket's offer into a lease (rule Q2).
     parameters: [TicketID, DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut]
     body: {schema: Held}
@@ -58,7 +58,7 @@ routes:
 
   - route: POST /v1/tickets/{ticket}/leave
     operationId: leaveQueue
-    kinds: [write]
+    kinds: [write, MayHaveSeats, scoped]
     summary: Gives up a ticket, or declines its offer (rule Q2).
     description: If the ticket is already gone, that is no error; the answer says so.
     parameters: [TicketID]

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/requests
     operationId: listRequests
-    kinds: [read]
+    kinds: [read, MayReadRequests]
     summary: Lists license requests, the oldest first (rule A7).
     parameters: [LicenseRequestFilter, AfterNumber, Limit]
     responses:
@@ -10,7 +10,7 @@ routes:
 
   - route: POST /v1/requests
     operationId: openRequest
-    kinds: [write]
+    kinds: [write, MayOpenRequests]
     summary: Asks the vendor for more seats, or to move seats between areas (rule A7).
     description: The request stays open until a contract revision names it in its `answers`, or until it is rejected or withdrawn.
     body: {schema: LicenseRequestOpening}
@@ -21,7 +21,7 @@ routes:
 
   - route: GET /v1/requests/{request}
     operationId: getRequest
-    kinds: [read]
+    kinds: [read, MayReadRequests]
     summary: Returns a license request.
     parameters: [LicenseRequestID]
     responses:
@@ -30,7 +30,7 @@ routes:
 
   - route: POST /v1/requests/{request}/close
     operationId: closeRequest
-    kinds: [write]
+    kinds: [write, MayCloseRequests]
     summary: Rejects or withdraws an open license request (rule A7).
     parameters: [LicenseRequestID]
     body: {schema: LicenseRequestClosing}

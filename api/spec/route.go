@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"go/format"
 	"maps"
 	"slices"
 	"strconv"
@@ -27,6 +28,9 @@ type kind struct {
 	MediaType string `yaml:"mediaType"`
 	// Refusal names one response for all problems. It replaces the usual response of each status.
 	Refusal string `yaml:"refusal"`
+	// Serve holds fields of the route's row in package api, as Go. FIRST stands for the name of the
+	// path's first parameter.
+	Serve []string `yaml:"serve"`
 }
 
 // route describes one API operation.
@@ -40,7 +44,9 @@ type route struct {
 	Body        *body  `yaml:"body"`
 	// Responses holds the successful responses, by status.
 	Responses map[int]response `yaml:"responses"`
-	tag       string
+	// Handler is needed only if that is not the service's method named by OperationID.
+	Handler string `yaml:"handler"`
+	tag     string
 }
 
 type content struct {
@@ -74,12 +80,75 @@ func (s *source) paths() (object, error) {
 	return paths, nil
 }
 
+// table generates the Go source of the routes that package api serves.
+func (s *source) table() ([]byte, error) {
+	text := generated + `package api
+
+import (
+	"github.com/licet/licet/api/scim"
+	"github.com/licet/licet/fsm"
+)
+
+var routes = []route{
+`
+	for _, r := range s.Routes {
+		// paths has reported the faults of kinds.
+		k, _ := s.resolve(r.Own)
+		row := strings.Join(s.row(r, k), ", ")
+		if !k.Open && !strings.Contains(row, "right: ") && !strings.Contains(row, "personal: ") {
+			return nil, fmt.Errorf("%s.yaml: %s: its kinds name no right, and it is neither open nor personal", r.tag, r.Route)
+		}
+		text += "{" + row + "},\n"
+	}
+	return format.Source([]byte(text + "}\n"))
+}
+
+func (s *source) row(r route, k kind) []string {
+	method, path, _ := strings.Cut(r.Route, " ")
+	_, first, _ := strings.Cut(path, "{")
+	first, _, _ = strings.Cut(first, "}")
+	row := []string{fmt.Sprintf("method: %q, path: %q", method, path)}
+	for _, field := range k.Serve {
+		row = append(row, strings.Replace(field, "FIRST", strconv.Quote(first), 1))
+	}
+	if k.Open {
+		row = append(row, "open: true")
+	}
+	if r.Body != nil {
+		bodies := map[string]string{"application/json": "requiredBody", "text/csv": "csvBody", "application/scim+json": "scimBody", "application/vnd.licet.backup": "backupBody"}
+		if r.Body.Optional {
+			bodies = map[string]string{"application/json": "optionalBody"}
+		}
+		row = append(row, "body: "+bodies[cmp.Or(r.Body.Content.MediaType, k.MediaType)])
+	}
+	var query []string
+	for _, p := range k.Parameters {
+		if name, named := p.(string); named {
+			p = get(s.Parameters, name)
+		}
+		switch name := as[string](get(as[object](p), "name")); {
+		case get(as[object](p), "in") == "query":
+			query = append(query, name)
+		case name == "If-Match":
+			row = append(row, "takesIfMatch: true")
+		case name == "Licet-Prove":
+			row = append(row, "proves: true")
+		}
+	}
+	if query != nil {
+		row = append(row, fmt.Sprintf("params: %#v", query))
+	}
+	return append(row, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
+}
+
 // resolve merges the included kinds into k. If several set a media type or refusal, the later one
 // wins.
 func (s *source) resolve(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Kinds) {
 		included, ok := s.Kinds[name]
-		if !ok {
+		if strings.HasPrefix(name, "May") {
+			included.Serve = []string{"right: fsm." + name}
+		} else if !ok {
 			return k, fmt.Errorf("there is no kind %s", name)
 		}
 		included, err := s.resolve(included)
@@ -93,6 +162,7 @@ func (s *source) resolve(k kind) (kind, error) {
 		}
 		k.Headers = slices.Concat(included.Headers, k.Headers)
 		k.Problems = slices.Concat(included.Problems, k.Problems)
+		k.Serve = slices.Concat(included.Serve, k.Serve)
 		k.Open = k.Open || included.Open
 		k.MediaType = cmp.Or(k.MediaType, included.MediaType)
 		k.Refusal = cmp.Or(k.Refusal, included.Refusal)

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/settings
     operationId: getSettings
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Returns the replicated settings.
     description: Their revision is only in `ETag`, so that you can send the body back with a change.
     responses:
@@ -9,7 +9,7 @@ routes:
 
   - route: PATCH /v1/settings
     operationId: updateSettings
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Changes the replicated settings that you name.
     body: {schema: SettingsChange}
     responses:

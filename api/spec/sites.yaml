@@ -1,7 +1,7 @@
 routes:
   - route: POST /v1/sites/{site}/dark
     operationId: declareDark
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Frees the seats that wait for a site which has lost power (rule S5).
     description: >-
       Use it only if no program runs at the site. Its nodes don't learn of it while they are cut off, so seats could be in use twice. The

@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/tokens
     operationId: listTokens
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Lists the API tokens, by number.
     parameters:
       - AfterToken
@@ -12,7 +12,7 @@ routes:
 
   - route: POST /v1/tokens
     operationId: createToken
-    kinds: [write]
+    kinds: [write, MayMakeTokens]
     summary: Makes an API token.
     description: >-
       The cluster keeps only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get the same secret as long as the
@@ -26,7 +26,7 @@ routes:
 
   - route: POST /v1/tokens/bootstrap
     operationId: bootstrapTokens
-    kinds: [write]
+    kinds: [write, MayMakeTokens]
     summary: Makes the first operator's token, once.
     description: >-
       You need the token in a node's configuration or an operator's certificate. The request is refused once there is an operator's token that never
@@ -39,14 +39,14 @@ routes:
 
   - route: GET /v1/tokens/self
     operationId: getPrincipal
-    kinds: [read]
+    kinds: [read, MaySelf]
     summary: Shows who you are to the cluster, and what you may do.
     responses:
       200: {description: "Your name, role and scope.", schema: Principal}
 
   - route: GET /v1/tokens/{token}
     operationId: getToken
-    kinds: [read]
+    kinds: [read, MayRead]
     summary: Returns a token, without its secret.
     parameters: [TokenID]
     responses:
@@ -55,7 +55,7 @@ routes:
 
   - route: DELETE /v1/tokens/{token}
     operationId: revokeToken
-    kinds: [write]
+    kinds: [write, MayMakeTokens]
     summary: Revokes a token.
     description: >-
       A node refuses the token as soon as it learns of this, within a heartbeat if it is in touch with the leader. One operator's token that never
@@ -67,7 +67,7 @@ routes:
 
   - route: PATCH /v1/tokens/{token}
     operationId: limitToken
-    kinds: [replace]
+    kinds: [replace, MayMakeTokens]
     summary: Changes the limits of a client's token.
     description: What the token holds beyond a new limit stays. What it took while it had no limit does not count.
     parameters: [TokenID]

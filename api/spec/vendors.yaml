@@ -1,7 +1,7 @@
 routes:
   - route: GET /v1/vendors
     operationId: listVendors
-    kinds: [read]
+    kinds: [read, MayReadVendorKeys]
     summary: Lists the vendors, including removed ones.
     description: The role vendor sees only itself.
     responses:
@@ -9,7 +9,7 @@ routes:
 
   - route: POST /v1/vendors
     operationId: admitVendor
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Admits a vendor (rule V1).
     description: >-
       From then on only the vendor changes its keys. Admitting it again changes nothing. A removed vendor comes back with the keys and contracts
@@ -21,7 +21,7 @@ routes:
 
   - route: PATCH /v1/vendors/{vendor}
     operationId: renameVendor
-    kinds: [replace]
+    kinds: [replace, MayAdminister]
     summary: Gives the cluster's first vendor a name.
     description: The name `first` keeps working.
     parameters: [VendorName]
@@ -32,7 +32,7 @@ routes:
 
   - route: DELETE /v1/vendors/{vendor}
     operationId: removeVendor
-    kinds: [write]
+    kinds: [write, MayAdminister]
     summary: Parts with a vendor that has no pools and instances (rule V3).
     description: >-
       Its tokens are revoked, and its license requests and shares are deleted. Its contracts leave all lists; only their pages of usage can still
