@@ -219,7 +219,7 @@ func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	case cost == 0:
 		return refusal
 	case code == CountAboveLimit:
-	case code == BorrowLowWater, code == LimitTooSmall, lacksSeats(refusal):
+	case code.Is(weighed):
 		for _, f := range refusal.Facts {
 			if f.Name == "asked" {
 				f.Value = &fsmpb.Fact_Number{Number: int64(r.ask.Count * cost)} //nolint:gosec // G115: at most 10^18

@@ -160,19 +160,19 @@ func (r *request) answerOf() answer {
 	switch code := Code(refusal.GetCode()); {
 	case refusal == nil:
 		a.merit = r.meritOfSeats()
-	case code == ProjectBusy, code == ProjectOpenAsMono, code == ProjectOpenAsTeam:
+	case code.Is(heldByProject):
 		a.merit = projectIsThere
 	case r.mayWait(refusal) && r.pool.QueueLimit > 0:
 		if a.merit = mayQueue; r.queueRefusal() != nil {
 			a.merit = queueIsFull
 		}
-	case lacksSeats(refusal), code == BorrowLowWater:
+	case code.Is(notNow):
 		a.merit = tryLater
-	case code == ContractEnded, code == PoolEnded, code == ProductNotGranted:
+	case code.Is(notAnyMore):
 		a.merit = poolGone
-	case code == UserBarred:
+	case code.Is(notForYou):
 		a.merit = personBarred
-	case code == PoolInactive, code == ContractPending:
+	case code.Is(notYet):
 		if a.merit = poolClosed; r.checkProduct() != nil || r.checkRestriction() != nil {
 			a.merit = personBarred
 		}

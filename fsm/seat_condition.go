@@ -317,11 +317,7 @@ func (r *request) checkQueue() *fsmpb.Refusal {
 // lacksSeats reports whether a request was denied only for lack of seats, so that it may queue
 // (rule Q1).
 func lacksSeats(refusal *fsmpb.Refusal) bool {
-	switch Code(refusal.GetCode()) {
-	case PoolFull, CapReached, SeatsReserved, QuantityReached, QueueAhead, LimitReached:
-		return true
-	}
-	return false
+	return Code(refusal.GetCode()).Is(queues)
 }
 
 func (r *request) checkQueueLimit() *fsmpb.Refusal {
