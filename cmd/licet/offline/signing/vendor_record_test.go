@@ -27,7 +27,7 @@ func TestVendorRecord(t *testing.T) {
 
 	commandtest.Write(t, "b.yaml", text("b", "1", "2026-06-30"))
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "b.yaml", "--key", "vendor.key", "--out", "b.contract")
-	if out := run.Want(t, command.ExitOK, "ENDS", "vendor", "list").Out; strings.Index(out, "\nb ") > strings.Index(out, "\na ") {
+	if out := run.Want(t, command.ExitOK, "ENDS", "vendor", "list").Out; !listedBefore(out, "b", "a") {
 		t.Errorf("b ends first:\n%s", out)
 	}
 
@@ -74,7 +74,7 @@ func TestVendorRenewsUpdates(t *testing.T) {
 		commandtest.Write(t, id+".yaml", text(id, "1", x[0], x[1]))
 		run.Want(t, command.ExitOK, "", "vendor", "sign", id+".yaml", "--key", "vendor.key", "--out", id+".contract")
 	}
-	if out := run.Want(t, command.ExitOK, "2031-07-01", "vendor", "list").Out; strings.Index(out, "\nb ") > strings.Index(out, "\nc ") {
+	if out := run.Want(t, command.ExitOK, "2031-07-01", "vendor", "list").Out; !listedBefore(out, "b", "c") {
 		t.Errorf("the updates of b end first:\n%s", out)
 	}
 	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
@@ -114,4 +114,10 @@ a seat of solver can be taken back after 30 minutes idle at the earliest
 solver can be borrowed for at most 14 days, and can't be returned early
 solver has the values order="0042"
 `, "vendor", "verify", "a.contract", "--public-key", "vendor.pub")
+}
+
+// listedBefore reports whether a list has rows for both contracts, in this order.
+func listedBefore(list, first, second string) bool {
+	i, j := strings.Index(list, "\n"+first+" "), strings.Index(list, "\n"+second+" ")
+	return i >= 0 && j > i
 }
