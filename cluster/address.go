@@ -76,6 +76,15 @@ func (n *Node) updateOverrides(answers []probed) {
 	n.overrides.byID = next
 }
 
+// redirect changes a member's override, if it has one.
+func (n *Node) redirect(id, from, to string) {
+	n.overrides.mu.Lock()
+	defer n.overrides.mu.Unlock()
+	if _, ok := n.overrides.byID[id]; ok {
+		n.overrides.byID[id] = addressOverride{from, to}
+	}
+}
+
 // hasMoved reports whether Raft's configuration lists this node at another address than its current
 // one.
 func (n *Node) hasMoved() bool {
@@ -195,10 +204,6 @@ func (n *Node) vacate(request *clusterpb.JoinRequest) *Error {
 		return n.checkAddress(request)
 	}
 	nowhere := former.id + ":moved"
-	n.overrides.mu.Lock()
-	if _, ok := n.overrides.byID[former.id]; ok {
-		n.overrides.byID[former.id] = addressOverride{nowhere, former.address}
-	}
-	n.overrides.mu.Unlock()
+	n.redirect(former.id, nowhere, former.address)
 	return n.readdress(m, nowhere)
 }

@@ -86,12 +86,12 @@ func (n *Node) anchorFailed(err error) bool {
 	return err != nil
 }
 
-// Confirm implements clusterpb.NodeServer.
-func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
-	if fault := s.memberFault(ctx); fault != nil {
+// serveConfirm answers another node's call.
+func (n *Node) serveConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
+	if fault := n.memberFault(ctx); fault != nil {
 		return nil, fault
 	}
-	confirmed, err := s.node.confirmHere(ctx, request.GetAsked())
+	confirmed, err := n.confirmHere(ctx, request.GetAsked())
 	return &clusterpb.ConfirmReply{Confirmed: confirmed}, err
 }
 

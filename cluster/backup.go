@@ -68,7 +68,7 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 	if fault := n.gate().refuseAll(); fault != nil {
 		return nil, fault
 	}
-	present := n.replica.view.Load()
+	present := n.View()
 	if r.Into != present.ClusterID() {
 		return nil, errorf(WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
 	}
@@ -135,7 +135,7 @@ func (n *Node) mustLead() *Error {
 
 // replace stages a backup and then makes it the state.
 func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
-	term, present := n.leadsTerm.Load(), n.replica.view.Load()
+	term, present := n.leadsTerm.Load(), n.View()
 	done, fault := n.restoredBefore(present, b, r)
 	if done != nil || fault != nil {
 		return done, asError(fault)

@@ -74,7 +74,7 @@ func (n *Node) behind() error {
 		}
 		return errorf(NotReady, "Node %s was elected, and does not serve as the leader yet.", n.options.ID)
 	}
-	has, last := n.replica.view.Load().Index(), uint64(0)
+	has, last := n.View().Index(), uint64(0)
 	if t := n.transport.LastAppend(); t != nil {
 		last = t.Committed
 	}

@@ -29,7 +29,7 @@ func (n *Node) clusterTime() time.Time {
 
 // endsContract reports whether a jump of the cluster's time is large and would end a contract.
 func (n *Node) endsContract(from, to time.Time) bool {
-	return to.Sub(from) >= leastDoubted && n.replica.view.Load().EndsContract(from.UnixMilli(), to.UnixMilli())
+	return to.Sub(from) >= leastDoubted && n.View().EndsContract(from.UnixMilli(), to.UnixMilli())
 }
 
 // doubts reports whether the cluster should hold a jump back and keep its own time (rule D3).

@@ -109,12 +109,12 @@ func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply 
 	return termReply{place, reply.GetTerm(), err}
 }
 
-// Vouch implements clusterpb.NodeServer. It returns this node's term. A node that lost its data
+// serveVouch answers another node's call. It returns this node's term. A node that lost its data
 // refuses, because it has forgotten in which terms it voted. A node with another admission number
 // also refuses.
-func (s *server) Vouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	if s.node.blank() || request.Admission != s.node.identity.admission() {
-		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", s.node.options.ID)
+func (n *Node) serveVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
+	if n.blank() || request.Admission != n.identity.admission() {
+		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", n.options.ID)
 	}
-	return &clusterpb.VouchReply{Term: s.node.raft.CurrentTerm()}, nil
+	return &clusterpb.VouchReply{Term: n.raft.CurrentTerm()}, nil
 }

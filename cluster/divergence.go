@@ -11,10 +11,6 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// Replicas at the same index must have the same digest (rule D1), and each probe compares two of
-// them. A node that differs stops serving but keeps its vote. Its log may well be right, and a bug
-// that makes all nodes differ must not stop them all.
-
 // keptDigests is the number of recent entries whose digest a node remembers. Under load, two nodes
 // are rarely at the same index.
 const keptDigests = 1024
@@ -46,6 +42,10 @@ func (d *digests) at(index uint64) string {
 	}
 	return ""
 }
+
+// Replicas at the same index must have the same digest (rule D1), and each probe compares two of
+// them. A node that differs stops serving but keeps its vote. Its log may well be right, and a bug
+// that makes all nodes differ must not stop them all.
 
 // comparisons records whether each other member's state matches this node's. It is safe for
 // concurrent use.
@@ -143,11 +143,14 @@ func (n *Node) differs(r *clusterpb.ProbeReply) bool {
 	return seen || r.GetDiffers() || otherCluster(own, r.GetCluster())
 }
 
-// settleDifference probes all members while any state differs, to find out which node is wrong. If
-// that is this leader, it hands over to a voter that still serves.
-func (n *Node) settleDifference() {
+// isOdd reports whether this node's own state is the one that differs.
+func (n *Node) isOdd() bool { return n.comparisons.fault.Load() != nil }
+
+// dispute reports whether any state differs. successor is a voter that differs from this node and
+// still serves, or "".
+func (n *Node) dispute() (disputed bool, successor string) {
 	c := &n.comparisons
-	disputed, successor := c.fault.Load() != nil, ""
+	disputed = c.fault.Load() != nil
 	c.mu.Lock()
 	for id, last := range c.with {
 		disputed = disputed || last.differs
@@ -156,7 +159,14 @@ func (n *Node) settleDifference() {
 		}
 	}
 	c.mu.Unlock()
-	if c.fault.Load() != nil && successor != "" && n.raft.State() == raft.Leader {
+	return disputed, successor
+}
+
+// settleDifference probes all members while any state differs, to find out which node is wrong. If
+// that is this leader, it hands over to a voter that still serves.
+func (n *Node) settleDifference() {
+	disputed, successor := n.dispute()
+	if n.isOdd() && successor != "" && n.raft.State() == raft.Leader {
 		if err := n.transferHere(successor, handover{nodeItself(n.options.ID), "its state differs"}); err != nil {
 			n.log.Warn("leadership could not be handed over", "reason", err)
 		}

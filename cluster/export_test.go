@@ -37,10 +37,7 @@ func (n *Node) FirstIndex() (uint64, error) { return n.store.FirstIndex() }
 
 // Hold blocks the apply loop until release is called. The node stays leader, but completes no
 // writes.
-func (n *Node) Hold() (release func()) {
-	n.replica.mu.Lock()
-	return n.replica.mu.Unlock
-}
+func (n *Node) Hold() (release func()) { return n.replica.Hold() }
 
 // Move sends this node the request of a member that has moved to a new address.
 func (n *Node) Move(id, address, cluster string) error {
@@ -184,7 +181,7 @@ func (n *Node) KnowsAll() bool { return n.gate() == nil }
 func (n *Node) Bars(node string) bool { return n.identity.barred(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
-func (n *Node) Diverge() { n.replica.state.Recovered(0) }
+func (n *Node) Diverge() { n.replica.Diverge() }
 
 // AwaitsRules reports whether the node knows that all members support newer rules.
 func (n *Node) AwaitsRules() bool { return n.awaitsRules(n.View()) }

@@ -55,7 +55,7 @@ func (n *Node) rollback() *clusterpb.Rollback {
 
 // closedWayBack returns the first thing that keeps the former version from running, or "".
 func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
-	v := n.replica.view.Load()
+	v := n.View()
 	first, _ := n.store.FirstIndex() // without it, the missing entries are skipped below
 	for index := max(first, n.wayBack.searched+1); index <= v.Index(); index++ {
 		var log raft.Log

@@ -37,7 +37,7 @@ func (n *Node) rulesKnownFor(answers map[string]probed) time.Duration {
 
 // adoptRules proposes the newest rules once all members have supported them for adoptAfter.
 func (n *Node) adoptRules(term uint64, known time.Duration) {
-	if known < adoptAfter || !n.awaitsRules(n.replica.view.Load()) {
+	if known < adoptAfter || !n.awaitsRules(n.View()) {
 		return
 	}
 	if _, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: fsm.Rules}}}); err != nil {

@@ -207,25 +207,25 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 	return reply, nil
 }
 
-// Forward implements clusterpb.NodeServer. It adds another node's commands to this leader's
+// serveForward answers another node's call. It adds another node's commands to this leader's
 // batches, and never forwards them again.
-func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
-	if len(request.Commands) > s.node.options.Queue {
-		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), s.node.options.Queue)
+func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
+	if len(request.Commands) > n.options.Queue {
+		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), n.options.Queue)
 	}
 	// gofail: var forwardReceived struct{}
 	now := time.Now()
 	proposals := make([]*proposal, len(request.Commands))
 	for i, f := range request.Commands {
-		p := received(s.node, f, now)
+		p := received(n, f, now)
 		proposals[i] = p
-		if err := s.node.accept(p); err != nil {
+		if err := n.accept(p); err != nil {
 			p.done <- answer{err: err}
 		}
 	}
 	reply := &clusterpb.ForwardReply{Results: make([]*clusterpb.ForwardResult, len(proposals))}
 	for i, p := range proposals {
-		a := s.node.await(ctx, p)
+		a := n.await(ctx, p)
 		reply.Results[i] = &clusterpb.ForwardResult{Outcome: a.outcome, Fault: a.err.fault()}
 	}
 	// gofail: var beforeForwardReply struct{}

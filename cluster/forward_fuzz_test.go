@@ -3,6 +3,8 @@ package cluster
 import (
 	"bytes"
 	"crypto/ed25519"
+	"errors"
+	"io"
 	"strconv"
 	"testing"
 	"time"
@@ -116,7 +118,10 @@ func FuzzForward(f *testing.F) {
 	n := &Node{
 		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: newClock(stopped{}, time.Second), replica: newReplica(time.Now, nil),
 	}
-	n.replica.view.Store(view)
+	var snapshot bytes.Buffer
+	if err := errors.Join(view.Snapshot(&snapshot), n.replica.Restore(io.NopCloser(&snapshot))); err != nil {
+		f.Fatal(err)
+	}
 	for _, seed := range forwardSeeds(f) {
 		f.Add(seed)
 	}
@@ -128,7 +133,7 @@ func FuzzForward(f *testing.F) {
 		var taken []*fsmpb.Command
 		for _, sent := range request.Commands {
 			p := received(n, sent, time.Now())
-			if p.command == nil || n.checkCommand(p.command) != nil || n.judge(p) != nil {
+			if p.command == nil || n.checkCommand(p.command) != nil || n.judge(p.principal, p.command) != nil {
 				continue
 			}
 			checkTaken(t, view, p)

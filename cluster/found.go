@@ -348,7 +348,7 @@ func (n *Node) join(ctx context.Context, a probed) string {
 	default:
 		return "joining: " + fault.Error() + " " + fault.Next()
 	}
-	n.lost.Store(nil)
+	n.forgetLost()
 	keys, err := keysGiven(reply)
 	if err != nil {
 		return "joining: " + err.Error()
@@ -411,3 +411,6 @@ func (n *Node) noteLost(fault *Error, next string) *Error {
 	n.lost.Store(said)
 	return said
 }
+
+// forgetLost undoes noteLost, once the cluster has admitted this node.
+func (n *Node) forgetLost() { n.lost.Store(nil) }

@@ -81,7 +81,7 @@ func (n *Node) Erased() uint64 { return n.keeper.Erased() }
 // yet.
 func (n *Node) signTrail(end history.End) (string, error) {
 	cluster, _ := n.identity.cluster()
-	key := n.heldSigningKey(n.replica.view.Load())
+	key := n.heldSigningKey(n.View())
 	if cluster == "" || key == nil {
 		return "", nil
 	}

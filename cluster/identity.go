@@ -223,6 +223,20 @@ func (i *identity) leave() error {
 	return i.save()
 }
 
+// hasLeft reports whether the node is no longer a member, and whether that is because it yielded.
+func (i *identity) hasLeft() (left, yielded bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.is.Left, i.is.Yielded != ""
+}
+
+// forgetLeaving undoes leave and yield. The next save makes that last.
+func (i *identity) forgetLeaving() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.is.Left, i.is.Yielded = false, ""
+}
+
 func (i *identity) close() error { return i.lock.Close() }
 
 func inodeOf(path string) (uint64, error) {

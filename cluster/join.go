@@ -64,6 +64,9 @@ func (r *replacements) begin() {
 	clear(r.nodes)
 }
 
+// forgetReplacements drops the permissions to rejoin from earlier terms.
+func (n *Node) forgetReplacements() { n.replacing.begin() }
+
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
 func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
@@ -72,11 +75,6 @@ func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error 
 			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: principalProto(who)})
 			return reply.GetFault(), err
 		})
-}
-
-// Replace implements clusterpb.NodeServer.
-func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(sentBy("", request.GetPrincipal()), request.Node).fault()}, nil
 }
 
 func (n *Node) replaceFor(who fsm.Principal, id string) *Error {
@@ -151,7 +149,7 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	if m, member := n.server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
 		return refuse(errorf(MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
-	v := n.replica.view.Load()
+	v := n.View()
 	signing, fault := n.signingKey(v)
 	if fault != nil {
 		return refuse(fault)

@@ -12,7 +12,7 @@ import (
 // and not stored. The node still needs its certificate. Errors are *Error. It is safe for
 // concurrent use.
 func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
-	v := n.replica.view.Load()
+	v := n.View()
 	signing, fault := n.signingKey(v)
 	if fault != nil {
 		return "", time.Time{}, fault
@@ -43,7 +43,7 @@ func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *Error {
 	if r.Token == "" {
 		return errorf(joinRefused, "Node %s has no join token, and this cluster requires one.", r.Node)
 	}
-	j, err := signed.VerifyJoinToken(r.Token, n.replica.view.Load().SigningKeys())
+	j, err := signed.VerifyJoinToken(r.Token, n.View().SigningKeys())
 	if err != nil {
 		return errorf(joinRefused, "The join token of node %s is not one of this cluster.", r.Node)
 	}

@@ -43,8 +43,7 @@ func (n *Node) spreadKeys(ctx context.Context, answers map[string]probed) {
 
 // memberFault refuses callers that are not members. A certificate is not enough to get keys,
 // because a removed node still has one.
-func (s *server) memberFault(ctx context.Context) *Error {
-	n := s.node
+func (n *Node) memberFault(ctx context.Context) *Error {
 	caller, ok := transport.PeerNode(ctx)
 	if !ok || !slices.ContainsFunc(n.members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
 		return errorf(MemberRefused, "Node %s is not a member that node %s knows.", caller, n.options.ID)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -86,6 +87,22 @@ func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKe
 	return key, nil
 }
 
+// openKeyring reads the gossip keys, if gossip is encrypted.
+func (n *Node) openKeyring() error {
+	o := n.options
+	if first := o.Gossip.Key; first != nil {
+		keys, superseded, err := gossip.OpenKeyring(o.DataDir, first)
+		if err != nil {
+			return raftstore.Advise(err)
+		}
+		if superseded {
+			n.log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
+		}
+		n.keyring = keys
+	}
+	return nil
+}
+
 // keyringState describes the node's gossip keys. It returns nil if gossip is not encrypted.
 func (n *Node) keyringState() *clusterpb.KeyringState {
 	if n.keyring == nil {
@@ -112,18 +129,17 @@ func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.Rot
 	return reply, rotationFault(fault)
 }
 
-// GetKeyring implements clusterpb.NodeServer.
-func (s *server) GetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
-	if fault := s.keyringFault(ctx); fault != nil {
+// serveGetKeyring answers another node's call.
+func (n *Node) serveGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+	if fault := n.keyringFault(ctx); fault != nil {
 		return &clusterpb.GetKeyringReply{Fault: fault.fault()}, nil
 	}
-	return &clusterpb.GetKeyringReply{Keyring: s.node.keyring.Current()}, nil
+	return &clusterpb.GetKeyringReply{Keyring: n.keyring.Current()}, nil
 }
 
-// PutKeyring implements clusterpb.NodeServer.
-func (s *server) PutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
-	n := s.node
-	fault := s.keyringFault(ctx)
+// servePutKeyring answers another node's call.
+func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
+	fault := n.keyringFault(ctx)
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
 		before := n.keyringState()
@@ -140,20 +156,11 @@ func (s *server) PutKeyring(ctx context.Context, request *clusterpb.PutKeyringRe
 	return &clusterpb.PutKeyringReply{Fault: fault.fault()}, nil
 }
 
-// RotateKeyring implements clusterpb.NodeServer.
-func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
-	reply, fault := s.node.rotateFor(ctx, sentBy("", request.GetPrincipal()))
-	if fault != nil {
-		return &clusterpb.RotateKeyringReply{Fault: fault.fault()}, nil
-	}
-	return reply, nil
-}
-
-func (s *server) keyringFault(ctx context.Context) *Error {
-	if fault := s.memberFault(ctx); fault != nil {
+func (n *Node) keyringFault(ctx context.Context) *Error {
+	if fault := n.memberFault(ctx); fault != nil {
 		return fault
 	}
-	if n := s.node; n.keyring == nil {
+	if n.keyring == nil {
 		return errorf(GossipPlain, "Gossip of node %s is not encrypted.", n.options.ID)
 	}
 	return nil

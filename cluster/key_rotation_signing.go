@@ -132,7 +132,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
-	if current := n.heldSigningKey(n.replica.view.Load()); current != nil {
+	if current := n.heldSigningKey(n.View()); current != nil {
 		var err error
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
 			return nil, errorf(StorageFailed, "%v.", err)
@@ -150,10 +150,10 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 	if err != nil {
 		return nil, errorf(Unsupported, "%v", err)
 	}
-	if fault := n.judge(&proposal{principal: who, command: command}); fault != nil {
+	if fault := n.judge(who, command); fault != nil {
 		return nil, fault
 	}
-	o, err := n.replica.view.Load().DryRun(command, n.clock.wall().UnixMilli())
+	o, err := n.View().DryRun(command, n.clock.wall().UnixMilli())
 	if err != nil {
 		return nil, errorf(Unsupported, "%v", err)
 	}
@@ -177,7 +177,7 @@ const forgetEvery = time.Second
 // watchSigningKeys deletes the private keys that the cluster no longer signs with.
 func (n *Node) watchSigningKeys() {
 	for pace.Beat(n.ctx, forgetEvery) {
-		forgotten, err := n.identity.forgetFormerKeys(n.replica.view.Load())
+		forgotten, err := n.identity.forgetFormerKeys(n.View())
 		if err != nil {
 			n.failToWrite(err)
 			return
@@ -188,42 +188,32 @@ func (n *Node) watchSigningKeys() {
 	}
 }
 
-// GetSigningKey implements clusterpb.NodeServer.
-func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
-	if fault := s.memberFault(ctx); fault != nil {
+// serveGetSigningKey answers another node's call.
+func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
+	if fault := n.memberFault(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.fault()}, nil
 	}
-	for _, key := range s.node.identity.signingKeys().Private {
+	for _, key := range n.identity.signingKeys().Private {
 		if signed.KeyID(signingkey.PublicOf(key)) == request.Key {
 			text, err := signed.EncodePrivateKey(key)
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
 		}
 	}
-	fault := errorf(NotReady, "Node %s does not have signing key %.40q.", s.node.options.ID, request.Key)
+	fault := errorf(NotReady, "Node %s does not have signing key %.40q.", n.options.ID, request.Key)
 	return &clusterpb.GetSigningKeyReply{Fault: fault.fault()}, nil
 }
 
-// PutSigningKey implements clusterpb.NodeServer.
-func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
-	n := s.node
-	fault := s.memberFault(ctx)
+// servePutSigningKey answers another node's call.
+func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
+	fault := n.memberFault(ctx)
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {
-			err = n.identity.keepSigningKey(key, n.replica.view.Load())
+			err = n.identity.keepSigningKey(key, n.View())
 		}
 		if err != nil {
 			fault = errorf(RotationIncomplete, "%v.", err)
 		}
 	}
 	return &clusterpb.PutSigningKeyReply{Fault: fault.fault()}, nil
-}
-
-// RotateSigningKey implements clusterpb.NodeServer.
-func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.RotateSigningKeyRequest) (*clusterpb.RotateSigningKeyReply, error) {
-	reply, fault := s.node.rotateSigningHere(ctx, principalFrom(request.Principal), request.RequestId)
-	if fault != nil {
-		return &clusterpb.RotateSigningKeyReply{Fault: fault.fault()}, nil
-	}
-	return reply, nil
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -71,6 +73,19 @@ func (n *Node) watchContact() {
 	}
 }
 
+// describeTime adds what this node has measured to a probe reply. Contact counts only with leaders
+// before the given term, or with any if that is 0.
+func (n *Node) describeTime(reply *clusterpb.ProbeReply, view *fsm.View, before uint64) {
+	reply.LedMs, reply.RulesKnownMs = n.stopwatches.ledAfter(entryOf(view)).Milliseconds(), new(n.stopwatches.read().Known.Milliseconds())
+	if before == 0 {
+		before = 1<<64 - 1
+	}
+	if heard := n.contact.lastBefore(before); !heard.IsZero() {
+		reply.ContactMs = max(0, n.clock.since(heard).Milliseconds())
+	}
+}
+
+// later returns the later of two times.
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a

@@ -23,7 +23,7 @@ func (n *Node) lead(ctx context.Context) {
 	term := n.raft.CurrentTerm()
 	defer n.leadsTerm.Store(0)
 	defer n.seen.Store(nil)
-	n.replacing.begin()
+	n.forgetReplacements()
 	for !n.openTerm(ctx, term) {
 		if !pace.Sleep(ctx, duty.Retry) || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
 			return
@@ -31,7 +31,7 @@ func (n *Node) lead(ctx context.Context) {
 	}
 	n.log.Info("leading", "term", term)
 	select {
-	case <-n.rounds: // drop answers from an earlier term
+	case <-n.probeRounds(): // drop answers from an earlier term
 	default:
 	}
 	n.pilot.Start(ctx)
@@ -85,7 +85,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 
 // initialise gives a new cluster its id, signing key and vendor keys (rule C2).
 func (n *Node) initialise(term uint64) *Error {
-	if n.replica.view.Load().ClusterID() != "" {
+	if n.View().ClusterID() != "" {
 		return nil
 	}
 	cluster, _ := n.identity.cluster()
@@ -122,7 +122,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *Error
 	if err != nil {
 		return nil, errorf(Unsupported, "%v", err)
 	}
-	view := n.replica.view.Load()
+	view := n.View()
 	if fault := n.trials.try(term, view, c, n.nowMs(view)); fault != nil {
 		return nil, fault
 	}
@@ -136,7 +136,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *Error
 // lastLedMs returns the cluster's time when it last had a leader, according to the members that
 // answered. It uses only steady clocks, so a wrong wall clock can't shorten leases (rule D2).
 func (n *Node) lastLedMs(answers map[string]probed) int64 {
-	view := n.replica.view.Load()
+	view := n.View()
 	if view.Clock().WallMs == 0 {
 		return 0
 	}
@@ -155,7 +155,7 @@ func (n *Node) lastLedMs(answers map[string]probed) int64 {
 func (n *Node) guardMembers(ctx context.Context, term uint64) {
 	for {
 		select {
-		case answers := <-n.rounds:
+		case answers := <-n.probeRounds():
 			n.adoptRules(term, n.rulesKnownFor(answers))
 			n.mendCounts(term, answers)
 			n.noteSeen(answers)

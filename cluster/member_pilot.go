@@ -8,9 +8,10 @@ import (
 	"github.com/licet/licet/cluster/internal/pilot"
 )
 
-// newPilot connects a pilot to the node.
-func newPilot(n *Node) *pilot.Pilot {
-	return pilot.New(pilot.Node{
+// connectPilot connects a pilot to the node, once Raft runs.
+func (n *Node) connectPilot() {
+	n.rounds = make(chan map[string]probed, 1)
+	n.pilot = pilot.New(pilot.Node{
 		ID: n.options.ID, Site: n.options.Site, HeartbeatTimeout: n.options.HeartbeatTimeout,
 		Raft: n.raft, Log: n.log, Changing: &n.changing, Members: n.members,
 		Steady: n.clock.steady, ClockAgrees: n.clock.agrees, Probe: n.probeRound, AnswersAs: n.answersAs,
@@ -49,3 +50,6 @@ func (n *Node) probeRound(ctx context.Context) (list []pilot.Answer) {
 	}
 	return list
 }
+
+// probeRounds returns the channel that gets the replies of each round.
+func (n *Node) probeRounds() <-chan map[string]probed { return n.rounds }

@@ -83,7 +83,7 @@ func (n *Node) watchProgress() {
 	said := ""
 	for pace.Beat(n.ctx, progressEvery) {
 		term := n.raft.CurrentTerm()
-		now := fmt.Sprintf("%d %d\n", term, n.replica.view.Load().Index())
+		now := fmt.Sprintf("%d %d\n", term, n.View().Index())
 		// Term 1 is that of the founding, which may have to begin again.
 		if now == said || term <= 1 {
 			continue
@@ -183,7 +183,7 @@ func comeBack(node, dir string) string {
 
 // probeRequest returns a probe request that also reports this node's own progress.
 func (n *Node) probeRequest() *clusterpb.ProbeRequest {
-	request := &clusterpb.ProbeRequest{Node: n.options.ID, AppliedIndex: n.replica.view.Load().Index(), Admission: n.identity.admission(), Term: n.raft.CurrentTerm()}
+	request := &clusterpb.ProbeRequest{Node: n.options.ID, AppliedIndex: n.View().Index(), Admission: n.identity.admission(), Term: n.raft.CurrentTerm()}
 	if n.formed() {
 		request.Cluster, _ = n.identity.cluster()
 		request.Address, request.RecoveredMs = n.options.Advertise, n.identity.recovery().AtMs

@@ -1,8 +1,6 @@
 package cluster
 
-import (
-	"github.com/licet/licet/fsm/fsmpb"
-)
+import "github.com/licet/licet/fsm/fsmpb"
 
 // kinds describes the oneof that holds a command's kind.
 var kinds = (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")

@@ -30,23 +30,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-const (
-	// entriesUnderway is how many of the leader's batches are in Raft at a time on a fast network.
-	// The next batch fills up meanwhile.
-	entriesUnderway = 1
-	// framesUnderway is how many frames a follower has in flight to the leader. The leader commits
-	// one entry at a time, so a second frame would mostly wait, and both would be half the size.
-	framesUnderway = 1
-	// proofsUnderway limits concurrent leadership checks for reads.
-	proofsUnderway = 2
-	// callWorkers is how many goroutines stay to serve other nodes' calls. A new one for each call
-	// would have to grow its stack. Further calls still get their own.
-	callWorkers = 4
-	// patience is a little longer than a batch takes on a fast network, where overlapping batches
-	// would only halve their size. If all batches take longer, the nodes are far apart, and a
-	// request shouldn't wait for another's round trip.
-	patience = 5 * time.Millisecond
-)
+// callWorkers is how many goroutines stay to serve other nodes' calls. A new one for each call
+// would have to grow its stack. Further calls still get their own.
+const callWorkers = 4
+
+// patience is a little longer than a batch takes on a fast network, where overlapping batches
+// would only halve their size. If all batches take longer, the nodes are far apart, and a
+// request shouldn't wait for another's round trip.
+const patience = 5 * time.Millisecond
 
 // Node is a running node. Its methods are safe for concurrent use.
 type Node struct {
@@ -87,7 +78,7 @@ type Node struct {
 	pilot     *pilot.Pilot
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
-	readers   *batcher.Batcher[*reader]
+	readers   *batcher.Batcher[*waitingRead]
 	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
 	gathered, gatheredForwards *batcher.Batcher[*proposal]
 
@@ -135,9 +126,9 @@ type Node struct {
 	failed  chan error
 	running sync.WaitGroup
 	started time.Time
-	// outsiders tracks nodes outside the cluster. comparisons tracks whether the members' states
-	// match.
-	outsiders   outsiders
+	// outsiders tracks nodes outside the cluster.
+	outsiders outsiders
+	// comparisons tracks whether the members' states match.
 	comparisons comparisons
 	// resumed is set only if this process resumed from a copy of its directory.
 	resumed atomic.Pointer[resumption]
@@ -150,6 +141,28 @@ type Node struct {
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
 // cluster. See Ready.
 func Start(o Options) (*Node, error) {
+	n := newNode(o)
+	n.clock.doubts = n.doubts
+	err := raftstore.Advise(n.open())
+	if err == nil && o.Gossip != nil {
+		err = n.openGossip()
+	}
+	if err != nil {
+		n.cancel()
+		return nil, errors.Join(err, n.close())
+	}
+	n.run()
+	return n, nil
+}
+
+// newNode connects the parts of a node. It opens and starts nothing.
+func newNode(o Options) *Node {
+	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
+	n.configure(o)
+	return n
+}
+
+func (n *Node) configure(o Options) {
 	if o.Clock == nil {
 		o.Clock = systemClock{}
 	}
@@ -162,26 +175,13 @@ func Start(o Options) (*Node, error) {
 	if o.Metrics == nil {
 		o.Metrics = metrics.New()
 	}
-	n := &Node{
-		options: o, log: o.Log.Named("cluster"), metrics: o.Metrics, libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")},
-		rounds: make(chan map[string]probed, 1), failed: make(chan error, 1), started: time.Now(),
-	}
+	n.options, n.log, n.metrics = o, o.Log.Named("cluster"), o.Metrics
+	n.failed, n.started = make(chan error, 1), time.Now()
 	n.refusals = NewRefusals(n.log)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.stopped = n.ctx.Done()
 	n.clock = newClock(o.Clock, o.MaxClockSkew)
-	n.clock.doubts = n.doubts
 	n.SetPolicy(o.Policy)
-	err := raftstore.Advise(n.open())
-	if err == nil && o.Gossip != nil {
-		err = n.openGossip()
-	}
-	if err != nil {
-		n.cancel()
-		return nil, errors.Join(err, n.close())
-	}
-	n.run()
-	return n, nil
 }
 
 // open opens the data directory and starts Raft.
@@ -199,7 +199,7 @@ func (n *Node) open() error {
 	if err := o.Certificates.Bind(o.ID, o.Site); err != nil {
 		return err
 	}
-	n.stopwatches = openStopwatches(o.DataDir)
+	n.resumeStopwatches()
 	if n.features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
@@ -234,17 +234,10 @@ func openStore(o Options, fail func(error)) (raftstore.Store, error) {
 
 func (n *Node) openGossip() error {
 	o := n.options
-	if first := o.Gossip.Key; first != nil {
-		keys, superseded, err := gossip.OpenKeyring(o.DataDir, first)
-		if err != nil {
-			return raftstore.Advise(err)
-		}
-		if superseded {
-			n.log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
-		}
-		n.keyring = keys
+	err := n.openKeyring()
+	if err != nil {
+		return err
 	}
-	var err error
 	n.gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keyring, n.libraries[1])
 	return err
 }
@@ -272,7 +265,7 @@ func (n *Node) openRaft() error {
 		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.addOutgoing, Dial: o.Dial,
 		Detour: func(address string) string { return n.locate(address).address },
 	})
-	n.transport = raftnet.New(guardedStream{n.stream, n.acceptsRaftFrom, n.outsiders.isForeign}, log, raftnet.Options{
+	n.transport = raftnet.New(n.guardStream(), log, raftnet.Options{
 		Repeat: o.HeartbeatTimeout / 10, Stopped: n.stopped, Logs: n.logs, To: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 	storage.Logs = n.transport.Logs()
@@ -315,12 +308,9 @@ func (n *Node) run() {
 	o := n.options
 	n.leader = newLeaderWatch(n.ctx, n.raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.tellLeader)
 	n.leader.site = cmp.Or(o.Site, o.ID)
-	n.pilot = newPilot(n)
-	n.proposals = batcher.New(o.Queue, entriesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.propose)
-	n.forwards = batcher.New(o.Queue, framesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.forward)
-	n.gathered = batcher.NewLingering(o.Queue, gatherAtLeader, min(o.BatchCommands, gatherMost), o.BatchBytes, (*proposal).size, n.proposeGathered)
-	n.gatheredForwards = batcher.NewLingering(o.Queue, gatherAtFollower, min(o.BatchCommands, o.Queue, gatherMost), o.BatchBytes, (*proposal).size, n.forward)
-	n.readers = batcher.New(o.Queue, proofsUnderway, patience, o.Queue, o.Queue, func(*reader) int { return 1 }, n.prove)
+	n.connectPilot()
+	n.startWriting()
+	n.startReading()
 	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(maxFrame), grpc.UnaryInterceptor(n.admitCalls),
 		grpc.NumStreamWorkers(callWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
@@ -373,7 +363,7 @@ func (n *Node) Ready() error {
 		return unfit
 	case !n.formed():
 		return errorf(NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
-	case n.replica.view.Load().ClusterID() == "":
+	case n.View().ClusterID() == "":
 		return errorf(NotReady, "The cluster is not initialised yet.")
 	case n.leader.address() == "":
 		return n.leaderless()

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/transport"
 )
 
 // A node with an empty disk knows only the peers in its configuration, and those may be empty too.
@@ -157,11 +159,46 @@ func (n *Node) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it from the older cluster %s. To return to that one, %s: %w",
 		n.options.ID, own, r.Node, r.Cluster, n.comeBack(), ErrNotMember)
-	switch view := n.replica.view.Load(); {
+	switch view := n.View(); {
 	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
 		return n.identity.yield(err)
 	case r.Leads && !r.Removed:
 		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, n.options.ID)
 	}
 	return nil
+}
+
+// describeMembership notes the caller of a probe, and adds to the reply what this node knows of the
+// members and of the caller. The reply must already name this node's cluster.
+func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
+	members, decided := n.latest(), false
+	if len(members) > 0 {
+		decided = n.isDecided(members)
+	}
+	for _, m := range members {
+		reply.Member = reply.Member || string(m.ID) == request.Node
+		if decided {
+			reply.Members = append(reply.Members, string(m.ID))
+		}
+	}
+	if decided {
+		reply.MembersIndex = n.identity.membersIndex()
+	}
+	if caller, ok := transport.PeerNode(ctx); ok {
+		n.noteCaller(caller, request)
+		reply.Former, reply.Removed = n.identity.barred(caller), n.identity.removed(caller)
+		if !otherCluster(reply.Cluster, request.Cluster) {
+			n.progress.note(caller, reached{request.Admission, request.Term, request.AppliedIndex}, members)
+		}
+		seen := n.progress.of(caller, request.Admission)
+		reply.SeenIndex, reply.SeenTerm = seen.index, seen.term
+		// This may come from an uncommitted configuration. That is safe, because the old member's
+		// removal is committed before a new admission starts.
+		reply.CallerAdmission = n.admissionOf(caller)
+	}
+	reply.Recovery, reply.Differs = n.identity.recovery().proto(), n.comparisons.fault.Load() != nil
+	if request.AppliedIndex < view.Index() {
+		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.digests.at(request.AppliedIndex)
+	}
+	reply.Leads = decided && n.leadsTerm.Load() != 0
 }

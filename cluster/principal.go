@@ -53,7 +53,7 @@ func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *Error) {
 			return who, forbiddenTo(who, "no token has that role")
 		}
 		id, err := strconv.ParseUint(who.ID, 10, 64)
-		token := n.replica.view.Load().Token(id)
+		token := n.View().Token(id)
 		if err != nil || token == nil || token.Expired(n.Wall().UnixMilli()) {
 			return who, forbiddenTo(who, "its token was revoked, or has ended")
 		}
@@ -86,11 +86,10 @@ func (n *Node) mayAdminister(who fsm.Principal) *Error {
 	return fault
 }
 
-// judge checks on the leader that a proposal's principal may run its command. The leader's state is
+// judge checks on the leader that a principal may run a command. The leader's state is
 // final here, so unknown objects are treated as missing. The command's actor must match the
 // principal, except for the nodes' own commands.
-func (n *Node) judge(p *proposal) *Error {
-	who, command := p.principal, p.command
+func (n *Node) judge(who fsm.Principal, command *fsmpb.Command) *Error {
 	if who.Kind == fsm.ByProcess {
 		return nil
 	}
@@ -111,7 +110,7 @@ func (n *Node) judge(p *proposal) *Error {
 	if who.Scope.User != "" {
 		who.Users = names.Spellings(who.Scope.User)
 	}
-	if verdict, reason := n.replica.view.Load().Judge(who, body); verdict != fsm.Granted {
+	if verdict, reason := n.View().Judge(who, body); verdict != fsm.Granted {
 		return forbiddenTo(who, reason)
 	}
 	return nil
@@ -126,7 +125,7 @@ func forbiddenTo(p fsm.Principal, reason string) *Error {
 
 // View returns the state that this node has applied so far. It never blocks, and is safe for
 // concurrent use.
-func (n *Node) View() *fsm.View { return n.replica.view.Load() }
+func (n *Node) View() *fsm.View { return n.replica.View() }
 
 // Note proposes a command on the node's own behalf. Errors are *Error. It is safe for concurrent
 // use.

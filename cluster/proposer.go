@@ -9,9 +9,43 @@ import (
 	"github.com/hashicorp/raft"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
+
+const (
+	// entriesUnderway is how many of the leader's batches are in Raft at a time on a fast network.
+	// The next batch fills up meanwhile.
+	entriesUnderway = 1
+	// framesUnderway is how many frames a follower has in flight to the leader. The leader commits
+	// one entry at a time, so a second frame would mostly wait, and both would be half the size.
+	framesUnderway = 1
+)
+
+// startWriting opens the queues for writes.
+func (n *Node) startWriting() {
+	o := n.options
+	n.proposals = batcher.New(o.Queue, entriesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.propose)
+	n.forwards = batcher.New(o.Queue, framesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.forward)
+	n.gathered = batcher.NewLingering(o.Queue, gatherAtLeader, min(o.BatchCommands, gatherMost), o.BatchBytes, (*proposal).size, n.proposeGathered)
+	n.gatheredForwards = batcher.NewLingering(o.Queue, gatherAtFollower, min(o.BatchCommands, o.Queue, gatherMost), o.BatchBytes, (*proposal).size, n.forward)
+}
+
+// stopWriting closes the queues, if they were opened.
+func (n *Node) stopWriting() {
+	for _, b := range []*batcher.Batcher[*proposal]{n.gatheredForwards, n.gathered, n.forwards, n.proposals} {
+		if b != nil {
+			b.Close()
+		}
+	}
+}
+
+// waitingProposals returns how many writes wait for an entry on the leader.
+func (n *Node) waitingProposals() int { return n.proposals.Waiting() }
+
+// waitingForwards returns how many writes wait to be sent to the leader.
+func (n *Node) waitingForwards() int { return n.forwards.Waiting() }
 
 // proposal is a command in flight, with the channel on which its caller waits.
 type proposal struct {
@@ -130,7 +164,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 		// reach it.
 		n.stamping.Lock()
 		defer n.stamping.Unlock()
-		n.clock.keepUp(n.replica.view.Load().Clock().WallMs)
+		n.clock.keepUp(n.View().Clock().WallMs)
 	}
 	return done, fault
 }
@@ -213,7 +247,7 @@ func (n *Node) mayCommit(p *proposal) *Error {
 	if n.leadsTerm.Load() == 0 || n.stopping.Load() {
 		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
 	}
-	return n.judge(p)
+	return n.judge(p.principal, p.command)
 }
 
 // await waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops

@@ -8,9 +8,29 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
+
+// proofsUnderway limits concurrent leadership checks for reads.
+const proofsUnderway = 2
+
+// startReading opens the queue for reads.
+func (n *Node) startReading() {
+	o := n.options
+	n.readers = batcher.New(o.Queue, proofsUnderway, patience, o.Queue, o.Queue, func(*waitingRead) int { return 1 }, n.prove)
+}
+
+// stopReading closes the queue, if it was opened.
+func (n *Node) stopReading() {
+	if n.readers != nil {
+		n.readers.Close()
+	}
+}
+
+// waitingReads returns how many reads wait for the leader's confirmation.
+func (n *Node) waitingReads() int { return n.readers.Waiting() }
 
 // Read says how up to date a view must be.
 type Read struct {
@@ -67,7 +87,7 @@ func (n *Node) age(v *fsm.View) time.Duration {
 	return max(0, n.clock.wall().Sub(v.Clock().Wall()))
 }
 
-type reader struct {
+type waitingRead struct {
 	ctx  context.Context
 	done chan readAnswer
 }
@@ -82,7 +102,7 @@ type readAnswer struct {
 func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	for {
 		changed := n.leader.changed()
-		r := &reader{ctx: ctx, done: make(chan readAnswer, 1)}
+		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !n.readers.Offer(r) {
 			return 0, errorf(Overloaded, "%d reads are waiting, which is the maximum.", n.options.Queue)
 		}
@@ -106,7 +126,7 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 }
 
 // prove is the batcher's flush function for reads. It gets one read index for the whole batch.
-func (n *Node) prove(batch []*reader) {
+func (n *Node) prove(batch []*waitingRead) {
 	var last time.Time
 	for _, r := range batch {
 		deadline, _ := r.ctx.Deadline()
@@ -168,7 +188,7 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 // later read must not see less. Raft's own entries are skipped, because the state never reaches
 // their index.
 func (n *Node) committed() uint64 {
-	applied := n.replica.view.Load().Index()
+	applied := n.View().Index()
 	for index := n.raft.CommitIndex(); index > applied; index-- {
 		var entry raft.Log
 		if err := n.logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
@@ -178,12 +198,12 @@ func (n *Node) committed() uint64 {
 	return applied
 }
 
-// ReadIndex implements clusterpb.NodeServer.
-func (s *server) ReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+// serveReadIndex answers another node's call.
+func (n *Node) serveReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	asking, _ := transport.PeerNode(ctx)
-	if s.node.admissionOf(asking) != request.Admission {
+	if n.admissionOf(asking) != request.Admission {
 		asking = "" // the caller is not the current voter with this id
 	}
-	index, err := s.node.leaderIndex(ctx, asking, request.Term)
+	index, err := n.leaderIndex(ctx, asking, request.Term)
 	return &clusterpb.ReadIndexReply{Index: index, Fault: err.fault()}, nil
 }

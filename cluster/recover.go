@@ -46,7 +46,7 @@ func Recover(o Options) (dropped []string, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, own.close()) }()
-	if own.is.Left && own.is.Yielded == "" {
+	if left, yielded := own.hasLeft(); left && !yielded {
 		return nil, own.mayVote()
 	}
 	now, _ := o.Clock.Now()
@@ -58,7 +58,7 @@ func Recover(o Options) (dropped []string, err error) {
 	if err := errors.Join(recoverAlone(o, own.admission(), before.Broken, func(err error) { faults = append(faults, err) }), errors.Join(faults...)); err != nil {
 		return dropped, err
 	}
-	own.is.Left, own.is.Yielded = false, ""
+	own.forgetLeaving()
 	return dropped, own.claim()
 }
 
@@ -80,28 +80,36 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	clock := newClock(o.Clock, o.MaxClockSkew)
-	r := newReplica(clock.steady, fail)
+	now := newClock(o.Clock, o.MaxClockSkew)
+	r := newReplica(now.steady, fail)
 	r.trail, r.snapshots = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(o.ID), log
 	id, address := raftServer(o.ID, o.Advertise, admission)
 	_, trans := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, trans.Close()) }()
-	return raft.RecoverCluster(c, recovering{r, clock, broken}, s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
+	skip := func(index uint64) bool {
+		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
+	}
+	return raft.RecoverCluster(c, r.forRecovery(now.wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }
 
 // recovering is a replica whose snapshot skips the ids that other nodes may have issued.
 type recovering struct {
 	*replica
-	clock  *clock
-	broken []InspectedEntry
+	wall   func() time.Time
+	broken func(index uint64) bool
+}
+
+// forRecovery returns the replica as a recovery needs it. broken says which entries to leave out.
+func (r *replica) forRecovery(wall func() time.Time, broken func(index uint64) bool) raft.FSM {
+	return recovering{r, wall, broken}
 }
 
 // Apply implements raft.FSM. It skips broken entries, which is safe because no node of this version
 // has acknowledged their commands.
 func (r recovering) Apply(l *raft.Log) any {
-	if slices.ContainsFunc(r.broken, func(e InspectedEntry) bool { return e.Index == l.Index }) {
+	if r.broken(l.Index) {
 		return nil
 	}
 	return r.replica.Apply(l)
@@ -115,14 +123,12 @@ func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
 	if r.state.View().ClusterID() == "" {
 		return nil, errors.New("the state has no identity: the cluster was never initialised")
 	}
-	r.state.Recovered(r.clock.wall().UnixMilli())
+	r.state.Recovered(r.wall().UnixMilli())
 	if err := r.publish(); err != nil {
 		return nil, err
 	}
 	return r.replica.Snapshot()
 }
-
-var _ raft.FSM = recovering{}
 
 // fork saves a recovery and the members that it leaves behind.
 func (i *identity) fork(r recovery, others []InspectedMember) error {
@@ -148,6 +154,11 @@ type guardedStream struct {
 	hears func(net.Conn) bool
 	// foreign reports whether a node of another cluster answers at a member's address.
 	foreign func(node string) bool
+}
+
+// guardStream returns the node's Raft connections, without the unwanted ones.
+func (n *Node) guardStream() raft.StreamLayer {
+	return guardedStream{n.stream, n.acceptsRaftFrom, n.outsiders.isForeign}
 }
 
 // Dial implements raft.StreamLayer.
@@ -180,9 +191,9 @@ func nodeOf(conn net.Conn) (id, hello string) {
 	if len(state.PeerCertificates) == 0 {
 		return "", ""
 	}
-	identity, err := transport.IdentityOf(state.PeerCertificates[0])
+	holder, err := transport.IdentityOf(state.PeerCertificates[0])
 	if err != nil {
 		return "", ""
 	}
-	return identity.Name, state.ServerName
+	return holder.Name, state.ServerName
 }

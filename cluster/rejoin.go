@@ -48,8 +48,7 @@ func (n *Node) rejoin() (err error) {
 	}
 	if resumed != nil {
 		n.log.Info("most voters were moved, and go on with their data", "longest_log", resumed.first)
-		resumed.until = n.clock.steady().Add(firstFor)
-		n.resumed.Store(resumed)
+		n.resume(resumed)
 		return own.claim()
 	}
 	n.log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
@@ -95,7 +94,8 @@ func (n *Node) resumeOrResign(own *identity, log *Inspection) (resumed *resumpti
 	slices.Sort(addresses)
 	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
 	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: n.options.Advertise} //nolint:gosec // G404: it is no secret
-	mayResume := !own.is.Left && len(log.Members) > 0
+	left, _ := own.hasLeft()
+	mayResume := !left && len(log.Members) > 0
 	if mayResume {
 		stop := waiting.serve(n.options.Port)
 		defer stop()

@@ -126,6 +126,9 @@ func (r *replica) StoreConfiguration(index uint64, configuration raft.Configurat
 	}
 }
 
+// View returns the state after the last entry. It never blocks.
+func (r *replica) View() *fsm.View { return r.view.Load() }
+
 // lastApplied returns the current view, and a steady time by which it had been applied here.
 func (r *replica) lastApplied() (view *fsm.View, at time.Time) {
 	view = r.view.Load()

@@ -35,3 +35,12 @@ func (r *replica) stop() {
 	defer r.applying.Unlock()
 	r.failed = raft.ErrRaftShutdown
 }
+
+// Hold keeps the replica from finishing an entry until release is called. Tests of whole nodes use it.
+func (r *replica) Hold() (release func()) {
+	r.mu.Lock()
+	return r.mu.Unlock
+}
+
+// Diverge changes an idle replica's state, as a bug or faulty memory would. Tests of whole nodes use it.
+func (r *replica) Diverge() { r.state.Recovered(0) }

@@ -30,6 +30,12 @@ type resumption struct {
 	until time.Time
 }
 
+// resume makes this node wait for the one with the longest log, for up to firstFor.
+func (n *Node) resume(r *resumption) {
+	r.until = n.clock.steady().Add(firstFor)
+	n.resumed.Store(r)
+}
+
 // waitsFor returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
 // is older than its original, Raft alone could elect a shorter log and truncate the longer one.
 func (n *Node) waitsFor() string {
@@ -59,9 +65,8 @@ func describeLog(ctx context.Context, own *identity, servers []raft.Server, end 
 	}
 }
 
-// CompareLogs implements clusterpb.NodeServer.
-func (s *server) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
-	n := s.node
+// serveCompareLogs answers another node's call.
+func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
 	snapshots, err := n.snapshots.List()
 	if err != nil {
 		return nil, err

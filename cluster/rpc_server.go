@@ -19,7 +19,7 @@ type server struct {
 // Probe implements clusterpb.NodeServer.
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
-	view := n.replica.view.Load()
+	view := n.View()
 	cluster, _ := n.identity.cluster()
 	own := n.features.Of(n.options.ID)
 	reply := &clusterpb.ProbeReply{
@@ -30,44 +30,8 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.leader.address(), Keyring: n.keyringState(),
 		SigningKeys: n.identity.signingKeys().IDs(), Admission: n.identity.admission(), Admissions: own.Admissions,
 	}
-	reply.LedMs, reply.RulesKnownMs = n.stopwatches.ledAfter(entryOf(view)).Milliseconds(), new(n.stopwatches.read().Known.Milliseconds())
-	before := request.BeforeTerm
-	if before == 0 {
-		before = 1<<64 - 1
-	}
-	if heard := n.contact.lastBefore(before); !heard.IsZero() {
-		reply.ContactMs = max(0, n.clock.since(heard).Milliseconds())
-	}
-	members, decided := n.latest(), false
-	if len(members) > 0 {
-		decided = n.isDecided(members)
-	}
-	for _, m := range members {
-		reply.Member = reply.Member || string(m.ID) == request.Node
-		if decided {
-			reply.Members = append(reply.Members, string(m.ID))
-		}
-	}
-	if decided {
-		reply.MembersIndex = n.identity.membersIndex()
-	}
-	if caller, ok := transport.PeerNode(ctx); ok {
-		n.noteCaller(caller, request)
-		reply.Former, reply.Removed = n.identity.barred(caller), n.identity.removed(caller)
-		if !otherCluster(cluster, request.Cluster) {
-			n.progress.note(caller, reached{request.Admission, request.Term, request.AppliedIndex}, members)
-		}
-		seen := n.progress.of(caller, request.Admission)
-		reply.SeenIndex, reply.SeenTerm = seen.index, seen.term
-		// This may come from an uncommitted configuration. That is safe, because the old member's
-		// removal is committed before a new admission starts.
-		reply.CallerAdmission = n.admissionOf(caller)
-	}
-	reply.Recovery, reply.Differs = n.identity.recovery().proto(), n.comparisons.fault.Load() != nil
-	if request.AppliedIndex < view.Index() {
-		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.digests.at(request.AppliedIndex)
-	}
-	reply.Leads = decided && n.leadsTerm.Load() != 0
+	n.describeTime(reply, view, request.BeforeTerm)
+	n.describeMembership(ctx, request, reply, view)
 	reply.Nonvoter, reply.PreferredSites = n.options.Nonvoter, n.policy.Load().PreferredSites
 	reply.CertificateEndsMs, reply.Miscounted = n.certificateEndsMs(), n.replica.counts.Wrong(view)
 	if request.Thorough {
@@ -76,10 +40,9 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	return reply, nil
 }
 
-// Promise implements clusterpb.NodeServer. An empty node promises itself to one founder at a time
+// servePromise answers another node's call. An empty node promises itself to one founder at a time
 // and saves the promise, so two founders can't both collect enough.
-func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
-	n := s.node
+func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
 	n.forming.Lock()
 	defer n.forming.Unlock()
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
@@ -130,6 +93,79 @@ func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*c
 // Transfer implements clusterpb.NodeServer.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
 	return &clusterpb.TransferReply{Fault: s.node.transferFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).fault()}, nil
+}
+
+// Replace implements clusterpb.NodeServer.
+func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
+	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(sentBy("", request.GetPrincipal()), request.Node).fault()}, nil
+}
+
+// RotateKeyring implements clusterpb.NodeServer.
+func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
+	reply, fault := s.node.rotateFor(ctx, sentBy("", request.GetPrincipal()))
+	if fault != nil {
+		return &clusterpb.RotateKeyringReply{Fault: fault.fault()}, nil
+	}
+	return reply, nil
+}
+
+// RotateSigningKey implements clusterpb.NodeServer.
+func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.RotateSigningKeyRequest) (*clusterpb.RotateSigningKeyReply, error) {
+	reply, fault := s.node.rotateSigningHere(ctx, principalFrom(request.Principal), request.RequestId)
+	if fault != nil {
+		return &clusterpb.RotateSigningKeyReply{Fault: fault.fault()}, nil
+	}
+	return reply, nil
+}
+
+// Confirm implements clusterpb.NodeServer.
+func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
+	return s.node.serveConfirm(ctx, request)
+}
+
+// Vouch implements clusterpb.NodeServer.
+func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
+	return s.node.serveVouch(ctx, request)
+}
+
+// Forward implements clusterpb.NodeServer.
+func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
+	return s.node.serveForward(ctx, request)
+}
+
+// ReadIndex implements clusterpb.NodeServer.
+func (s *server) ReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+	return s.node.serveReadIndex(ctx, request)
+}
+
+// CompareLogs implements clusterpb.NodeServer.
+func (s *server) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
+	return s.node.serveCompareLogs(ctx, request)
+}
+
+// Promise implements clusterpb.NodeServer.
+func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
+	return s.node.servePromise(ctx, request)
+}
+
+// GetKeyring implements clusterpb.NodeServer.
+func (s *server) GetKeyring(ctx context.Context, request *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+	return s.node.serveGetKeyring(ctx, request)
+}
+
+// PutKeyring implements clusterpb.NodeServer.
+func (s *server) PutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
+	return s.node.servePutKeyring(ctx, request)
+}
+
+// GetSigningKey implements clusterpb.NodeServer.
+func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
+	return s.node.serveGetSigningKey(ctx, request)
+}
+
+// PutSigningKey implements clusterpb.NodeServer.
+func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
+	return s.node.servePutSigningKey(ctx, request)
 }
 
 // formed reports whether the node has a log or a snapshot of a cluster.

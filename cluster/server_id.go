@@ -172,7 +172,7 @@ func (n *Node) hearOfMembers(r *clusterpb.ProbeReply) {
 		return
 	}
 	// This repeats the check from start-up, when no other node may have been reachable.
-	if err := n.checkProgress(r, max(n.raft.LastIndex(), n.replica.view.Load().Index()), n.raft.CurrentTerm()); err != nil {
+	if err := n.checkProgress(r, max(n.raft.LastIndex(), n.View().Index()), n.raft.CurrentTerm()); err != nil {
 		n.fail(err)
 		return
 	}

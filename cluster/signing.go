@@ -30,7 +30,7 @@ func (n *Node) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (stri
 
 // SignBorrow signs a borrow token with the cluster's key, which every member has (rule K4).
 func (n *Node) SignBorrow(b *signed.Borrow) (string, error) {
-	key, fault := n.signingKey(n.replica.view.Load())
+	key, fault := n.signingKey(n.View())
 	if fault != nil {
 		return "", fault
 	}
@@ -39,7 +39,7 @@ func (n *Node) SignBorrow(b *signed.Borrow) (string, error) {
 
 // SignLicenseKey signs a license key with the cluster's key, which every member has.
 func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
-	key, fault := n.signingKey(n.replica.view.Load())
+	key, fault := n.signingKey(n.View())
 	if fault != nil {
 		return "", fault
 	}

@@ -18,7 +18,15 @@ func TestHandle(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &Node{identity: &identity{signing: keys}}
+		own, err := openIdentity(t.TempDir(), "lyon")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = own.close() })
+		if err := own.bind("test", "", 0, keys); err != nil {
+			t.Fatal(err)
+		}
+		return &Node{identity: own}
 	}
 	one, other, stranger := with(7), with(7), with(8)
 	handle := func(n *Node, actor, id string, item int) string {

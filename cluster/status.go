@@ -60,18 +60,16 @@ type Status struct {
 
 // Status returns the node's status without contacting other nodes. It is safe for concurrent use.
 func (n *Node) Status() Status {
-	o, view := n.options, n.replica.view.Load()
+	o, view := n.options, n.View()
 	s := Status{
 		ID: o.ID, Site: o.Site, Version: o.Version, Address: o.Advertise, HTTPAddress: o.HTTPAdvertise, Started: n.started,
 		Role: roles[n.raft.State()], Leader: n.leader.leaderID(),
 		Term: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), SnapshotIndex: n.newestSnapshot().Index,
-		Age: n.age(view), Waiting: n.proposals.Waiting() + n.forwards.Waiting(), QueueLimit: o.Queue,
+		Age: n.age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.clock.compared(), Lost: n.lostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timeAhead(), n.alone()
-	if api := n.leaderHTTP.Load(); api != nil && api.id == s.Leader {
-		s.LeaderHTTP = api.http
-	}
+	s.LeaderHTTP = n.leaderURL(s.Leader)
 	for _, m := range n.members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID
 	}
@@ -97,4 +95,12 @@ func (n *Node) findLeaderAPI() {
 	for _, a := range answers {
 		n.leaderHTTP.Store(&leaderAPI{id: a.reply.Node, http: a.reply.HttpAddress})
 	}
+}
+
+// leaderURL returns the URL of this leader's API, or "" if it is not known yet.
+func (n *Node) leaderURL(id string) string {
+	if api := n.leaderHTTP.Load(); api != nil && api.id == id {
+		return api.http
+	}
+	return ""
 }

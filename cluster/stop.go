@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/cluster/internal/raftstore"
 )
 
@@ -98,14 +97,8 @@ func (n *Node) close() error {
 	if n.rpc != nil {
 		n.rpc.Stop()
 	}
-	for _, b := range []*batcher.Batcher[*proposal]{n.proposals, n.forwards, n.gathered, n.gatheredForwards} {
-		if b != nil {
-			defer b.Close() //nolint:revive // all, at the end of close
-		}
-	}
-	if n.readers != nil {
-		defer n.readers.Close()
-	}
+	defer n.stopWriting()
+	defer n.stopReading()
 	if n.raft != nil {
 		errs = append(errs, n.raft.Shutdown().Error())
 		n.replica.stop()

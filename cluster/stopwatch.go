@@ -68,6 +68,9 @@ func openStopwatches(dir string) *stopwatches {
 	return s
 }
 
+// resumeStopwatches opens the stopwatches, once the data directory is locked.
+func (n *Node) resumeStopwatches() { n.stopwatches = openStopwatches(n.options.DataDir) }
+
 // noteLeader records that there was still a leader some time after this process applied an entry.
 func (s *stopwatches) noteLeader(entry entryID, after time.Duration) {
 	s.mu.Lock()

@@ -63,13 +63,11 @@ type SnapshotOnDisk struct {
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
 		Leads: n.leadsTerm.Load() != 0, ClockLimit: n.options.MaxClockSkew,
-		Proposals: n.proposals.Waiting(), Forwards: n.forwards.Waiting(), Reads: n.readers.Waiting(),
+		Proposals: n.waitingProposals(), Forwards: n.waitingForwards(), Reads: n.waitingReads(),
 		Snapshot: n.newestSnapshot(), Store: n.store.Stats(), TrailLast: n.keeper.Last(), Reach: n.reach(),
 		CertificateEnds: n.options.Certificates.NotAfter(),
 	}
-	if seen := n.seen.Load(); seen != nil {
-		v.Peers = *seen
-	}
+	v.Peers = n.seenPeers()
 	if fault := n.clock.suspect(); fault != nil {
 		v.ClockFault = fault
 	}
@@ -102,6 +100,14 @@ func (n *Node) newestSnapshot() SnapshotOnDisk {
 		}
 	}
 	return newest
+}
+
+// seenPeers returns the other members' status from the leader's last probe, or nil on a follower.
+func (n *Node) seenPeers() []Peer {
+	if seen := n.seen.Load(); seen != nil {
+		return *seen
+	}
+	return nil
 }
 
 // noteSeen stores the other members' status from the leader's latest probe.

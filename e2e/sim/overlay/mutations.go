@@ -20,7 +20,7 @@ var mutations = []mutation{
 		{"cluster/read.go", "index := n.committed()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
-		{"cluster/read.go", "address := n.leader.address()\n", "if view := n.replica.view.Load(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.address()\n"},
+		{"cluster/read.go", "address := n.leader.address()\n", "if view := n.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.address()\n"},
 	}},
 	{name: "a read is answered one entry early", edits: []edit{
 		{"cluster/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
@@ -36,7 +36,7 @@ var mutations = []mutation{
 		{"cluster/proposer.go", "p.done <- answer{outcome: done.outcomes[i]}", "p.done <- answer{outcome: done.outcomes[len(done.outcomes)-1-i]}"},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
-		{"cluster/proposer.go", "done, err := appliedOf(future)\n", "done, err := &applied{outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.outcomes {\n\t\tdone.outcomes[i] = &fsmpb.Outcome{Index: n.replica.view.Load().Index()}\n\t}\n"},
+		{"cluster/proposer.go", "done, err := appliedOf(future)\n", "done, err := &applied{outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.outcomes {\n\t\tdone.outcomes[i] = &fsmpb.Outcome{Index: n.View().Index()}\n\t}\n"},
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
@@ -167,7 +167,8 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
-		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.replica.view.Load().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.replica.view.Store(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
+		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.replica.Show(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
+		{"cluster/replica.go", "func (r *replica) View() ", "func (r *replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *replica) View() "},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
 		{"fsm/restoration.go", "*n = max(*n, *theirs[i])", "_, _ = n, theirs[i]"},
