@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 )
 
 // addressOverrides holds the real addresses of members that are no longer at their address in
@@ -97,13 +98,13 @@ func (n *Node) followAddress() {
 	if !n.hasMoved() {
 		return
 	}
-	var fault *Error
+	var fault *failure.Error
 	if n.leadsTerm.Load() != 0 {
 		fault = n.move(n.moveRequest())
 	} else {
 		fault = n.announce(n.probeLeader())
 	}
-	if fault != nil && fault.code != notLeader {
+	if fault != nil && fault.Kind != failure.NotLeader {
 		n.log.Warn("the cluster does not take this node's new address", "address", n.options.Advertise, "reason", fault)
 	}
 }
@@ -114,7 +115,7 @@ func (n *Node) moveRequest() *clusterpb.JoinRequest {
 }
 
 // announce sends this node's address to the leader, if the leader is among the replies.
-func (n *Node) announce(replies []*clusterpb.ProbeReply) *Error {
+func (n *Node) announce(replies []*clusterpb.ProbeReply) *failure.Error {
 	i := slices.IndexFunc(replies, (*clusterpb.ProbeReply).GetLeads)
 	if i < 0 {
 		return nil
@@ -130,31 +131,31 @@ func (n *Node) announce(replies []*clusterpb.ProbeReply) *Error {
 // move changes a member's address, on the leader. The caller has the member's certificate and data.
 // Two nodes must never run with one id, so move refuses if another process still answers under that
 // id at the old address.
-func (n *Node) move(request *clusterpb.JoinRequest) *Error {
+func (n *Node) move(request *clusterpb.JoinRequest) *failure.Error {
 	if n.raft.State() != raft.Leader {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	if n.identity.barred(request.Node) {
-		return errorf(MemberRefused, "Node %s was a member that was removed.", request.Node)
+		return failure.Errorf(failure.MemberRefused, "Node %s was a member that was removed.", request.Node)
 	}
 	if own, _ := n.identity.cluster(); own != request.Cluster {
-		return errorf(MemberRefused, "Node %s has data of cluster %s; this is %s.", request.Node, request.Cluster, own)
+		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s; this is %s.", request.Node, request.Cluster, own)
 	}
 	old, _ := n.server(request.Node)
 	if string(old.Address) == request.Address {
 		return nil
 	}
 	if request.Node != n.options.ID && n.hasTwin(string(old.Address), request) {
-		return errorf(MemberRefused, "Node %s still answers at %s; stop it there.", request.Node, old.Address)
+		return failure.Errorf(failure.MemberRefused, "Node %s still answers at %s; stop it there.", request.Node, old.Address)
 	}
 	n.changing.Lock()
 	defer n.changing.Unlock()
 	m, member := n.server(request.Node)
 	if !member {
-		return errorf(MemberNotFound, "No member has the id %q.", request.Node)
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
 	}
 	if n.admissionOf(request.Node) != request.Admission {
-		return errorf(MemberRefused, "Another node was taken in as %s since.", request.Node)
+		return failure.Errorf(failure.MemberRefused, "Another node was taken in as %s since.", request.Node)
 	}
 	if err := n.vacate(request); err != nil {
 		return err
@@ -167,24 +168,24 @@ func (n *Node) move(request *clusterpb.JoinRequest) *Error {
 }
 
 // checkAddress refuses an address that belongs to another member.
-func (n *Node) checkAddress(request *clusterpb.JoinRequest) *Error {
+func (n *Node) checkAddress(request *clusterpb.JoinRequest) *failure.Error {
 	for _, m := range n.members() {
 		if string(m.Address) == request.Address && string(m.ID) != request.Node {
-			return errorf(MemberRefused, "The address %s is that of member %s.", request.Address, m.ID)
+			return failure.Errorf(failure.MemberRefused, "The address %s is that of member %s.", request.Address, m.ID)
 		}
 	}
 	return nil
 }
 
 // readdress changes a member's address in Raft's configuration. The caller holds n.changing.
-func (n *Node) readdress(m raft.Server, address string) *Error {
+func (n *Node) readdress(m raft.Server, address string) *failure.Error {
 	change := n.raft.AddVoter
 	if m.Suffrage != raft.Voter {
 		change = n.raft.AddNonvoter
 	}
 	id, place := raftServer(string(m.ID), address, n.admissionOf(string(m.ID)))
 	if err := change(id, place, 0, memberTimeout).Error(); err != nil {
-		return applyFault(err)
+		return failure.FromRaft(err)
 	}
 	return nil
 }
@@ -192,7 +193,7 @@ func (n *Node) readdress(m raft.Server, address string) *Error {
 // vacate frees an address for the node that now answers there. Containers swap addresses, and Raft
 // allows no duplicates. The previous owner gets a dummy address until it announces its new one. The
 // caller holds n.changing.
-func (n *Node) vacate(request *clusterpb.JoinRequest) *Error {
+func (n *Node) vacate(request *clusterpb.JoinRequest) *failure.Error {
 	former := n.locate(request.Address)
 	m, taken := n.server(former.id)
 	if !taken || former.id == request.Node {

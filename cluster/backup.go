@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -58,34 +59,34 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 		return nil, err
 	}
 	if !n.restoring.TryLock() {
-		return nil, errorf(Overloaded, "Another backup is being restored.")
+		return nil, failure.Errorf(failure.Overloaded, "Another backup is being restored.")
 	}
 	defer n.restoring.Unlock()
 	// A member would stop if it couldn't read part of the backup.
 	if err := n.snapshotReadable(); err != nil {
-		return nil, errorf(Unsupported, "Nothing was changed: %v.", err)
+		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
 	}
 	if fault := n.gate().refuseAll(); fault != nil {
 		return nil, fault
 	}
 	present := n.View()
 	if r.Into != present.ClusterID() {
-		return nil, errorf(WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
+		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
 	}
 	b, err := backup.Read(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, fsm.ErrSnapshotVersion):
-		return nil, errorf(BackupInvalid, "Nothing was changed: %v.", err)
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	case err != nil:
 		return nil, err
 	case b.Cluster != r.Into && b.Cluster != r.From:
-		return nil, errorf(WrongCluster, "The backup is of cluster %s, and this is cluster %s; nothing was changed.", b.Cluster, r.Into)
+		return nil, failure.Errorf(failure.WrongCluster, "The backup is of cluster %s, and this is cluster %s; nothing was changed.", b.Cluster, r.Into)
 	case r.From != "" && r.From != b.Cluster:
-		return nil, errorf(WrongCluster, "The backup is of cluster %s, not of %s; nothing was changed.", b.Cluster, r.From)
+		return nil, failure.Errorf(failure.WrongCluster, "The backup is of cluster %s, not of %s; nothing was changed.", b.Cluster, r.From)
 	}
 	if b.Cluster == r.Into {
 		if err := b.Verify(present.SigningKeys()); err != nil {
-			return nil, errorf(BackupInvalid, "Nothing was changed: %v.", err)
+			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 		}
 	}
 	if fault := refuseRetiredKey(b, present); fault != nil {
@@ -96,20 +97,20 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 
 // refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was
 // founded with a copy of signing.key from before a rotation.
-func refuseRetiredKey(b *backup.Backup, present *fsm.View) *Error {
+func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 	current := present.SigningKeys()[0]
 	if !slices.ContainsFunc(b.State.View().RetiredKeys(), func(key ed25519.PublicKey) bool { return key.Equal(current) }) {
 		return nil
 	}
-	fault := errorf(BackupInvalid, "Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.", signed.KeyID(current))
-	fault.next = "If you have a later copy of signing.key, wipe the nodes and set them up with that one. " +
+	fault := failure.Errorf(failure.BackupInvalid, "Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.", signed.KeyID(current))
+	fault.Advice = "If you have a later copy of signing.key, wipe the nodes and set them up with that one. " +
 		"Otherwise run `licet cluster signing-key rotate`, and restore again."
 	return fault
 }
 
 // takeSigningKey distributes the backup's private key to the members, so that the cluster can sign
 // with it. It returns nil if the backup has no key, or if the cluster already knows that key.
-func (n *Node) takeSigningKey(ctx context.Context, b *backup.Backup, present *fsm.View) (ed25519.PublicKey, *Error) {
+func (n *Node) takeSigningKey(ctx context.Context, b *backup.Backup, present *fsm.View) (ed25519.PublicKey, *failure.Error) {
 	if b.SigningKey == nil {
 		return nil, nil
 	}
@@ -126,11 +127,11 @@ func (n *Node) takeSigningKey(ctx context.Context, b *backup.Backup, present *fs
 }
 
 // mustLead returns a LeaderOnly error unless this node is the leader.
-func (n *Node) mustLead() *Error {
+func (n *Node) mustLead() *failure.Error {
 	if n.leadsTerm.Load() != 0 {
 		return nil
 	}
-	return errorf(LeaderOnly, "Node %s does not lead; the leader is %q.", n.options.ID, n.leader.leaderID())
+	return failure.Errorf(failure.LeaderOnly, "Node %s does not lead; the leader is %q.", n.options.ID, n.leader.leaderID())
 }
 
 // replace stages a backup and then makes it the state.
@@ -138,7 +139,7 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	term, present := n.leadsTerm.Load(), n.View()
 	done, fault := n.restoredBefore(present, b, r)
 	if done != nil || fault != nil {
-		return done, asError(fault)
+		return done, failure.AsError(fault)
 	}
 	takes, fault := n.takeSigningKey(ctx, b, present)
 	if fault != nil {
@@ -150,15 +151,15 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 		Index: present.Index(), Term: term, NowMs: n.Wall().UnixMilli(), Actor: r.Actor, RequestID: r.RequestID, SigningKey: takes,
 	})
 	if err != nil {
-		return nil, errorf(BackupInvalid, "Nothing was changed: %v.", err)
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
 	n.log.Warn("restoring a backup", "cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node, "actor", r.Actor, "request_id", r.RequestID)
-	complete, err := b.State.Cut(func(part *fsmpb.StageRestoration) error { return asError(n.stage(ctx, term, part)) })
-	if fault, ok := errors.AsType[*Error](err); ok {
+	complete, err := b.State.Cut(func(part *fsmpb.StageRestoration) error { return failure.AsError(n.stage(ctx, term, part)) })
+	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
 	}
 	if err != nil {
-		return nil, errorf(BackupInvalid, "Nothing was changed: %v.", err)
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
 	b.State = nil // Avoid holding three states in memory at once.
 	complete.BackupSha256, complete.SigningKey = b.SHA256, takes
@@ -170,28 +171,20 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	return &Restored{BackupHeader: b.BackupHeader, Now: now}, nil
 }
 
-// asError converts an *Error to an error, and keeps nil as nil.
-func asError(fault *Error) error {
-	if fault == nil {
-		return nil
-	}
-	return fault
-}
-
 // restoredBefore returns the result if this request was already carried out, or else nil (rule E1).
-func (n *Node) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*Restored, *Error) {
+func (n *Node) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
 	asked, err := restoration(r, &fsmpb.CompleteRestoration{Cluster: b.Cluster, Index: b.Index, Digest: b.Digest, BackupSha256: b.SHA256})
 	if err != nil {
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	o, err := present.DryRun(asked, n.clock.wall().UnixMilli())
 	switch {
 	case err != nil:
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	case o.Repeated:
 		return &Restored{BackupHeader: b.BackupHeader, Now: present}, nil
 	case fsm.Code(o.Refusal.GetCode()) == fsm.IdempotencyMismatch:
-		return nil, errorf(IdempotencyMismatch, "%s Nothing was changed.", fsm.Detail(o.Refusal))
+		return nil, failure.Errorf(failure.IdempotencyMismatch, "%s Nothing was changed.", fsm.Detail(o.Refusal))
 	}
 	return nil, nil
 }
@@ -202,34 +195,34 @@ func restoration(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command
 
 // stage proposes one part of a backup and waits for it. Sending parts one at a time lets other
 // writes get their turn.
-func (n *Node) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *Error {
+func (n *Node) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
 	if ctx.Err() != nil {
-		return errorf(Timeout, "The request ended before the cluster was changed; nothing was.")
+		return failure.Errorf(failure.Timeout, "The request ended before the cluster was changed; nothing was.")
 	}
 	o, fault := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 	switch {
-	case fault != nil && (fault.code == notLeader || fault.code == OutcomeUnknown):
-		return errorf(NoLeader, "Nothing was changed: this node lost its leadership before the others had the backup.")
+	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
+		return failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership before the others had the backup.")
 	case fault != nil:
 		return fault
 	case o.Refusal != nil:
-		return errorf(BackupInvalid, "Nothing was changed: part %d of the backup was refused: %s", part.Part, fsm.Detail(o.Refusal))
+		return failure.Errorf(failure.BackupInvalid, "Nothing was changed: part %d of the backup was refused: %s", part.Part, fsm.Detail(o.Refusal))
 	}
 	return nil
 }
 
 // complete proposes the switch to the staged parts, and returns the new state.
-func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *Error) {
+func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
 	command, err := restoration(r, parts)
 	if err != nil {
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	done, fault := n.commit(term, []*fsmpb.Command{command}, nil)
 	switch {
-	case fault != nil && fault.code == notLeader:
-		return nil, errorf(NoLeader, "Nothing was changed: this node lost its leadership.")
-	case fault != nil && fault.code == OutcomeUnknown:
-		return nil, errorf(OutcomeUnknown, "The backup may or may not have been restored: %s", fault.detail)
+	case fault != nil && fault.Kind == failure.NotLeader:
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")
+	case fault != nil && fault.Kind == failure.OutcomeUnknown:
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The backup may or may not have been restored: %s", fault.Detail)
 	case fault != nil:
 		return nil, fault
 	}
@@ -237,10 +230,10 @@ func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore
 	case "":
 		return done.view, nil
 	case fsm.Superseded:
-		return nil, errorf(NoLeader, "Nothing was changed: this node lost its leadership.")
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")
 	case fsm.StagingIncomplete:
-		return nil, errorf(Timeout, "Nothing was changed: the backup was on its way for too long, and was dropped.")
+		return nil, failure.Errorf(failure.Timeout, "Nothing was changed: the backup was on its way for too long, and was dropped.")
 	default:
-		return nil, errorf(BackupInvalid, "Nothing was changed: %s", fsm.Detail(refusal))
+		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %s", fsm.Detail(refusal))
 	}
 }

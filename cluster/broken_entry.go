@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -47,14 +48,14 @@ type trials struct {
 	passed sync.Map
 }
 
-func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *Error) {
+func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := fsm.CommandName(c)
 	if last, _ := t.passed.Load(name); last == term {
 		return nil
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			fault = errorf(Unsupported, "The leader's command %s hits a bug in this version and is held back: %v. See docs/recovery.md.", name, p)
+			fault = failure.Errorf(failure.Unsupported, "The leader's command %s hits a bug in this version and is held back: %v. See docs/recovery.md.", name, p)
 		}
 	}()
 	if o, err := v.DryRun(c, nowMs); err == nil && !o.GetExpired().GetMore() {

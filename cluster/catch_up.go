@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/internal/pace"
 )
@@ -72,14 +73,14 @@ func (n *Node) behind() error {
 		if fault := n.clock.suspect(); fault != nil {
 			return fault
 		}
-		return errorf(NotReady, "Node %s was elected, and does not serve as the leader yet.", n.options.ID)
+		return failure.Errorf(failure.NotReady, "Node %s was elected, and does not serve as the leader yet.", n.options.ID)
 	}
 	has, last := n.View().Index(), uint64(0)
 	if t := n.transport.LastAppend(); t != nil {
 		last = t.Committed
 	}
 	if last <= has {
-		return errorf(NotReady, "Node %s waits for the log of leader %s.", n.options.ID, n.leader.leaderID())
+		return failure.Errorf(failure.NotReady, "Node %s waits for the log of leader %s.", n.options.ID, n.leader.leaderID())
 	}
-	return errorf(NotReady, "Node %s catches up with leader %s: it is at entry %d of %d.", n.options.ID, n.leader.leaderID(), has, last)
+	return failure.Errorf(failure.NotReady, "Node %s catches up with leader %s: it is at entry %d of %d.", n.options.ID, n.leader.leaderID(), has, last)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 )
 
@@ -68,7 +69,7 @@ type clock struct {
 	others  map[string]time.Duration // how far ahead each clock was when last compared
 	checked time.Time                // steady time of the last comparison
 	at      time.Time                // wall time of the last comparison
-	fault   *Error
+	fault   *failure.Error
 
 	// even is the smoothed time used for stamps. It had this value when the steady clock read
 	// evenAt.
@@ -162,7 +163,7 @@ func (c *clock) since(t time.Time) time.Duration { return c.steady().Sub(t) }
 // another, the stamps keep advancing at almost full speed until it catches up. Stopping them would
 // make leases last longer (rule D2). If the wall clock is ahead, the stamp follows it unless
 // c.doubts objects, and jumped says by how much. That time doesn't count against leases.
-func (c *clock) stamp() (ms, jumped int64, fault *Error) {
+func (c *clock) stamp() (ms, jumped int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.fault != nil {
@@ -170,7 +171,7 @@ func (c *clock) stamp() (ms, jumped int64, fault *Error) {
 	}
 	now, steady := c.Now()
 	if jump := now.Sub(c.at.Add(steady.Sub(c.checked))); jump.Abs() > c.most {
-		return 0, 0, errorf(ClockSkew, "This node's clock jumped by %s, more than %s; it writes nothing until other nodes confirm its time.",
+		return 0, 0, failure.Errorf(failure.ClockSkew, "This node's clock jumped by %s, more than %s; it writes nothing until other nodes confirm its time.",
 			jump.Round(time.Millisecond), c.most)
 	}
 	even := c.evenly(now, steady)
@@ -219,7 +220,7 @@ func (c *clock) evenly(now, steady time.Time) time.Time {
 // compare records how far the other nodes' clocks differ from this one, and keeps the map. This
 // clock is trusted only if more nodes agree with it than disagree, counting this node. Nodes that
 // didn't answer don't count.
-func (c *clock) compare(differences map[string]time.Duration) (disagree int, fault *Error) {
+func (c *clock) compare(differences map[string]time.Duration) (disagree int, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var worst time.Duration
@@ -236,7 +237,7 @@ func (c *clock) compare(differences map[string]time.Duration) (disagree int, fau
 	c.fault = nil
 	c.others = differences
 	if disagree >= agree {
-		c.fault = errorf(ClockSkew, "This node's clock differs from that of %d of %d nodes asked, most from %s: by %s; %s is allowed.",
+		c.fault = failure.Errorf(failure.ClockSkew, "This node's clock differs from that of %d of %d nodes asked, most from %s: by %s; %s is allowed.",
 			disagree, len(differences), which, worst.Round(time.Millisecond), c.most)
 	}
 	c.mark()
@@ -244,7 +245,7 @@ func (c *clock) compare(differences map[string]time.Duration) (disagree int, fau
 }
 
 // suspect returns the reason why the clock is not trusted, or nil.
-func (c *clock) suspect() *Error {
+func (c *clock) suspect() *failure.Error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.fault

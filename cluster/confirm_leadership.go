@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 )
 
 // confirmLeadership is the leader's check before it gives out a read index (Raft dissertation,
@@ -21,7 +22,7 @@ import (
 //
 // Raft's VerifyLeader is not enough. It accepts answers to messages from before the call, and a
 // voter may have elected another leader since, for example in a leadership transfer.
-func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *Error {
+func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *failure.Error {
 	missing, places := n.votersToAsk(asking, at == term)
 	if missing <= 0 {
 		return nil
@@ -42,21 +43,21 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 	askOthers := sync.OnceFunc(func() { ask(places[first:]) })
 	defer time.AfterFunc(patience, askOthers).Stop()
 	ask(places[:first])
-	fault := errorf(notLeader, "The voters can't be asked whether this node still leads.")
+	fault := failure.Errorf(failure.NotLeader, "The voters can't be asked whether this node still leads.")
 	for range places {
 		a := <-answers
 		switch {
 		case status.Code(a.err) == codes.Unimplemented:
 			// The voter runs an older version without Vouch, so fall back to Raft's check.
 			if err := n.raft.VerifyLeader().Error(); err != nil {
-				return errorf(notLeader, "This node does not lead any more: %v.", err)
+				return failure.Errorf(failure.NotLeader, "This node does not lead any more: %v.", err)
 			}
 			return nil
 		case a.err != nil:
 			askOthers()
-			fault = errorf(notLeader, "The voters did not confirm that this node still leads: %s.", status.Convert(a.err).Message())
+			fault = failure.Errorf(failure.NotLeader, "The voters did not confirm that this node still leads: %s.", status.Convert(a.err).Message())
 		case a.term > term:
-			return errorf(notLeader, "This node does not lead any more: there is a term %d after its own, %d.", a.term, term)
+			return failure.Errorf(failure.NotLeader, "This node does not lead any more: there is a term %d after its own, %d.", a.term, term)
 		default:
 			missing--
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 )
 
@@ -53,7 +54,7 @@ type comparisons struct {
 	mu   sync.Mutex
 	with map[string]comparison
 	// fault says why this node must not serve, or is nil.
-	fault atomic.Pointer[Error]
+	fault atomic.Pointer[failure.Error]
 }
 
 // comparison is the latest result for one member, under one admission number.
@@ -91,7 +92,7 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 	fault := n.oddness(servers, next)
 	switch before := c.fault.Swap(fault); {
 	case fault != nil && before == nil:
-		n.log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.next)
+		n.log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.Advice)
 	case fault == nil && before != nil:
 		n.log.Info("this node's state agrees with the cluster's, so it serves again")
 	}
@@ -99,7 +100,7 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 
 // oddness returns an error if this node's state differs from most voters. It also does so if the
 // state differs from the leader's, unless most voters agree with this node.
-func (n *Node) oddness(servers []raft.Server, with map[string]comparison) *Error {
+func (n *Node) oddness(servers []raft.Server, with map[string]comparison) *failure.Error {
 	voters, agree, differ, other := 0, 0, 0, ""
 	for _, m := range servers {
 		if m.Suffrage != raft.Voter {
@@ -120,10 +121,10 @@ func (n *Node) oddness(servers []raft.Server, with map[string]comparison) *Error
 	case differ <= voters/2:
 		return nil
 	}
-	fault := errorf(NotReady, "Node %s has another state than node %s at index %d.", n.options.ID, other, with[other].index)
-	if fault.next = replaceOdd(n.options.ID); n.View().Rules() == fsm.RulesOfYears {
+	fault := failure.Errorf(failure.NotReady, "Node %s has another state than node %s at index %d.", n.options.ID, other, with[other].index)
+	if fault.Advice = replaceOdd(n.options.ID); n.View().Rules() == fsm.RulesOfYears {
 		// A replaced node would replay the log as this one did, and differ again.
-		fault.next = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.next
+		fault.Advice = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.Advice
 	}
 	return fault
 }

@@ -12,6 +12,7 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/fsm"
@@ -105,7 +106,7 @@ func olderBuild(without []int32, snapshot uint32) feature.Announcement {
 func (n *Node) AdoptRulesIfDue() error {
 	term := n.leadsTerm.Load()
 	if term == 0 {
-		return errorf(notLeader, "This node does not lead.")
+		return failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
 	n.adoptRules(term, n.rulesKnownFor(n.probeMembers(n.ctx, 0)))
 	return nil
@@ -114,7 +115,7 @@ func (n *Node) AdoptRulesIfDue() error {
 // CountsRulesWait returns an error until this process has added to the wait for new rules.
 func (n *Node) CountsRulesWait() error {
 	if n.stopwatches.read().Known <= n.stopwatches.earlier.Known {
-		return errorf(NotReady, "The stopwatch stands still.")
+		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
 }
@@ -122,7 +123,7 @@ func (n *Node) CountsRulesWait() error {
 // CountsDoubt returns an error until the node counts how long a jump has been held back.
 func (n *Node) CountsDoubt() error {
 	if n.stopwatches.read().Doubted == 0 {
-		return errorf(NotReady, "The stopwatch stands still.")
+		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -11,19 +12,21 @@ import (
 // gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
 type gate feature.Gate
 
-func (g gate) refuse(body *fsmpb.Body) *Error { return unsupported(feature.Gate(g).Refuse(body)) }
+func (g gate) refuse(body *fsmpb.Body) *failure.Error {
+	return unsupported(feature.Gate(g).Refuse(body))
+}
 
-func (g gate) refuseEncoded(c *fsmpb.Command) *Error {
+func (g gate) refuseEncoded(c *fsmpb.Command) *failure.Error {
 	return unsupported(feature.Gate(g).RefuseEncoded(c))
 }
 
-func (g gate) refuseAll() *Error { return unsupported(feature.Gate(g).RefuseAll()) }
+func (g gate) refuseAll() *failure.Error { return unsupported(feature.Gate(g).RefuseAll()) }
 
-func unsupported(err error) *Error {
+func unsupported(err error) *failure.Error {
 	if err == nil {
 		return nil
 	}
-	return errorf(Unsupported, "%v", err)
+	return failure.Errorf(failure.Unsupported, "%v", err)
 }
 
 // gate returns the gate for the current voters.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -58,17 +59,17 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 
 // attempts sends the command until it gets an outcome, an error that a retry can't fix, or runs out
 // of time. Only the first attempt is patient.
-func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *Error) {
-	unknown := (*Error)(nil)
+func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
+	unknown := (*failure.Error)(nil)
 	for ; ; patient = false {
 		changed := n.leader.changed()
 		a := n.attempt(ctx, who, c, patient)
 		switch {
 		case a.err == nil && fsm.Code(a.outcome.Refusal.GetCode()) != fsm.Superseded:
 			return a.outcome, nil
-		case a.err != nil && a.err.code == OutcomeUnknown:
+		case a.err != nil && a.err.Kind == failure.OutcomeUnknown:
 			unknown = a.err
-		case a.err != nil && a.err.code != notLeader:
+		case a.err != nil && a.err.Kind != failure.NotLeader:
 			return nil, firstError(unknown, a.err)
 		}
 		if err := n.leader.wait(ctx, changed); err != nil {
@@ -79,7 +80,7 @@ func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command
 
 // firstError prefers an earlier unknown outcome to a later error. The earlier attempt may have
 // succeeded even though the later one did nothing.
-func firstError(unknown, err *Error) *Error {
+func firstError(unknown, err *failure.Error) *failure.Error {
 	if unknown != nil {
 		return unknown
 	}
@@ -89,7 +90,7 @@ func firstError(unknown, err *Error) *Error {
 // attempt sends the command once, to the current leader.
 func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) answer {
 	if n.stopping.Load() {
-		return answer{err: errorf(ShuttingDown, "Node %s is about to stop.", n.options.ID)}
+		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
@@ -104,7 +105,7 @@ func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command,
 		return n.await(ctx, p)
 	}
 	if address := n.leader.address(); address == "" || address == n.options.Advertise {
-		return answer{err: errorf(notLeader, "No leader is known.")}
+		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
 		return n.traceForward(ctx, p)
@@ -120,34 +121,34 @@ func (n *Node) sendToLeader(ctx context.Context, p *proposal) answer {
 	// The leader would hold the whole frame back.
 	p.patient = false
 	if !n.forwards.Offer(p) {
-		return answer{err: errorf(Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", n.options.Queue)}
+		return answer{err: failure.Errorf(failure.Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", n.options.Queue)}
 	}
 	return n.await(ctx, p)
 }
 
 // checkCommand keeps commands that replicas can't read out of the log.
-func (n *Node) checkCommand(c *fsmpb.Command) *Error {
+func (n *Node) checkCommand(c *fsmpb.Command) *failure.Error {
 	_, err := n.decodeCommand(c)
 	return err
 }
 
-func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *Error) {
+func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	if len(c.GetBody()) > fsm.MaxBody {
-		return nil, errorf(Unsupported, "A command of %d bytes is longer than %d.", len(c.GetBody()), fsm.MaxBody)
+		return nil, failure.Errorf(failure.Unsupported, "A command of %d bytes is longer than %d.", len(c.GetBody()), fsm.MaxBody)
 	}
 	// Unknown fields in a forwarded command would end up in the log entry, and every replica would
 	// stop there.
 	if unknown := c.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-		return nil, errorf(Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", n.options.ID, n.options.Version, len(unknown))
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", n.options.ID, n.options.Version, len(unknown))
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
-		return nil, errorf(Unsupported, "Node %s (version %s) does not understand the command: %v.", n.options.ID, n.options.Version, err)
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.", n.options.ID, n.options.Version, err)
 	}
 	// A restore can carry rows that replicas can't read. Only Restore may propose one, because it
 	// has read the backup on the leader.
 	if body.GetStageRestoration() != nil || body.GetCompleteRestoration() != nil {
-		return nil, errorf(Unsupported, "A backup is restored by the leader alone, and not by a command of others.")
+		return nil, failure.Errorf(failure.Unsupported, "A backup is restored by the leader alone, and not by a command of others.")
 	}
 	return body, nil
 }
@@ -178,18 +179,18 @@ func (n *Node) forward(batch []*proposal) {
 	}
 	for i, p := range batch {
 		r := reply.Results[i]
-		p.done <- answer{outcome: r.Outcome, err: fromFault(r.Fault)}
+		p.done <- answer{outcome: r.Outcome, err: failure.FromProto(r.Fault)}
 	}
 }
 
-func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *Error) {
+func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
 	address := n.leader.address()
 	if address == "" {
-		return nil, errorf(notLeader, "No leader is known.")
+		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
 	client, err := n.peers.at(address)
 	if err != nil {
-		return nil, errorf(notLeader, "The leader can't be reached: %v.", err)
+		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	began := time.Now()
 	// gofail: var beforeForward struct{}
@@ -199,10 +200,10 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 		n.metrics.Forward.Observe(time.Since(began).Seconds())
 	}
 	if err != nil {
-		return nil, errorf(OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
 	}
 	if len(reply.Results) != len(request.Commands) {
-		return nil, errorf(OutcomeUnknown, "The leader answered %d of %d commands.", len(reply.Results), len(request.Commands))
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader answered %d of %d commands.", len(reply.Results), len(request.Commands))
 	}
 	return reply, nil
 }
@@ -226,7 +227,7 @@ func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardReque
 	reply := &clusterpb.ForwardReply{Results: make([]*clusterpb.ForwardResult, len(proposals))}
 	for i, p := range proposals {
 		a := n.await(ctx, p)
-		reply.Results[i] = &clusterpb.ForwardResult{Outcome: a.outcome, Fault: a.err.fault()}
+		reply.Results[i] = &clusterpb.ForwardResult{Outcome: a.outcome, Fault: a.err.Proto()}
 	}
 	// gofail: var beforeForwardReply struct{}
 	return reply, nil
@@ -240,9 +241,9 @@ func received(n *Node, f *clusterpb.Forwarded, now time.Time) *proposal {
 }
 
 // accept validates and queues a command from another node.
-func (n *Node) accept(p *proposal) *Error {
+func (n *Node) accept(p *proposal) *failure.Error {
 	if p.command == nil {
-		return errorf(Unsupported, "The frame has an empty command.")
+		return failure.Errorf(failure.Unsupported, "The frame has an empty command.")
 	}
 	body, err := n.decodeCommand(p.command)
 	if err != nil {

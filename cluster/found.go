@@ -16,6 +16,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/pace"
@@ -322,7 +323,7 @@ func (n *Node) join(ctx context.Context, a probed) string {
 		return bound
 	}
 	if a.reply.Member && a.reply.LeaderAddress == "" {
-		_ = n.noteLost(errorf(NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.options.ID), "Start the other nodes, then bring it back")
+		_ = n.noteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.options.ID), "Start the other nodes, then bring it back")
 	}
 	if a.reply.LeaderAddress == "" {
 		return fmt.Sprintf("cluster %s has no leader now", a.reply.Cluster)
@@ -337,10 +338,10 @@ func (n *Node) join(ctx context.Context, a probed) string {
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	fault := fromFault(reply.Fault)
+	fault := failure.FromProto(reply.Fault)
 	switch {
 	case fault == nil:
-	case fault.code == notLeader, fault.code == numberOffered:
+	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
 		return "looking for the leader of cluster " + a.reply.Cluster
 	case reply.Lost:
 		fault = n.noteLost(fault, "Bring it back as a new member")
@@ -394,7 +395,7 @@ func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clu
 		return leader.Join(ctx, &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Token: n.options.JoinToken, Admission: n.identity.offered(), Admissions: true})
 	}
 	reply, err := ask()
-	if err != nil || reply.GetFault().GetCode() != string(numberOffered) {
+	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
 		return reply, err
 	}
 	if err := n.identity.offer(reply.Admission); err != nil {
@@ -405,9 +406,9 @@ func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clu
 
 // noteLost records that this node has a member's id but not its data. Until it has joined, requests
 // fail with this error and the advice in next.
-func (n *Node) noteLost(fault *Error, next string) *Error {
-	said := errorf(NotReady, "%s", fault.detail)
-	said.next = next + ": `licet cluster replace " + n.options.ID + "`."
+func (n *Node) noteLost(fault *failure.Error, next string) *failure.Error {
+	said := failure.Errorf(failure.NotReady, "%s", fault.Detail)
+	said.Advice = next + ": `licet cluster replace " + n.options.ID + "`."
 	n.lost.Store(said)
 	return said
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -70,32 +71,32 @@ func (n *Node) forgetReplacements() { n.replacing.begin() }
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
 func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *Error { return n.replaceFor(who, id) },
+	return n.onLeader(ctx, func() *failure.Error { return n.replaceFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: principalProto(who)})
 			return reply.GetFault(), err
 		})
 }
 
-func (n *Node) replaceFor(who fsm.Principal, id string) *Error {
+func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 	if err := n.mayAdminister(who); err != nil {
 		return err
 	}
 	if n.leadsTerm.Load() == 0 {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	m, member := n.server(id)
 	switch {
 	case id == n.options.ID:
-		return errorf(MemberRefused, "Node %s leads, so it has its data.", id)
+		return failure.Errorf(failure.MemberRefused, "Node %s leads, so it has its data.", id)
 	case !member && !n.identity.barred(id):
-		return errorf(MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.options.ID)
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.options.ID)
 	}
 	if err := n.checkAdmissions(id); err != nil {
 		return err
 	}
 	if member && n.differs(n.ask(string(m.Address))) {
-		return errorf(MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
+		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
 		n.replacing.want(id, replacement{by: who.Actor(), until: n.clock.steady().Add(replaceTime)})
@@ -105,9 +106,9 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *Error {
 
 // checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
 // one.
-func (n *Node) checkAdmissions(id string) *Error {
+func (n *Node) checkAdmissions(id string) *failure.Error {
 	if behind := n.votersWithoutAdmissions(id); len(behind) > 0 {
-		return errorf(MemberRefused, "Node %s can't come back under its name before every voter can tell it from the former one; to be upgraded: %s.", id, strings.Join(behind, ", "))
+		return failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name before every voter can tell it from the former one; to be upgraded: %s.", id, strings.Join(behind, ", "))
 	}
 	return nil
 }
@@ -139,15 +140,17 @@ func (n *Node) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
 // admit adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
 // lost its data is removed first, because no majority may rely on it.
 func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
-	refuse := func(e *Error) (*clusterpb.JoinReply, error) { return &clusterpb.JoinReply{Fault: e.fault()}, nil }
+	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
+		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
+	}
 	if n.raft.State() != raft.Leader {
-		return refuse(errorf(notLeader, "Node %s does not lead.", n.options.ID))
+		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID))
 	}
 	if request.Cluster != "" {
 		return refuse(n.move(request))
 	}
 	if m, member := n.server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
-		return refuse(errorf(MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
+		return refuse(failure.Errorf(failure.MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
 	v := n.View()
 	signing, fault := n.signingKey(v)
@@ -165,18 +168,18 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	}
 	number, fault := n.takeIn(request)
 	if fault != nil {
-		return &clusterpb.JoinReply{Fault: fault.fault(), Admission: number, Lost: fault.lost}, nil
+		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
 	}
 	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.identity.signingKeys().Derivation(), Admission: number, Recovery: n.identity.recovery().proto()}, nil
 }
 
-// takeIn admits a node and returns its admission number. With numberOffered, it returns the number
+// takeIn admits a node and returns its admission number. With NumberOffered, it returns the number
 // to ask again with. The caller holds n.changing, so this leader's own membership changes are
 // applied. Earlier leaders' changes are applied once the term is open.
-func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *Error) {
+func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
 	term := n.leadsTerm.Load()
 	if term == 0 {
-		return 0, errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	servers := n.latest()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
@@ -201,7 +204,7 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *Err
 		}
 	}
 	if n.leadsTerm.Load() != term {
-		return 0, errorf(notLeader, "Node %s does not lead any more.", n.options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", n.options.ID)
 	}
 	if fault := n.addMember(request, number, by); fault != nil {
 		return 0, fault
@@ -211,23 +214,23 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *Err
 
 // newAdmission accepts the admission number in the request if it is still fresh, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
-func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *Error) {
+func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
 	if !request.Admissions || len(n.votersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
 	if last := n.raft.LastIndex(); request.Admission < n.changedAt() || request.Admission > last {
-		return last, errorf(numberOffered, "Admission %d is offered.", last)
+		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil
 }
 
-func (n *Node) addMember(request *clusterpb.JoinRequest, number uint64, by string) *Error {
+func (n *Node) addMember(request *clusterpb.JoinRequest, number uint64, by string) *failure.Error {
 	id, place := raftServer(request.Node, request.Address, number)
 	// gofail: var beforeAdmission struct{}
 	if err := n.raft.AddNonvoter(id, place, 0, memberTimeout).Error(); err != nil {
-		return applyFault(err)
+		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
 	n.replacing.forget(request.Node)
@@ -237,18 +240,18 @@ func (n *Node) addMember(request *clusterpb.JoinRequest, number uint64, by strin
 
 // mayJoin checks whether a node may join, and returns on whose authority. It logs a missing or
 // invalid token. again is set for a non-voter that repeats its request.
-func (n *Node) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *Error) {
+func (n *Node) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
 	by, fault = n.checkJoin(request, member, again)
 	if fault == nil {
 		fault = n.checkAddress(request)
 	}
-	if fault != nil && fault.code == joinRefused {
+	if fault != nil && fault.Kind == failure.JoinRefused {
 		n.log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
 	}
 	return by, fault
 }
 
-func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *Error) {
+func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
 	former := n.identity.barred(request.Node)
 	switch {
 	case again:
@@ -259,14 +262,14 @@ func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by
 	by, wanted := n.wanted(request)
 	switch {
 	case wanted && !request.Admissions:
-		return "", errorf(MemberRefused, "Node %s can't come back under its name with this version of licet; upgrade it.", request.Node)
+		return "", failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name with this version of licet; upgrade it.", request.Node)
 	case wanted:
 		return by, n.checkAdmissions(request.Node)
 	}
-	fault = errorf(MemberRefused, "Node %s is a member of this cluster, and has lost its data.", request.Node)
+	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, and has lost its data.", request.Node)
 	if !member {
-		fault = errorf(MemberRefused, "Node %s was a member that was removed.", request.Node)
+		fault = failure.Errorf(failure.MemberRefused, "Node %s was a member that was removed.", request.Node)
 	}
-	fault.lost = true
+	fault.Lost = true
 	return "", fault
 }

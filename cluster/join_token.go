@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -18,7 +19,7 @@ func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, ex
 		return "", time.Time{}, fault
 	}
 	if m, member := n.server(node); member && (node == n.options.ID || n.ask(string(m.Address)).GetFormed()) {
-		return "", time.Time{}, errorf(MemberRefused, "Node id %s belongs to a member that has its data; it needs no token.", node)
+		return "", time.Time{}, failure.Errorf(failure.MemberRefused, "Node id %s belongs to a member that has its data; it needs no token.", node)
 	}
 	expiry = n.clock.wall().Add(lasts).UTC().Truncate(time.Second)
 	j := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
@@ -31,7 +32,7 @@ func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, ex
 
 // checkJoinToken verifies the join token if the policy requires one. Its errors never quote the
 // token.
-func (n *Node) checkJoinToken(r *clusterpb.JoinRequest) *Error {
+func (n *Node) checkJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if !n.policy.Load().RequireJoinToken {
 		return nil
 	}
@@ -39,23 +40,23 @@ func (n *Node) checkJoinToken(r *clusterpb.JoinRequest) *Error {
 }
 
 // verifyJoinToken checks that the request has an unexpired token for this cluster and node.
-func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *Error {
+func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if r.Token == "" {
-		return errorf(joinRefused, "Node %s has no join token, and this cluster requires one.", r.Node)
+		return failure.Errorf(failure.JoinRefused, "Node %s has no join token, and this cluster requires one.", r.Node)
 	}
 	j, err := signed.VerifyJoinToken(r.Token, n.View().SigningKeys())
 	if err != nil {
-		return errorf(joinRefused, "The join token of node %s is not one of this cluster.", r.Node)
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s is not one of this cluster.", r.Node)
 	}
 	cluster, _ := n.identity.cluster()
 	switch {
 	case j.Cluster != cluster:
-		return errorf(joinRefused, "The join token of node %s is one of cluster %s.", r.Node, j.Cluster)
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s is one of cluster %s.", r.Node, j.Cluster)
 	case j.Node != r.Node:
-		return errorf(joinRefused, "Node %s came with the join token of node %s.", r.Node, j.Node)
+		return failure.Errorf(failure.JoinRefused, "Node %s came with the join token of node %s.", r.Node, j.Node)
 	}
 	if late := n.clock.wall().Sub(j.Expiry); late >= 0 {
-		return errorf(joinRefused, "The join token of node %s ended %s ago.", r.Node, late.Round(time.Second))
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s ended %s ago.", r.Node, late.Round(time.Second))
 	}
 	return nil
 }

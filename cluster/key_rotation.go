@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/rotation"
 	"github.com/licet/licet/transport"
 )
@@ -20,11 +21,11 @@ func (n *Node) rotator() rotation.Leader {
 	}
 }
 
-func rotationFault(e *rotation.Error) *Error {
+func rotationFault(e *rotation.Error) *failure.Error {
 	if e == nil {
 		return nil
 	}
-	return &Error{code: Code(e.Code), detail: e.Detail}
+	return &failure.Error{Kind: failure.Code(e.Code), Detail: e.Detail}
 }
 
 // spreadKeys brings the keys of all members up to date, unless a rotation is under way.
@@ -43,16 +44,16 @@ func (n *Node) spreadKeys(ctx context.Context, answers map[string]probed) {
 
 // memberFault refuses callers that are not members. A certificate is not enough to get keys,
 // because a removed node still has one.
-func (n *Node) memberFault(ctx context.Context) *Error {
+func (n *Node) memberFault(ctx context.Context) *failure.Error {
 	caller, ok := transport.PeerNode(ctx)
 	if !ok || !slices.ContainsFunc(n.members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
-		return errorf(MemberRefused, "Node %s is not a member that node %s knows.", caller, n.options.ID)
+		return failure.Errorf(failure.MemberRefused, "Node %s is not a member that node %s knows.", caller, n.options.ID)
 	}
 	return nil
 }
 
 // shareSigningKey stores a private key on all reachable members. The caller holds n.rotating.
-func (n *Node) shareSigningKey(ctx context.Context, key ed25519.PrivateKey) (reached []string, missed []*clusterpb.MissedNode, _ *Error) {
+func (n *Node) shareSigningKey(ctx context.Context, key ed25519.PrivateKey) (reached []string, missed []*clusterpb.MissedNode, _ *failure.Error) {
 	reached, missed, fault := n.rotator().ShareSigningKey(ctx, key, n.View())
 	return reached, missed, rotationFault(fault)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/fsm"
@@ -28,7 +29,7 @@ type GossipKey struct {
 // concurrent use.
 func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 	if !n.formed() {
-		return nil, errorf(NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
 	}
 	own := n.keyringState()
 	answers := n.probeMembers(ctx, 0)
@@ -67,8 +68,8 @@ type MemberKeys struct {
 func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
 	var reply *clusterpb.RotateKeyringReply
 	err := n.onLeader(ctx,
-		func() *Error {
-			var fault *Error
+		func() *failure.Error {
+			var fault *failure.Error
 			reply, fault = n.rotateFor(ctx, who)
 			return fault
 		},
@@ -112,18 +113,18 @@ func (n *Node) keyringState() *clusterpb.KeyringState {
 }
 
 // rotateFor rotates the gossip key on the leader. Only one rotation runs at a time.
-func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.RotateKeyringReply, *Error) {
+func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
 	if err := n.mayAdminister(who); err != nil {
 		return nil, err
 	}
 	if n.keyring == nil {
-		return nil, errorf(GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", n.options.ID)
+		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", n.options.ID)
 	}
 	n.rotating.Lock()
 	defer n.rotating.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
 	if err := n.raft.VerifyLeader().Error(); err != nil {
-		return nil, applyFault(err)
+		return nil, failure.FromRaft(err)
 	}
 	reply, fault := n.rotator().RotateGossipKey(ctx, who.Actor())
 	return reply, rotationFault(fault)
@@ -132,7 +133,7 @@ func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.Rot
 // serveGetKeyring answers another node's call.
 func (n *Node) serveGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
 	if fault := n.keyringFault(ctx); fault != nil {
-		return &clusterpb.GetKeyringReply{Fault: fault.fault()}, nil
+		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
 	}
 	return &clusterpb.GetKeyringReply{Keyring: n.keyring.Current()}, nil
 }
@@ -146,22 +147,22 @@ func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyrin
 		done, err := n.keyring.Replace(request.Keyring, caller == n.leader.leaderID())
 		switch {
 		case err != nil:
-			fault = errorf(RotationIncomplete, "%v.", err)
+			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
 		case !done:
-			fault = errorf(RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", n.options.ID, before.Generation)
+			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", n.options.ID, before.Generation)
 		case before.Primary != gossip.KeyID(request.Keyring.Primary):
 			n.log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
 		}
 	}
-	return &clusterpb.PutKeyringReply{Fault: fault.fault()}, nil
+	return &clusterpb.PutKeyringReply{Fault: fault.Proto()}, nil
 }
 
-func (n *Node) keyringFault(ctx context.Context) *Error {
+func (n *Node) keyringFault(ctx context.Context) *failure.Error {
 	if fault := n.memberFault(ctx); fault != nil {
 		return fault
 	}
 	if n.keyring == nil {
-		return errorf(GossipPlain, "Gossip of node %s is not encrypted.", n.options.ID)
+		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", n.options.ID)
 	}
 	return nil
 }

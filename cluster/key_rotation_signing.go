@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -37,8 +38,8 @@ type SigningKeyRotation struct {
 func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID string) (SigningKeyRotation, error) {
 	var reply *clusterpb.RotateSigningKeyReply
 	err := n.onLeader(ctx,
-		func() *Error {
-			var fault *Error
+		func() *failure.Error {
+			var fault *failure.Error
 			reply, fault = n.rotateSigningHere(ctx, p, requestID)
 			return fault
 		},
@@ -70,7 +71,7 @@ type SigningKeyHolder struct {
 // id. Errors are *Error. It is safe for concurrent use.
 func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
 	if !n.formed() {
-		return nil, errorf(NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
 	}
 	answers := n.probeMembers(ctx, 0)
 	var list []SigningKeyHolder
@@ -91,20 +92,20 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 // rotateSigningHere rotates the signing key on the leader, one rotation at a time. The members save
 // the private key before the public key goes into the state. If the leader dies in between, that
 // key is never used, and the next rotation creates another.
-func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, requestID string) (*clusterpb.RotateSigningKeyReply, *Error) {
+func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, requestID string) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
 	n.rotating.Lock()
 	defer n.rotating.Unlock()
 	term := n.leadsTerm.Load()
 	if term == 0 {
-		return nil, errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
 	if err := n.raft.VerifyLeader().Error(); err != nil {
-		return nil, applyFault(err)
+		return nil, failure.FromRaft(err)
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, errorf(StorageFailed, "No key could be made: %v.", err)
+		return nil, failure.Errorf(failure.StorageFailed, "No key could be made: %v.", err)
 	}
 	command, fault := n.signingKeyCommand(key, who, requestID)
 	if fault != nil {
@@ -129,13 +130,13 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 
 // signingKeyCommand builds the command that adds a signing key. It checks the feature gate and the
 // caller's rights, and does a dry run.
-func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *Error) {
+func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
 	if current := n.heldSigningKey(n.View()); current != nil {
 		var err error
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
-			return nil, errorf(StorageFailed, "%v.", err)
+			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
 		if n.gate().refuse(body) != nil {
 			// Older versions can't read the successor statement. They don't need it, because they
@@ -148,14 +149,14 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 	}
 	command, err := fsm.NewCommand(who.Actor(), requestID, body)
 	if err != nil {
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	if fault := n.judge(who, command); fault != nil {
 		return nil, fault
 	}
 	o, err := n.View().DryRun(command, n.clock.wall().UnixMilli())
 	if err != nil {
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	if o.Refusal != nil {
 		return nil, refusedHere(o.Refusal)
@@ -164,11 +165,11 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 }
 
 // refusedHere converts the state machine's refusal of a new signing key to an *Error.
-func refusedHere(r *fsmpb.Refusal) *Error {
+func refusedHere(r *fsmpb.Refusal) *failure.Error {
 	if fsm.Code(r.Code) == fsm.SigningKeyLimitReached {
-		return errorf(SigningKeyLimitReached, "%s", fsm.Detail(r))
+		return failure.Errorf(failure.SigningKeyLimitReached, "%s", fsm.Detail(r))
 	}
-	return errorf(RotationIncomplete, "The signing key was not rotated: %s", fsm.Detail(r))
+	return failure.Errorf(failure.RotationIncomplete, "The signing key was not rotated: %s", fsm.Detail(r))
 }
 
 // forgetEvery is how often a node checks for obsolete private keys.
@@ -191,7 +192,7 @@ func (n *Node) watchSigningKeys() {
 // serveGetSigningKey answers another node's call.
 func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
 	if fault := n.memberFault(ctx); fault != nil {
-		return &clusterpb.GetSigningKeyReply{Fault: fault.fault()}, nil
+		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
 	for _, key := range n.identity.signingKeys().Private {
 		if signed.KeyID(signingkey.PublicOf(key)) == request.Key {
@@ -199,8 +200,8 @@ func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSig
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
 		}
 	}
-	fault := errorf(NotReady, "Node %s does not have signing key %.40q.", n.options.ID, request.Key)
-	return &clusterpb.GetSigningKeyReply{Fault: fault.fault()}, nil
+	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", n.options.ID, request.Key)
+	return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 }
 
 // servePutSigningKey answers another node's call.
@@ -212,8 +213,8 @@ func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSig
 			err = n.identity.keepSigningKey(key, n.View())
 		}
 		if err != nil {
-			fault = errorf(RotationIncomplete, "%v.", err)
+			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
 		}
 	}
-	return &clusterpb.PutSigningKeyReply{Fault: fault.fault()}, nil
+	return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
 }

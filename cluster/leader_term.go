@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/duty"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -84,14 +85,14 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 }
 
 // initialise gives a new cluster its id, signing key and vendor keys (rule C2).
-func (n *Node) initialise(term uint64) *Error {
+func (n *Node) initialise(term uint64) *failure.Error {
 	if n.View().ClusterID() != "" {
 		return nil
 	}
 	cluster, _ := n.identity.cluster()
 	signing := n.identity.signingKeys().Private
 	if cluster == "" || len(signing) == 0 {
-		return errorf(NotReady, "This node leads a cluster whose identity it does not have.")
+		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
 	}
 	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
 	if n.gate() == nil {
@@ -107,20 +108,20 @@ func (n *Node) initialise(term uint64) *Error {
 		return err
 	}
 	if r := outcome.Refusal; r != nil && fsm.Code(r.Code) != fsm.AlreadyInitialised {
-		return errorf(NotReady, "The cluster could not be initialised: %s", fsm.Detail(r))
+		return failure.Errorf(failure.NotReady, "The cluster could not be initialised: %s", fsm.Detail(r))
 	}
 	n.log.Info("cluster initialised", "cluster", cluster, "vendor_keys", len(body.VendorKeys), "signing_key", signed.KeyID(body.SigningKey))
 	return nil
 }
 
 // proposeOwn proposes one of the leader's own commands, and returns its outcome.
-func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *Error) {
+func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
 	if fault := n.gate().refuse(body); fault != nil {
 		return nil, fault
 	}
 	c, err := fsm.NewCommand("", "", body)
 	if err != nil {
-		return nil, errorf(Unsupported, "%v", err)
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	view := n.View()
 	if fault := n.trials.try(term, view, c, n.nowMs(view)); fault != nil {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/failure"
 )
 
 // leaderTick is how often a request that waits for a leader tries again. It covers changes that
@@ -174,13 +176,13 @@ func (w *leaderWatch) changed() <-chan struct{} {
 
 // wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
 // been no leader for longer than an election takes.
-func (w *leaderWatch) wait(ctx context.Context, changed <-chan struct{}) *Error {
+func (w *leaderWatch) wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
 	gone := w.outage()
 	if gone >= aloneAfter && w.raft.LastIndex() > 0 {
-		return cutOff(w.site, gone)
+		return failure.CutOff(w.site, gone)
 	}
 	if gone > w.patience {
-		return errorf(NoLeader, "This node has known no leader for %s: it is cut off from the majority, or there is none.",
+		return failure.Errorf(failure.NoLeader, "This node has known no leader for %s: it is cut off from the majority, or there is none.",
 			gone.Round(100*time.Millisecond))
 	}
 	tick := time.NewTimer(leaderTick)
@@ -191,7 +193,7 @@ func (w *leaderWatch) wait(ctx context.Context, changed <-chan struct{}) *Error 
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {
-		return errorf(NoLeader, "No leader was found in time; nothing was done.")
+		return failure.Errorf(failure.NoLeader, "No leader was found in time; nothing was done.")
 	}
 	return nil
 }

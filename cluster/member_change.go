@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
@@ -52,7 +53,7 @@ type Member struct {
 // concurrent use.
 func (n *Node) Members(ctx context.Context) ([]Member, error) {
 	if !n.formed() {
-		return nil, errorf(NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
 	}
 	servers := n.members()
 	addresses := make([]string, len(servers))
@@ -85,7 +86,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 // would not be a majority. It checks the caller's rights and logs who asked. Errors are *Error.
 // Remove is safe for concurrent use.
 func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *Error { return n.removeFor(who, id) },
+	return n.onLeader(ctx, func() *failure.Error { return n.removeFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
 			return reply.GetFault(), err
@@ -96,7 +97,7 @@ func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
 // most preferred site (see Policy). The leader checks the caller's rights and logs who asked.
 // Errors are *Error. Transfer is safe for concurrent use.
 func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *Error { return n.transferFor(who, id) },
+	return n.onLeader(ctx, func() *failure.Error { return n.transferFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Transfer(ctx, &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
 			return reply.GetFault(), err
@@ -108,7 +109,7 @@ func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error
 // asked. Errors are *Error.
 func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 	if len(n.members()) < 2 {
-		return errorf(MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", n.options.ID)
+		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", n.options.ID)
 	}
 	if n.raft.State() == raft.Leader {
 		if err := n.mayAdminister(who); err != nil {
@@ -130,14 +131,14 @@ func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 
 // onLeader runs an operation on the leader. It calls here if this node leads, and there otherwise.
 // It retries if the leader changes.
-func (n *Node) onLeader(ctx context.Context, here func() *Error,
+func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
 	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	for {
 		changed := n.leader.changed()
-		fault := errorf(notLeader, "No leader is known.")
+		fault := failure.Errorf(failure.NotLeader, "No leader is known.")
 		if n.raft.State() == raft.Leader {
 			fault = here()
 		} else if address := n.leader.address(); address != "" {
@@ -146,7 +147,7 @@ func (n *Node) onLeader(ctx context.Context, here func() *Error,
 		if fault == nil {
 			return nil
 		}
-		if fault.code != notLeader {
+		if fault.Kind != failure.NotLeader {
 			return fault
 		}
 		if err := n.leader.wait(ctx, changed); err != nil {
@@ -157,23 +158,23 @@ func (n *Node) onLeader(ctx context.Context, here func() *Error,
 
 func call(ctx context.Context, p *peers, leader peer,
 	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
-) *Error {
+) *failure.Error {
 	client, err := p.to(leader)
 	if err != nil {
-		return errorf(notLeader, "The leader can't be reached: %v.", err)
+		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	fault, err := there(ctx, client)
 	if status.Code(err) == codes.Unimplemented {
-		return errorf(Unsupported, "The leader runs a version that can't do this yet.")
+		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
 	}
 	if err != nil {
-		return errorf(OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
+		return failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
 	}
-	return fromFault(fault)
+	return failure.FromProto(fault)
 }
 
 // removeFor checks the principal's rights and calls removeHere.
-func (n *Node) removeFor(who fsm.Principal, id string) *Error {
+func (n *Node) removeFor(who fsm.Principal, id string) *failure.Error {
 	if err := n.mayAdminister(who); err != nil {
 		return err
 	}
@@ -182,9 +183,9 @@ func (n *Node) removeFor(who fsm.Principal, id string) *Error {
 
 // removeHere removes a member, on the leader. The leader refuses to remove itself. It must hand
 // over leadership first, so that there is a leader to answer.
-func (n *Node) removeHere(id, by string) *Error {
+func (n *Node) removeHere(id, by string) *failure.Error {
 	if n.raft.State() != raft.Leader {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	n.changing.Lock()
 	defer n.changing.Unlock()
@@ -192,22 +193,22 @@ func (n *Node) removeHere(id, by string) *Error {
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == id })
 	switch {
 	case i < 0:
-		return errorf(MemberNotFound, "No member has the id %q.", id)
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
 	case id == n.options.ID:
-		return errorf(MemberRefused, "Node %s leads; `licet cluster transfer` first, or let it leave.", id)
+		return failure.Errorf(failure.MemberRefused, "Node %s leads; `licet cluster transfer` first, or let it leave.", id)
 	}
 	return n.removeMember(servers[i], by)
 }
 
 // removeMember removes a server from Raft's configuration. The caller holds n.changing.
-func (n *Node) removeMember(m raft.Server, by string) *Error {
+func (n *Node) removeMember(m raft.Server, by string) *failure.Error {
 	if m.Suffrage == raft.Voter {
 		if err := n.checkQuorumWithout(string(m.ID)); err != nil {
 			return err
 		}
 	}
 	if err := n.raft.RemoveServer(m.ID, 0, memberTimeout).Error(); err != nil {
-		return applyFault(err)
+		return failure.FromRaft(err)
 	}
 	n.log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", by)
 	return nil
@@ -216,7 +217,7 @@ func (n *Node) removeMember(m raft.Server, by string) *Error {
 // checkQuorumWithout refuses to remove a voter if the remaining voters that follow this leader
 // would not be a majority. Neither the removal nor any later write could be committed then. It
 // retries briefly, because voters may not know the leader yet just after an election.
-func (n *Node) checkQuorumWithout(id string) *Error {
+func (n *Node) checkQuorumWithout(id string) *failure.Error {
 	const looks = 10
 	for look := 1; ; look++ {
 		voters, well := n.votersBut(id)
@@ -225,7 +226,7 @@ func (n *Node) checkQuorumWithout(id string) *Error {
 			return nil
 		}
 		if look == looks || !pace.Sleep(n.ctx, n.options.HeartbeatTimeout/looks) {
-			return errorf(MemberRefused, "Without %s there are %d voters, of which %d are healthy and %d are needed; bring another one up first.", id, voters, well, need)
+			return failure.Errorf(failure.MemberRefused, "Without %s there are %d voters, of which %d are healthy and %d are needed; bring another one up first.", id, voters, well, need)
 		}
 	}
 }
@@ -250,16 +251,16 @@ func (n *Node) votersBut(id string) (voters, well int) {
 type handover struct{ by, reason string }
 
 // transferFor checks the principal's rights and calls transferHere.
-func (n *Node) transferFor(who fsm.Principal, id string) *Error {
+func (n *Node) transferFor(who fsm.Principal, id string) *failure.Error {
 	if err := n.mayAdminister(who); err != nil {
 		return err
 	}
 	return n.transferHere(id, handover{who.Actor(), "asked for"})
 }
 
-func (n *Node) transferHere(id string, why handover) *Error {
+func (n *Node) transferHere(id string, why handover) *failure.Error {
 	if n.raft.State() != raft.Leader {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	if id == n.options.ID {
 		return nil
@@ -276,7 +277,7 @@ func (n *Node) transferHere(id string, why handover) *Error {
 		to, err = n.handToBest()
 	}
 	if err != nil {
-		return errorf(MemberRefused, "Leadership could not be handed over: %v.", err)
+		return failure.Errorf(failure.MemberRefused, "Leadership could not be handed over: %v.", err)
 	}
 	n.noteHandover(to, why)
 	return nil
@@ -320,13 +321,13 @@ func (n *Node) awaitTransfer(change raft.Future) error {
 	}
 }
 
-func (n *Node) voter(id string) (raft.Server, *Error) {
+func (n *Node) voter(id string) (raft.Server, *failure.Error) {
 	m, member := n.server(id)
 	switch {
 	case !member:
-		return m, errorf(MemberNotFound, "No member has the id %q.", id)
+		return m, failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
 	case m.Suffrage != raft.Voter:
-		return m, errorf(MemberRefused, "Node %s is not a voter.", id)
+		return m, failure.Errorf(failure.MemberRefused, "Node %s is not a voter.", id)
 	}
 	return m, nil
 }

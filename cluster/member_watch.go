@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -124,12 +125,12 @@ func (n *Node) noteReach(replies []*clusterpb.ProbeReply) {
 }
 
 // leaderless returns a NoLeader error that says how many voters are reachable.
-func (n *Node) leaderless() *Error {
+func (n *Node) leaderless() *failure.Error {
 	r := n.reached.Load()
 	if r == nil {
-		return errorf(NoLeader, "Node %s knows no leader.", n.options.ID)
+		return failure.Errorf(failure.NoLeader, "Node %s knows no leader.", n.options.ID)
 	}
-	return errorf(NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", n.options.ID, r.reached, r.voters, r.voters/2+1)
+	return failure.Errorf(failure.NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", n.options.ID, r.reached, r.voters, r.voters/2+1)
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns

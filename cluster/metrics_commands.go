@@ -1,15 +1,18 @@
 package cluster
 
-import "github.com/licet/licet/fsm/fsmpb"
+import (
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/fsm/fsmpb"
+)
 
 // kinds describes the oneof that holds a command's kind.
 var kinds = (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
 
 // count updates the metrics with the outcome of a command that was submitted to this node.
-func (n *Node) count(body *fsmpb.Body, o *fsmpb.Outcome, err *Error) {
+func (n *Node) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
-		n.metrics.GaveUp(string(err.code))
+		n.metrics.GaveUp(string(err.Kind))
 		return
 	case o.GetRepeated():
 		return

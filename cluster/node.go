@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/history"
@@ -109,7 +110,7 @@ type Node struct {
 	committedServers atomic.Pointer[[]raft.Server]
 	// lost explains why this node can't join if it has a member's id but no data. Otherwise it is
 	// nil.
-	lost atomic.Pointer[Error]
+	lost atomic.Pointer[failure.Error]
 	// rotating is held while the leader changes gossip or signing keys.
 	rotating sync.Mutex
 	// restoring is held while a backup is read and restored.
@@ -358,13 +359,13 @@ func (n *Node) bounded(ctx context.Context) (context.Context, context.CancelFunc
 func (n *Node) Ready() error {
 	switch unfit := n.unfit(); {
 	case n.stopping.Load():
-		return errorf(ShuttingDown, "Node %s is about to stop.", n.options.ID)
+		return failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.options.ID)
 	case unfit != nil:
 		return unfit
 	case !n.formed():
-		return errorf(NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
 	case n.View().ClusterID() == "":
-		return errorf(NotReady, "The cluster is not initialised yet.")
+		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
 	case n.leader.address() == "":
 		return n.leaderless()
 	}
@@ -373,10 +374,10 @@ func (n *Node) Ready() error {
 
 // unfit returns an error if this node must not serve, because its data is lost or differs from the
 // cluster's.
-func (n *Node) unfit() *Error { return cmp.Or(n.lostData(), n.comparisons.fault.Load()) }
+func (n *Node) unfit() *failure.Error { return cmp.Or(n.lostData(), n.comparisons.fault.Load()) }
 
 // lostData returns an error if this node has a current or former member's id but no data.
-func (n *Node) lostData() *Error {
+func (n *Node) lostData() *failure.Error {
 	if lost := n.lost.Load(); lost != nil && !n.formed() {
 		return lost
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/names"
@@ -44,7 +45,7 @@ func principalFrom(p *clusterpb.Principal) fsm.Principal {
 // verifiedPrincipal is the leader's own check of a principal that this or another node
 // authenticated. For an API token, it takes the role and scope from the leader's state and ignores
 // the sender's. It refuses revoked or expired tokens, and unknown kinds of authentication.
-func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *Error) {
+func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.Error) {
 	switch who.Kind {
 	case fsm.ByProcess, fsm.ByFile:
 		return who, nil
@@ -71,9 +72,9 @@ func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *Error) {
 
 // mayAdminister authorises the operations that are not commands: changes of members, leadership and
 // gossip keys. It fails if this node is not the leader.
-func (n *Node) mayAdminister(who fsm.Principal) *Error {
+func (n *Node) mayAdminister(who fsm.Principal) *failure.Error {
 	if n.raft.State() != raft.Leader {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	is, fault := n.verifiedPrincipal(who)
 	if fault == nil && !is.Role.Has(fsm.MayAdminister) {
@@ -81,7 +82,7 @@ func (n *Node) mayAdminister(who fsm.Principal) *Error {
 	}
 	if fault != nil && n.leadsTerm.Load() == 0 {
 		// A new leader may not have applied the caller's token yet, so let the caller retry.
-		return errorf(notLeader, "Node %s does not lead yet.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead yet.", n.options.ID)
 	}
 	return fault
 }
@@ -89,7 +90,7 @@ func (n *Node) mayAdminister(who fsm.Principal) *Error {
 // judge checks on the leader that a principal may run a command. The leader's state is
 // final here, so unknown objects are treated as missing. The command's actor must match the
 // principal, except for the nodes' own commands.
-func (n *Node) judge(who fsm.Principal, command *fsmpb.Command) *Error {
+func (n *Node) judge(who fsm.Principal, command *fsmpb.Command) *failure.Error {
 	if who.Kind == fsm.ByProcess {
 		return nil
 	}
@@ -116,11 +117,11 @@ func (n *Node) judge(who fsm.Principal, command *fsmpb.Command) *Error {
 	return nil
 }
 
-func forbiddenTo(p fsm.Principal, reason string) *Error {
+func forbiddenTo(p fsm.Principal, reason string) *failure.Error {
 	if p.Role == "" {
-		return errorf(Forbidden, "The caller may not do this (%s).", reason)
+		return failure.Errorf(failure.Forbidden, "The caller may not do this (%s).", reason)
 	}
-	return errorf(Forbidden, "The role %s may not do this (%s).", p.Role, reason)
+	return failure.Errorf(failure.Forbidden, "The role %s may not do this (%s).", p.Role, reason)
 }
 
 // View returns the state that this node has applied so far. It never blocks, and is safe for

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -67,7 +67,7 @@ type proposal struct {
 // answer is an outcome or an error.
 type answer struct {
 	outcome *fsmpb.Outcome
-	err     *Error
+	err     *failure.Error
 }
 
 func newProposal(p fsm.Principal, c *fsmpb.Command, deadline time.Time) *proposal {
@@ -78,7 +78,7 @@ func (p *proposal) size() int {
 	return len(p.command.Body) + len(p.command.Actor) + len(p.command.RequestId) + 16
 }
 
-func failAll(batch []*proposal, err *Error) {
+func failAll(batch []*proposal, err *failure.Error) {
 	for _, p := range batch {
 		p.done <- answer{err: err}
 	}
@@ -138,7 +138,7 @@ func dropLate(batch []*proposal) []*proposal {
 	kept := batch[:0]
 	for _, p := range batch {
 		if p.deadline.Before(now) {
-			p.done <- answer{err: errorf(Timeout, "The command waited in the queue until its time ran out; nothing was done.")}
+			p.done <- answer{err: failure.Errorf(failure.Timeout, "The command waited in the queue until its time ran out; nothing was done.")}
 		} else {
 			kept = append(kept, p)
 		}
@@ -149,9 +149,9 @@ func dropLate(batch []*proposal) []*proposal {
 // commit stamps an entry, replicates it and returns its outcomes. term is the term that this node
 // leads, or 0 if it leads none. commit returns once the entry is on disk on a majority and applied
 // here (rule E3), or once that can no longer be known (rule E2). It reports the timing to told.
-func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*applied, *Error) {
+func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*applied, *failure.Error) {
 	if term == 0 {
-		return nil, errorf(notLeader, "This node does not lead.")
+		return nil, failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
 	entry := &fsmpb.Entry{Term: term, Commands: commands}
 	future, fault := n.stampAndApply(entry)
@@ -170,17 +170,17 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 }
 
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
-func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*applied, *Error) {
+func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*applied, *failure.Error) {
 	began := time.Now()
 	if err := future.Error(); err != nil {
 		n.clock.retell(entry.PauseMs)
-		return nil, applyFault(err)
+		return nil, failure.FromRaft(err)
 	}
 	// gofail: var afterCommit struct{}
 	n.metrics.Commit.Observe(time.Since(began).Seconds())
 	done, err := appliedOf(future)
 	if err != nil {
-		return nil, errorf(OutcomeUnknown, "This node failed while it applied the entry: %v", err)
+		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while it applied the entry: %v", err)
 	}
 	told.applied(future.Index(), entry.Term, done)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
@@ -194,7 +194,7 @@ func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *ent
 // stamps. That matters after a clock jump: the first entry after it reports the jump, so no earlier
 // entry may carry the new time. Encoding under the lock delays little, because usually only one
 // batch is in flight.
-func (n *Node) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *Error) {
+func (n *Node) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
 	n.stamping.Lock()
 	defer n.stamping.Unlock()
 	if entry.WallMs, entry.PauseMs, fault = n.clock.stamp(); fault != nil {
@@ -204,29 +204,18 @@ func (n *Node) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault
 }
 
 // apply hands a stamped entry to Raft. The caller holds n.stamping.
-func (n *Node) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *Error) {
+func (n *Node) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
 	data, err := fsm.EncodeEntry(entry)
 	if err != nil {
-		return nil, errorf(Unsupported, "The entry can't be encoded: %v", err)
+		return nil, failure.Errorf(failure.Unsupported, "The entry can't be encoded: %v", err)
 	}
 	n.metrics.EntryBytes.Observe(float64(len(data)))
 	// gofail: var beforePropose struct{}
 	return n.raft.Apply(data, n.options.RequestTimeout), nil
 }
 
-// applyFault converts a Raft error. It distinguishes writes that certainly didn't happen from those
-// with an unknown outcome.
-func applyFault(err error) *Error {
-	switch {
-	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return errorf(notLeader, "This node does not lead any more.")
-	default:
-		return errorf(OutcomeUnknown, "The outcome is not known: %v.", err)
-	}
-}
-
 // queue hands a command to one of the leader's batchers. It never forwards.
-func (n *Node) queue(p *proposal) *Error {
+func (n *Node) queue(p *proposal) *failure.Error {
 	if p.patient && n.leadsTerm.Load() != 0 && n.gathered.Offer(p) {
 		return nil
 	}
@@ -234,18 +223,18 @@ func (n *Node) queue(p *proposal) *Error {
 		return fault
 	}
 	if !n.proposals.Offer(p) {
-		return errorf(Overloaded, "%d writes are waiting, which is the maximum.", n.options.Queue)
+		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", n.options.Queue)
 	}
 	return nil
 }
 
 // mayCommit checks that this node can commit a command, and that its principal has the right.
-func (n *Node) mayCommit(p *proposal) *Error {
+func (n *Node) mayCommit(p *proposal) *failure.Error {
 	if fault := n.clock.suspect(); fault != nil && n.raft.State() == raft.Leader {
 		return fault
 	}
 	if n.leadsTerm.Load() == 0 || n.stopping.Load() {
-		return errorf(notLeader, "Node %s does not lead.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
 	return n.judge(p.principal, p.command)
 }
@@ -257,8 +246,8 @@ func (n *Node) await(ctx context.Context, p *proposal) answer {
 	case a := <-p.done:
 		return a
 	case <-ctx.Done():
-		return answer{err: errorf(OutcomeUnknown, "No outcome came in time.")}
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "No outcome came in time.")}
 	case <-n.stopped:
-		return answer{err: errorf(OutcomeUnknown, "Node %s stopped before the outcome was known.", n.options.ID)}
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", n.options.ID)}
 	}
 }

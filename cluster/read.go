@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -94,7 +95,7 @@ type waitingRead struct {
 
 type readAnswer struct {
 	index uint64
-	err   *Error
+	err   *failure.Error
 }
 
 // readIndex gets a confirmed read index from the leader. If the leader changes, it retries until
@@ -104,20 +105,20 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 		changed := n.leader.changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !n.readers.Offer(r) {
-			return 0, errorf(Overloaded, "%d reads are waiting, which is the maximum.", n.options.Queue)
+			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", n.options.Queue)
 		}
 		select {
 		case a := <-r.done:
 			if a.err == nil {
 				return a.index, nil
 			}
-			if a.err.code != notLeader {
+			if a.err.Kind != failure.NotLeader {
 				return 0, a.err
 			}
 		case <-ctx.Done():
-			return 0, errorf(Timeout, "The leader did not confirm itself in time.")
+			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm itself in time.")
 		case <-n.stopped:
-			return 0, errorf(ShuttingDown, "Node %s stopped.", n.options.ID)
+			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", n.options.ID)
 		}
 		if err := n.leader.wait(ctx, changed); err != nil {
 			return 0, err
@@ -142,31 +143,31 @@ func (n *Node) prove(batch []*waitingRead) {
 	}
 }
 
-func (n *Node) confirmedIndex(ctx context.Context) (uint64, *Error) {
+func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	if n.leadsTerm.Load() != 0 {
 		return n.leaderIndex(ctx, "", 0)
 	}
 	address := n.leader.address()
 	if address == "" || address == n.options.Advertise {
-		return 0, errorf(notLeader, "No leader is known.")
+		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
 	client, err := n.peers.at(address)
 	if err != nil {
-		return 0, errorf(notLeader, "The leader can't be reached: %v.", err)
+		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.raft.CurrentTerm(), Admission: n.identity.admission()})
 	if err != nil {
 		// Reads are always safe to retry.
-		return 0, errorf(notLeader, "The leader did not answer: %s.", status.Convert(err).Message())
+		return 0, failure.Errorf(failure.NotLeader, "The leader did not answer: %s.", status.Convert(err).Message())
 	}
-	return reply.Index, fromFault(reply.Fault)
+	return reply.Index, failure.FromProto(reply.Fault)
 }
 
 // leaderIndex returns this leader's commit index from just before it confirmed its leadership. That
 // index covers every acknowledged write: those of this term were committed before they were
 // acknowledged, and earlier ones before the term was opened (see lead). asking and at are the id
 // and term of the node that wants the read, if any.
-func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *Error) {
+func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
 	term := n.leadsTerm.Load()
 	index := n.committed()
 	// gofail: var beforeProof struct{}
@@ -178,7 +179,7 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 	// The confirmed term must be the opened one. A node that lost leadership and was re-elected may
 	// not have applied the writes in between.
 	if term == 0 || n.raft.CurrentTerm() != term || n.leadsTerm.Load() != term {
-		return 0, errorf(notLeader, "This node does not lead.")
+		return 0, failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
 	return index, nil
 }
@@ -205,5 +206,5 @@ func (n *Node) serveReadIndex(ctx context.Context, request *clusterpb.ReadIndexR
 		asking = "" // the caller is not the current voter with this id
 	}
 	index, err := n.leaderIndex(ctx, asking, request.Term)
-	return &clusterpb.ReadIndexReply{Index: index, Fault: err.fault()}, nil
+	return &clusterpb.ReadIndexReply{Index: index, Fault: err.Proto()}, nil
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/failure"
 )
 
 // Confirmed leadership is not enough for a read if this node hasn't opened the term. A node that
@@ -18,7 +20,7 @@ func TestProofOfAnotherTerm(t *testing.T) {
 	for opened, served := range map[uint64]bool{0: false, term - 1: false, term: true} {
 		n.leadsTerm.Store(opened)
 		_, err := n.leaderIndex(t.Context(), "", 0)
-		if served != (err == nil) || err != nil && err.code != notLeader {
+		if served != (err == nil) || err != nil && err.Kind != failure.NotLeader {
 			t.Errorf("with term %d opened and term %d proved: %v", opened, term, err)
 		}
 	}

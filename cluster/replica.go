@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
@@ -184,7 +185,7 @@ func (r *replica) wait(ctx context.Context, index uint64) (*fsm.View, error) {
 	case <-done:
 		return r.view.Load(), nil
 	case <-ctx.Done():
-		return nil, errorf(IndexTimeout, "This node is at index %d; index %d was not reached in time.", r.view.Load().Index(), index)
+		return nil, failure.Errorf(failure.IndexTimeout, "This node is at index %d; index %d was not reached in time.", r.view.Load().Index(), index)
 	}
 }
 

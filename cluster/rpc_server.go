@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/transport"
@@ -80,31 +81,31 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 // certificate.
 func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Node {
-		return &clusterpb.JoinReply{Fault: errorf(MemberRefused, "Node %s asks in the name of %s.", caller, request.Node).fault()}, nil
+		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused, "Node %s asks in the name of %s.", caller, request.Node).Proto()}, nil
 	}
 	return s.node.admit(ctx, request)
 }
 
 // Remove implements clusterpb.NodeServer.
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
-	return &clusterpb.RemoveReply{Fault: s.node.removeFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).fault()}, nil
+	return &clusterpb.RemoveReply{Fault: s.node.removeFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Transfer implements clusterpb.NodeServer.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
-	return &clusterpb.TransferReply{Fault: s.node.transferFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).fault()}, nil
+	return &clusterpb.TransferReply{Fault: s.node.transferFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(sentBy("", request.GetPrincipal()), request.Node).fault()}, nil
+	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(sentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // RotateKeyring implements clusterpb.NodeServer.
 func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
 	reply, fault := s.node.rotateFor(ctx, sentBy("", request.GetPrincipal()))
 	if fault != nil {
-		return &clusterpb.RotateKeyringReply{Fault: fault.fault()}, nil
+		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
 	}
 	return reply, nil
 }
@@ -113,7 +114,7 @@ func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKey
 func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.RotateSigningKeyRequest) (*clusterpb.RotateSigningKeyReply, error) {
 	reply, fault := s.node.rotateSigningHere(ctx, principalFrom(request.Principal), request.RequestId)
 	if fault != nil {
-		return &clusterpb.RotateSigningKeyReply{Fault: fault.fault()}, nil
+		return &clusterpb.RotateSigningKeyReply{Fault: fault.Proto()}, nil
 	}
 	return reply, nil
 }

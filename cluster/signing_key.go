@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/renameio/v2"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 )
@@ -76,16 +77,16 @@ func (i *identity) forgetFormerKeys(v *fsm.View) (forgotten []string, err error)
 
 // keyless explains why the node can't sign: it has lost its data, or hasn't received the key from
 // the leader yet.
-func (n *Node) keyless() *Error {
+func (n *Node) keyless() *failure.Error {
 	if err := n.lostData(); err != nil {
 		return err
 	}
-	return errorf(NotReady, "Node %s does not have the cluster's signing key yet.", n.options.ID)
+	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", n.options.ID)
 }
 
 // signingKey returns the private key that is current in v. A node that missed a rotation returns an
 // error until the leader has sent it the key.
-func (n *Node) signingKey(v *fsm.View) (ed25519.PrivateKey, *Error) {
+func (n *Node) signingKey(v *fsm.View) (ed25519.PrivateKey, *failure.Error) {
 	if key := n.heldSigningKey(v); key != nil {
 		return key, nil
 	}

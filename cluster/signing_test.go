@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -65,6 +66,6 @@ func TestHandleWithoutKey(t *testing.T) {
 }
 
 func saysNotReady(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && e.code == NotReady
+	var e *failure.Error
+	return errors.As(err, &e) && e.Kind == failure.NotReady
 }

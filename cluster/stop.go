@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/raftstore"
 )
 
@@ -73,7 +74,7 @@ func (n *Node) handOver(ctx context.Context) {
 	if n.raft.State() != raft.Leader || !others || n.broken.Load() || ctx.Err() != nil {
 		return
 	}
-	done := make(chan *Error, 1)
+	done := make(chan *failure.Error, 1)
 	go func() { done <- n.transferHere("", handover{nodeItself(n.options.ID), "it stops"}) }()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()

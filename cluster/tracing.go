@@ -8,6 +8,8 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
+
+	"github.com/licet/licet/cluster/internal/failure"
 )
 
 // The span names along a write's path (see docs/decisions.md). A node only adds spans to existing
@@ -148,7 +150,7 @@ func (e *entryTrace) step(name string, began, ended time.Time) {
 }
 
 // end ends the spans. err is set if the entry has no outcome.
-func (e *entryTrace) end(err *Error) {
+func (e *entryTrace) end(err *failure.Error) {
 	if e == nil {
 		return
 	}
@@ -159,10 +161,10 @@ func (e *entryTrace) end(err *Error) {
 
 // endSpan ends a span, and records the error's code if there is one. The error's text is left out,
 // because it is only meant for the caller.
-func endSpan(span trace.Span, err *Error) {
+func endSpan(span trace.Span, err *failure.Error) {
 	if err != nil {
-		span.SetAttributes(attribute.String("error.type", string(err.code)))
-		span.SetStatus(codes.Error, string(err.code))
+		span.SetAttributes(attribute.String("error.type", string(err.Kind)))
+		span.SetStatus(codes.Error, string(err.Kind))
 	}
 	span.End()
 }

@@ -1,10 +1,13 @@
-package cluster
+// Package failure holds the errors of a node: their codes, and the advice that goes with each.
+package failure
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
 )
@@ -59,12 +62,12 @@ const (
 	// Forbidden means that the caller lacks the right. Nothing was done.
 	Forbidden Code = "forbidden"
 
-	// notLeader is internal to this package, which handles it by trying again.
-	notLeader Code = "not_leader"
-	// joinRefused means that a node has no valid join token. Only that node sees this code.
-	joinRefused Code = "join_refused"
-	// numberOffered tells a joining node to ask again with the offered admission number.
-	numberOffered Code = "number_offered"
+	// NotLeader is internal to this package, which handles it by trying again.
+	NotLeader Code = "not_leader"
+	// JoinRefused means that a node has no valid join token. Only that node sees this code.
+	JoinRefused Code = "join_refused"
+	// NumberOffered tells a joining node to ask again with the offered admission number.
+	NumberOffered Code = "number_offered"
 )
 
 // Codes lists the codes that callers outside this package can receive.
@@ -88,7 +91,7 @@ var advice = map[Code]string{
 	GossipPlain:            "Make a key with `licet gossip key make`, name it as gossip.key_file on every node, and restart them one after the other.",
 	RotationIncomplete:     "The cluster goes on with the keys that it has. Fix the fault, and run the command again: it continues where it stopped.",
 	SigningKeyLimitReached: "Retire the oldest with `licet cluster signing-key retire`. Documents that it signed then become invalid.",
-	joinRefused:            "`licet cluster join-token` on a member makes one; put it into the file of cluster.join_token_file.",
+	JoinRefused:            "`licet cluster join-token` on a member makes one; put it into the file of cluster.join_token_file.",
 	Unsupported:            "Finish the upgrade of all nodes first; `licet cluster members` shows their versions.",
 	LeaderOnly:             "Send it to the leader, as `licet restore` does; `licet cluster members` shows which node that is.",
 	WrongCluster:           "Compare the ids: `licet keys` and `licet debug backup FILE` show them. If it is meant, name both with --into and --from.",
@@ -100,26 +103,26 @@ var advice = map[Code]string{
 
 // Error describes why a request to a node failed.
 type Error struct {
-	code   Code
-	detail string
-	// next overrides the default advice for the code.
-	next string
-	// lost is set if a joining node has a current or former member's id, but not its data.
-	lost bool
+	Kind   Code
+	Detail string
+	// Advice overrides the default advice for the code.
+	Advice string
+	// Lost is set if a joining node has a current or former member's id, but not its data.
+	Lost bool
 	// site and alone are set if the node has known no leader for aloneAfter.
 	site  string
 	alone time.Duration
 }
 
-func errorf(code Code, format string, args ...any) *Error {
-	return &Error{code: code, detail: fmt.Sprintf(format, args...)}
+func Errorf(code Code, format string, args ...any) *Error {
+	return &Error{Kind: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// cutOff is the error of a node that has been alone for too long to wait for an election.
-func cutOff(site string, alone time.Duration) *Error {
-	e := errorf(NoLeader, "Site %s has known no leader for %s: it is cut off from the majority, or there is none.", site, alone.Truncate(time.Second))
+// CutOff is the error of a node that has been alone for too long to wait for an election.
+func CutOff(site string, alone time.Duration) *Error {
+	e := Errorf(NoLeader, "Site %s has known no leader for %s: it is cut off from the majority, or there is none.", site, alone.Truncate(time.Second))
 	e.site, e.alone = site, alone
-	e.next = "Try again when the line is back, or connect to another site's network. `licet status` shows which nodes reach each other."
+	e.Advice = "Try again when the line is back, or connect to another site's network. `licet status` shows which nodes reach each other."
 	return e
 }
 
@@ -127,38 +130,57 @@ func cutOff(site string, alone time.Duration) *Error {
 func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.alone }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
-func (e *Error) Error() string { return e.detail }
+func (e *Error) Error() string { return e.Detail }
 
 // Is makes an error with the code Unsupported match errors.ErrUnsupported.
 func (e *Error) Is(target error) bool {
-	return target == errors.ErrUnsupported && e.code == Unsupported
+	return target == errors.ErrUnsupported && e.Kind == Unsupported
 }
 
 // Code returns one of Codes.
-func (e *Error) Code() string { return string(e.code) }
+func (e *Error) Code() string { return string(e.Kind) }
 
 // Next tells the client what to do about the error.
-func (e *Error) Next() string { return cmp.Or(e.next, advice[e.code]) }
+func (e *Error) Next() string { return cmp.Or(e.Advice, advice[e.Kind]) }
 
 // RetryAfter returns how long to wait before a retry, or 0 if waiting doesn't help.
 func (e *Error) RetryAfter() time.Duration {
-	switch e.code {
+	switch e.Kind {
 	case NoLeader, Overloaded, NotReady, ShuttingDown, ClockSkew:
 		return time.Second
 	}
 	return 0
 }
 
-func (e *Error) fault() *clusterpb.Fault {
+func (e *Error) Proto() *clusterpb.Fault {
 	if e == nil {
 		return nil
 	}
-	return &clusterpb.Fault{Code: string(e.code), Detail: e.detail}
+	return &clusterpb.Fault{Code: string(e.Kind), Detail: e.Detail}
 }
 
-func fromFault(f *clusterpb.Fault) *Error {
+func FromProto(f *clusterpb.Fault) *Error {
 	if f == nil {
 		return nil
 	}
-	return &Error{code: Code(f.Code), detail: f.Detail}
+	return &Error{Kind: Code(f.Code), Detail: f.Detail}
+}
+
+// FromRaft converts a Raft error. It distinguishes writes that certainly didn't happen from those
+// with an unknown outcome.
+func FromRaft(err error) *Error {
+	switch {
+	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
+		return Errorf(NotLeader, "This node does not lead any more.")
+	default:
+		return Errorf(OutcomeUnknown, "The outcome is not known: %v.", err)
+	}
+}
+
+// AsError converts an *Error to an error, and keeps nil as nil.
+func AsError(fault *Error) error {
+	if fault == nil {
+		return nil
+	}
+	return fault
 }
