@@ -53,7 +53,7 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // leader, so the node applies by itself what it knew to be committed.
 func (n *Node) openAnchor() (err error) {
 	n.anchor, err = anchor.Open(n.options.DataDir, anchor.Node{
-		Now: n.clock.Now, Applied: n.replica.lastApplied, Skew: func() time.Duration { return n.clock.compared().Limit },
+		Now: n.clock.Now, Applied: n.replica.lastApplied, Skew: func() time.Duration { return n.clock.Compared().Limit },
 	})
 	if err == nil {
 		n.applyKnown()
@@ -130,7 +130,7 @@ func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb
 // because a jump of the wall clock doesn't count against leases (rule D2).
 func (n *Node) leaseNowMs() int64 {
 	view, applied := n.replica.lastApplied()
-	return view.Clock().LeaseMs() + n.clock.since(applied).Milliseconds()
+	return view.Clock().LeaseMs() + n.clock.Since(applied).Milliseconds()
 }
 
 // alone returns for how long the node has known no leader, or 0 if that is less than aloneAfter.
@@ -151,7 +151,7 @@ func (n *Node) Riding() (sites []fsm.RidingSite, here bool) {
 	if n.leader.address() == "" {
 		return nil, false
 	}
-	answered := n.clock.compared().Others
+	answered := n.clock.Compared().Others
 	return view.Riding(n.leaseNowMs(), func(name string, overdue bool) bool {
 		_, id, _ := fsm.SplitAnchor(name)
 		_, answers := answered[id]

@@ -24,7 +24,7 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 		return fault
 	}
 	return backup.Write(n.Pacer().Writer(w), v, signed.BackupHeader{
-		Node: n.options.ID, Version: n.options.Version, Created: n.clock.wall().UTC().Truncate(time.Second),
+		Node: n.options.ID, Version: n.options.Version, Created: n.clock.Wall().UTC().Truncate(time.Second),
 	}, key, withKey)
 }
 
@@ -177,7 +177,7 @@ func (n *Node) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	o, err := present.DryRun(asked, n.clock.wall().UnixMilli())
+	o, err := present.DryRun(asked, n.clock.Wall().UnixMilli())
 	switch {
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)

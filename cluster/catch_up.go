@@ -70,7 +70,7 @@ func (n *Node) behind() error {
 		return nil
 	}
 	if n.raft.State() == raft.Leader {
-		if fault := n.clock.suspect(); fault != nil {
+		if fault := n.clock.Suspect(); fault != nil {
 			return fault
 		}
 		return failure.Errorf(failure.NotReady, "Node %s was elected, and does not serve as the leader yet.", n.options.ID)

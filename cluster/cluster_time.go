@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -21,10 +22,10 @@ const (
 func (n *Node) clusterTime() time.Time {
 	view, applied := n.replica.lastApplied()
 	if view.Clock().WallMs == 0 {
-		return n.clock.wall()
+		return n.clock.Wall()
 	}
-	passed := n.clock.since(applied)
-	return view.Clock().Wall().Add(passed - passed/slew)
+	passed := n.clock.Since(applied)
+	return view.Clock().Wall().Add(passed - passed/clock.Slew)
 }
 
 // endsContract reports whether a jump of the cluster's time is large and would end a contract.
@@ -41,13 +42,13 @@ func (n *Node) doubts(from, to time.Time) bool {
 // contract.
 func (n *Node) insistsOnJump() bool {
 	now := n.clusterTime()
-	return n.endsContract(now, n.clock.wall()) && n.clock.suspect() == nil
+	return n.endsContract(now, n.clock.Wall()) && n.clock.Suspect() == nil
 }
 
 // Wall returns the time that the node uses for dates. This is its wall clock, or the cluster's time
 // while a jump is held back. It is safe for concurrent use.
 func (n *Node) Wall() time.Time {
-	wall := n.clock.wall()
+	wall := n.clock.Wall()
 	if now := n.clusterTime(); n.doubts(now, wall) {
 		return now
 	}
@@ -59,7 +60,7 @@ func (n *Node) Wall() time.Time {
 // wrong.
 func (n *Node) timeAhead() time.Duration {
 	now := n.clusterTime()
-	wall, compared := n.clock.wall(), n.clock.compared()
+	wall, compared := n.clock.Wall(), n.clock.Compared()
 	ahead := now.Sub(wall)
 	if compared.Fault == nil && (ahead > fsm.ClockTolerance+compared.Limit || n.doubts(now, wall)) {
 		return ahead
@@ -77,7 +78,7 @@ func (n *Node) dryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error) 
 		return view.DryRun(c, n.Wall().UnixMilli())
 	}
 	now := n.clusterTime()
-	return view.At(later(now, n.Wall()).UnixMilli()).DryRun(c, n.clock.wall().UnixMilli())
+	return view.At(clock.Later(now, n.Wall()).UnixMilli()).DryRun(c, n.clock.Wall().UnixMilli())
 }
 
 // setClock commits a SetClock in its own entry, stamped with the wall clock (rule D5).
@@ -96,10 +97,10 @@ func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
 	n.stamping.Lock()
 	defer n.stamping.Unlock()
 	entry := &fsmpb.Entry{Term: term, Commands: []*fsmpb.Command{c}}
-	if entry.WallMs, entry.PauseMs, fault = n.clock.stamp(); fault != nil {
+	if entry.WallMs, entry.PauseMs, fault = n.clock.Stamp(); fault != nil {
 		return answer{err: fault}
 	}
-	if jump := n.clock.wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
+	if jump := n.clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
 		entry.WallMs, entry.PauseMs = entry.WallMs+jump, entry.PauseMs+max(0, jump)
 	}
 	future, fault := n.apply(entry)
@@ -110,7 +111,7 @@ func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	n.clock.begin(done.view.Clock().WallMs)
+	n.clock.Begin(done.view.Clock().WallMs)
 	o := done.outcomes[0]
 	if x := o.GetClockSet(); x.GetFromMs() != x.GetToMs() && !o.Repeated {
 		n.log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)

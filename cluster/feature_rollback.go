@@ -75,7 +75,7 @@ func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
 	case f.LacksRules(v.Rules()): // it came with a snapshot
 		return adopted(v.Rules()), v.Clock().WallMs
 	case !f.Admissions && slices.ContainsFunc(n.members(), admitted):
-		return "a node joined or was replaced", n.clock.wall().UnixMilli()
+		return "a node joined or was replaced", n.clock.Wall().UnixMilli()
 	}
 	return "", 0
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -166,7 +167,7 @@ func (n *Node) forward(batch []*proposal) {
 			Command: p.command, TimeoutMs: time.Until(p.deadline).Milliseconds(), Traceparent: p.sent(len(batch)), Principal: principalProto(p.principal),
 			MayWait: p.patient,
 		}
-		last = later(last, p.deadline)
+		last = clock.Later(last, p.deadline)
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -116,7 +117,7 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 func FuzzForward(f *testing.F) {
 	view := tokenState(f)
 	n := &Node{
-		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: newClock(stopped{}, time.Second), replica: newReplica(time.Now, nil),
+		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: clock.New(stopped{}, time.Second), replica: newReplica(time.Now, nil),
 	}
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.Snapshot(&snapshot), n.replica.Restore(io.NopCloser(&snapshot))); err != nil {

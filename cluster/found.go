@@ -42,8 +42,8 @@ func (n *Node) form(ctx context.Context) {
 		case state != "" || founders == nil:
 			complete = time.Time{}
 		case complete.IsZero() && n.options.FoundAfter > 0:
-			complete, state = n.clock.steady(), "all expected nodes are there and have no data; listening for an existing cluster"
-		case n.clock.since(complete) >= n.options.FoundAfter:
+			complete, state = n.clock.Steady(), "all expected nodes are there and have no data; listening for an existing cluster"
+		case n.clock.Since(complete) >= n.options.FoundAfter:
 			state = n.foundIfLowest(ctx, founders)
 		}
 		if state != said && state != "" {

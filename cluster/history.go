@@ -86,7 +86,7 @@ func (n *Node) signTrail(end history.End) (string, error) {
 		return "", nil
 	}
 	c := &signed.Checkpoint{
-		Cluster: cluster, Node: n.options.ID, Issued: n.clock.wall().UTC().Truncate(time.Second),
+		Cluster: cluster, Node: n.options.ID, Issued: n.clock.Wall().UTC().Truncate(time.Second),
 		Index: end.Index, Row: end.Row, Chain: hex.EncodeToString(end.Chain[:]), Cut: end.Cut, Kept: hex.EncodeToString(end.Kept),
 	}
 	return c.Sign(key)

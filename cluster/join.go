@@ -99,7 +99,7 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		n.replacing.want(id, replacement{by: who.Actor(), until: n.clock.steady().Add(replaceTime)})
+		n.replacing.want(id, replacement{by: who.Actor(), until: n.clock.Steady().Add(replaceTime)})
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (n *Node) votersWithoutAdmissions(but string) (behind []string) {
 // operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
 // token.
 func (n *Node) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
-	if by := n.replacing.wanted(request.Node, n.clock.steady()); by != "" {
+	if by := n.replacing.wanted(request.Node, n.clock.Steady()); by != "" {
 		return by, true
 	}
 	if p := n.policy.Load(); p.Rejoin && !p.RequireJoinToken {

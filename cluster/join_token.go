@@ -21,7 +21,7 @@ func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, ex
 	if m, member := n.server(node); member && (node == n.options.ID || n.ask(string(m.Address)).GetFormed()) {
 		return "", time.Time{}, failure.Errorf(failure.MemberRefused, "Node id %s belongs to a member that has its data; it needs no token.", node)
 	}
-	expiry = n.clock.wall().Add(lasts).UTC().Truncate(time.Second)
+	expiry = n.clock.Wall().Add(lasts).UTC().Truncate(time.Second)
 	j := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
 	if token, err = j.Sign(signing); err != nil {
 		return "", time.Time{}, err
@@ -55,7 +55,7 @@ func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	case j.Node != r.Node:
 		return failure.Errorf(failure.JoinRefused, "Node %s came with the join token of node %s.", r.Node, j.Node)
 	}
-	if late := n.clock.wall().Sub(j.Expiry); late >= 0 {
+	if late := n.clock.Wall().Sub(j.Expiry); late >= 0 {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s ended %s ago.", r.Node, late.Round(time.Second))
 	}
 	return nil

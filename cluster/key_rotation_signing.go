@@ -154,7 +154,7 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 	if fault := n.judge(who, command); fault != nil {
 		return nil, fault
 	}
-	o, err := n.View().DryRun(command, n.clock.wall().UnixMilli())
+	o, err := n.View().DryRun(command, n.clock.Wall().UnixMilli())
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}

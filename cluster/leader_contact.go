@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
@@ -30,11 +31,11 @@ func (c *contact) observe(term uint64, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.term {
-		c.term, c.before = term, later(c.before, c.seen)
+		c.term, c.before = term, clock.Later(c.before, c.seen)
 		c.seen = time.Time{}
 	}
 	if term == c.term {
-		c.seen = later(c.seen, at)
+		c.seen = clock.Later(c.seen, at)
 	}
 }
 
@@ -43,7 +44,7 @@ func (c *contact) lastBefore(term uint64) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.term < term {
-		return later(c.before, c.seen)
+		return clock.Later(c.before, c.seen)
 	}
 	return c.before
 }
@@ -52,7 +53,7 @@ func (c *contact) lastBefore(term uint64) time.Time {
 func (n *Node) watchContact() {
 	for pace.Beat(n.ctx, contactEvery) {
 		term := n.raft.CurrentTerm()
-		at, heard := n.clock.steady(), time.Now()
+		at, heard := n.clock.Steady(), time.Now()
 		if n.raft.State() != raft.Leader {
 			heard = n.raft.LastContact()
 			at = at.Add(-time.Since(heard))
@@ -67,7 +68,7 @@ func (n *Node) watchContact() {
 		}
 		n.contact.observe(term, at)
 		n.stopwatches.noteLeader(entryOf(view), at.Sub(applied))
-		if err := n.stopwatches.run(n.clock.steady(), n.awaitsRules(view), n.insistsOnJump()); err != nil {
+		if err := n.stopwatches.run(n.clock.Steady(), n.awaitsRules(view), n.insistsOnJump()); err != nil {
 			n.failToWrite(err)
 		}
 	}
@@ -81,14 +82,6 @@ func (n *Node) describeTime(reply *clusterpb.ProbeReply, view *fsm.View, before 
 		before = 1<<64 - 1
 	}
 	if heard := n.contact.lastBefore(before); !heard.IsZero() {
-		reply.ContactMs = max(0, n.clock.since(heard).Milliseconds())
+		reply.ContactMs = max(0, n.clock.Since(heard).Milliseconds())
 	}
-}
-
-// later returns the later of two times.
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

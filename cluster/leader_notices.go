@@ -71,7 +71,7 @@ func (n *Node) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubj
 		switch id := string(m.ID); {
 		case id == n.options.ID:
 			ends[id] = n.certificateEndsMs()
-		case heard != nil && n.clock.wall().Sub(time.UnixMilli(heard.WallMs)) < lostAfter:
+		case heard != nil && n.clock.Wall().Sub(time.UnixMilli(heard.WallMs)) < lostAfter:
 			// An older answer says nothing: a node may renew its certificate when it starts.
 			ends[id] = heard.CertificateEndsMs
 		default:

@@ -61,7 +61,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	if !n.checkClock(answers) {
 		return false
 	}
-	n.clock.begin(n.lastLedMs(answers))
+	n.clock.Begin(n.lastLedMs(answers))
 	// gofail: var beforeTermOpens struct{}
 	_, err := n.commit(term, nil, nil)
 	if err == nil {

@@ -14,7 +14,7 @@ func (n *Node) connectPilot() {
 	n.pilot = pilot.New(pilot.Node{
 		ID: n.options.ID, Site: n.options.Site, HeartbeatTimeout: n.options.HeartbeatTimeout,
 		Raft: n.raft, Log: n.log, Changing: &n.changing, Members: n.members,
-		Steady: n.clock.steady, ClockAgrees: n.clock.agrees, Probe: n.probeRound, AnswersAs: n.answersAs,
+		Steady: n.clock.Steady, ClockAgrees: n.clock.Agrees, Probe: n.probeRound, AnswersAs: n.answersAs,
 		Policy: func() pilot.Policy {
 			p := n.policy.Load()
 			return pilot.Policy{

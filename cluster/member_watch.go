@@ -63,9 +63,9 @@ func (n *Node) watchMembership() {
 			n.log.Warn("this node is a voter and stays one; to make it a replica, let it leave, wipe its data directory, start it and run `licet cluster replace`")
 			warned = true
 		}
-		if n.leadsTerm.Load() == 0 && n.clock.since(compared) >= compareClocksEvery {
+		if n.leadsTerm.Load() == 0 && n.clock.Since(compared) >= compareClocksEvery {
 			n.checkClock(n.probeMembers(n.ctx, 0))
-			compared = n.clock.steady()
+			compared = n.clock.Steady()
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package cluster
 
-import "github.com/licet/licet/cluster/internal/failure"
+import (
+	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/failure"
+)
 
 // Code says why a request to a node failed.
 type Code = failure.Code
@@ -31,3 +34,9 @@ const (
 
 // Error describes why a request to a node failed.
 type Error = failure.Error
+
+// Clock is a node's source of time.
+type Clock = clock.Source
+
+// ClockStatus describes how a node's clock compares with those of the other nodes (rule D3).
+type ClockStatus = clock.Status

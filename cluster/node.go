@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
@@ -50,7 +51,7 @@ type Node struct {
 
 	identity *identity
 	contact  contact
-	clock    *clock
+	clock    *clock.Clock
 	// stopwatches measure durations across leader changes and restarts.
 	stopwatches *stopwatches
 	// anchor extends leases while the node is cut off.
@@ -143,7 +144,7 @@ type Node struct {
 // cluster. See Ready.
 func Start(o Options) (*Node, error) {
 	n := newNode(o)
-	n.clock.doubts = n.doubts
+	n.clock.Doubts = n.doubts
 	err := raftstore.Advise(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
@@ -165,7 +166,7 @@ func newNode(o Options) *Node {
 
 func (n *Node) configure(o Options) {
 	if o.Clock == nil {
-		o.Clock = systemClock{}
+		o.Clock = clock.System{}
 	}
 	if o.FreeSpace == nil {
 		o.FreeSpace = func(dir string) (uint64, error) {
@@ -181,7 +182,7 @@ func (n *Node) configure(o Options) {
 	n.refusals = NewRefusals(n.log)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.stopped = n.ctx.Done()
-	n.clock = newClock(o.Clock, o.MaxClockSkew)
+	n.clock = clock.New(o.Clock, o.MaxClockSkew)
 	n.SetPolicy(o.Policy)
 }
 
@@ -207,14 +208,14 @@ func (n *Node) open() error {
 	if n.store, err = openStore(o, n.fail); err != nil {
 		return err
 	}
-	n.replica = newReplica(n.clock.steady, n.fail)
+	n.replica = newReplica(n.clock.Steady, n.fail)
 	if err := n.openHistory(); err != nil {
 		return err
 	}
 	n.replica.trail, n.replica.snapshots, n.replica.metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
 	n.replica.readable, n.replica.members = n.snapshotReadable, n.noteMembers
 	n.replica.counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
-	n.peers = newPeers(o.Certificates, n.refusals, n.locate, n.clock.steady)
+	n.peers = newPeers(o.Certificates, n.refusals, n.locate, n.clock.Steady)
 	n.peers.heard, n.peers.dial, n.peers.identity = n.meet, o.Dial, n.identity
 	if err := n.openRaft(); err != nil {
 		return err
@@ -405,4 +406,4 @@ func (n *Node) ID() string { return n.options.ID }
 
 // SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
 // safe for concurrent use.
-func (n *Node) SetMaxClockSkew(most time.Duration) { n.clock.setLimit(most) }
+func (n *Node) SetMaxClockSkew(most time.Duration) { n.clock.SetLimit(most) }

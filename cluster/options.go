@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/fsm"
@@ -71,7 +72,7 @@ type Options struct {
 	// a bbolt file in DataDir is used.
 	OpenStore func() (Store, error)
 	// Clock is the source of time. If it is nil, the system clock is used.
-	Clock Clock
+	Clock clock.Source
 	// FreeSpace returns the free bytes on a directory's disk. If it is nil, the file system is
 	// asked.
 	FreeSpace func(dir string) (uint64, error)

@@ -13,6 +13,7 @@ import (
 	grpcpeer "google.golang.org/grpc/peer"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/transport"
 )
 
@@ -171,7 +172,7 @@ func (p *peers) probeOne(ctx context.Context, to peer, request *clusterpb.ProbeR
 
 // difference returns how far the other node's clock is ahead, assuming that it was read halfway
 // through the call.
-func (a probed) difference(own Clock) time.Duration {
+func (a probed) difference(own clock.Source) time.Duration {
 	wall, steady := own.Now()
 	mine := wall.Add(-steady.Sub(a.asked)).Add(a.replied.Sub(a.asked) / 2)
 	return time.UnixMilli(a.reply.WallMs).Sub(mine)

@@ -164,7 +164,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 		// reach it.
 		n.stamping.Lock()
 		defer n.stamping.Unlock()
-		n.clock.keepUp(n.View().Clock().WallMs)
+		n.clock.KeepUp(n.View().Clock().WallMs)
 	}
 	return done, fault
 }
@@ -173,7 +173,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*applied, *failure.Error) {
 	began := time.Now()
 	if err := future.Error(); err != nil {
-		n.clock.retell(entry.PauseMs)
+		n.clock.Retell(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
 	// gofail: var afterCommit struct{}
@@ -197,7 +197,7 @@ func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *ent
 func (n *Node) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
 	n.stamping.Lock()
 	defer n.stamping.Unlock()
-	if entry.WallMs, entry.PauseMs, fault = n.clock.stamp(); fault != nil {
+	if entry.WallMs, entry.PauseMs, fault = n.clock.Stamp(); fault != nil {
 		return nil, fault
 	}
 	return n.apply(entry)
@@ -230,7 +230,7 @@ func (n *Node) queue(p *proposal) *failure.Error {
 
 // mayCommit checks that this node can commit a command, and that its principal has the right.
 func (n *Node) mayCommit(p *proposal) *failure.Error {
-	if fault := n.clock.suspect(); fault != nil && n.raft.State() == raft.Leader {
+	if fault := n.clock.Suspect(); fault != nil && n.raft.State() == raft.Leader {
 		return fault
 	}
 	if n.leadsTerm.Load() == 0 || n.stopping.Load() {

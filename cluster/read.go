@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
@@ -85,7 +86,7 @@ func (n *Node) age(v *fsm.View) time.Duration {
 	if v.Clock().WallMs == 0 {
 		return time.Since(n.started)
 	}
-	return max(0, n.clock.wall().Sub(v.Clock().Wall()))
+	return max(0, n.clock.Wall().Sub(v.Clock().Wall()))
 }
 
 type waitingRead struct {
@@ -131,7 +132,7 @@ func (n *Node) prove(batch []*waitingRead) {
 	var last time.Time
 	for _, r := range batch {
 		deadline, _ := r.ctx.Deadline()
-		last = later(last, deadline)
+		last = clock.Later(last, deadline)
 	}
 	ctx, cancel := context.WithDeadline(n.leader.leaderContext(), last)
 	defer cancel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/internal/audit"
@@ -28,7 +29,7 @@ import (
 // and TrailTotalBytes.
 func Recover(o Options) (dropped []string, err error) {
 	if o.Clock == nil {
-		o.Clock = systemClock{}
+		o.Clock = clock.System{}
 	}
 	before, err := inspect(o, 0)
 	if err != nil {
@@ -80,8 +81,8 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 		return err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
-	now := newClock(o.Clock, o.MaxClockSkew)
-	r := newReplica(now.steady, fail)
+	now := clock.New(o.Clock, o.MaxClockSkew)
+	r := newReplica(now.Steady, fail)
 	r.trail, r.snapshots = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(o.ID), log
@@ -91,7 +92,7 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	skip := func(index uint64) bool {
 		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
-	return raft.RecoverCluster(c, r.forRecovery(now.wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
+	return raft.RecoverCluster(c, r.forRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }
 
 // recovering is a replica whose snapshot skips the ids that other nodes may have issued.

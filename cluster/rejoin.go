@@ -84,7 +84,7 @@ func inspectCopy(o Options) *Inspection {
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
 func (n *Node) resumeOrResign(own *identity, log *Inspection) (resumed *resumption, err error) {
-	others := newPeers(n.options.Certificates, n.refusals, anybody, n.clock.steady)
+	others := newPeers(n.options.Certificates, n.refusals, anybody, n.clock.Steady)
 	others.dial = n.options.Dial
 	defer func() { err = errors.Join(err, others.close()) }()
 	addresses := slices.Clone(n.options.Peers)

@@ -32,14 +32,14 @@ type resumption struct {
 
 // resume makes this node wait for the one with the longest log, for up to firstFor.
 func (n *Node) resume(r *resumption) {
-	r.until = n.clock.steady().Add(firstFor)
+	r.until = n.clock.Steady().Add(firstFor)
 	n.resumed.Store(r)
 }
 
 // waitsFor returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
 // is older than its original, Raft alone could elect a shorter log and truncate the longer one.
 func (n *Node) waitsFor() string {
-	if r := n.resumed.Load(); r != nil && n.clock.steady().Before(r.until) {
+	if r := n.resumed.Load(); r != nil && n.clock.Steady().Before(r.until) {
 		return r.first
 	}
 	return ""

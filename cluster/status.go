@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/fsm"
 )
 
@@ -46,7 +47,7 @@ type Status struct {
 	// Replica is set if the node never votes.
 	Replica bool
 	// Clock describes how the node's clock compares with the others.
-	Clock ClockStatus
+	Clock clock.Status
 	// TimeAhead is how far the cluster's time is ahead of this node's clock. It is negative while
 	// the cluster holds back a clock jump (rule D3), and 0 if the time is right.
 	TimeAhead time.Duration
@@ -66,7 +67,7 @@ func (n *Node) Status() Status {
 		Role: roles[n.raft.State()], Leader: n.leader.leaderID(),
 		Term: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), SnapshotIndex: n.newestSnapshot().Index,
 		Age: n.age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
-		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.clock.compared(), Lost: n.lostData() != nil,
+		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.clock.Compared(), Lost: n.lostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timeAhead(), n.alone()
 	s.LeaderHTTP = n.leaderURL(s.Leader)

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/transport"
 )
 
@@ -54,7 +55,7 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 		if r := a.reply; a.err == nil {
 			list[i] = Surveyed{
 				Address: a.address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
-				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.difference(systemClock{}),
+				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.difference(clock.System{}),
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func (n *Node) Vitals() Vitals {
 		CertificateEnds: n.options.Certificates.NotAfter(),
 	}
 	v.Peers = n.seenPeers()
-	if fault := n.clock.suspect(); fault != nil {
+	if fault := n.clock.Suspect(); fault != nil {
 		v.ClockFault = fault
 	}
 	for _, m := range n.members() {

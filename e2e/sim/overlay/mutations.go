@@ -52,22 +52,22 @@ var mutations = []mutation{
 		{"fsm/clock.go", "PauseMs: c.PauseMs + pause}", "PauseMs: c.PauseMs + 0*pause}"},
 	}},
 	{name: "a jump of the leader's clock is time that leases had", edits: []edit{
-		{"cluster/clock.go", "jumped, c.untold = jumped+c.untold, 0", "jumped, c.untold = 0, 0"},
+		{"cluster/internal/clock/clock.go", "jumped, c.untold = jumped+c.untold, 0", "jumped, c.untold = 0, 0"},
 	}},
 	{name: "a jump of most clocks that ends contracts is believed at once", edits: []edit{
 		{"cluster/cluster_time.go", "Doubted < believedAfter", "Doubted < 0"},
 	}},
 	{name: "after a jump of most clocks, leases stand still", edits: []edit{
-		{"cluster/clock.go", "even = later(now, even.Add(-passed/slew))", "even = later(now, even.Add(-passed/slew))\n\t\tif even.Sub(now) > c.most {\n\t\t\teven = now.Add(c.most)\n\t\t}"},
+		{"cluster/internal/clock/clock.go", "even = Later(now, even.Add(-passed/Slew))", "even = Later(now, even.Add(-passed/Slew))\n\t\tif even.Sub(now) > c.most {\n\t\t\teven = now.Add(c.most)\n\t\t}"},
 	}},
 	{name: "a new leader takes a jump of most clocks for time that leases had", edits: []edit{
-		{"cluster/clock.go", "c.untold = 0\n\tif ms != 0 {", "c.untold = 0\n\tif ms > c.even.Add(-time.Minute).UnixMilli() {"},
+		{"cluster/internal/clock/clock.go", "c.untold = 0\n\tif ms != 0 {", "c.untold = 0\n\tif ms > c.even.Add(-time.Minute).UnixMilli() {"},
 	}},
 	{name: "a jump of most clocks has requests forgotten", edits: []edit{
 		{"fsm/audit_write.go", "until != 0 && t.clock.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/cluster_time.go", "\tn.clock.begin(done.view.Clock().WallMs)\n", ""},
+		{"cluster/cluster_time.go", "\tn.clock.Begin(done.view.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - from.LeaseMs()", "PauseMs: from.PauseMs"},
@@ -178,7 +178,7 @@ var mutations = []mutation{
 	}, test: "./cluster TestRestorationWhoseAnswerIsLost"},
 	// The cluster.
 	{name: "time stands still where a leader's clock is behind", edits: []edit{
-		{"cluster/clock.go", "\tif lead := now.Sub(even)", "\tif even.After(now) {\n\t\teven = now\n\t}\n\tif lead := now.Sub(even)"},
+		{"cluster/internal/clock/clock.go", "\tif lead := now.Sub(even)", "\tif even.After(now) {\n\t\teven = now\n\t}\n\tif lead := now.Sub(even)"},
 	}, test: "./e2e/sim TestElectionsExtendNoLease"},
 	{name: "requests are forwarded to whoever led first", edits: []edit{
 		{"cluster/leader_watch.go", "func (w *leaderWatch) address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n", "var former = map[*leaderWatch]string{}\n\nfunc (w *leaderWatch) address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n"},

@@ -1,4 +1,4 @@
-package cluster
+package clock
 
 import (
 	"testing"
@@ -28,7 +28,7 @@ func TestD2StampsRunEvenly(t *testing.T) {
 		{time.Second, 2 * time.Second, 1500 * time.Millisecond, 100 * time.Microsecond, -time.Second},
 	} {
 		source := new(movedClock)
-		c := newClock(source, 5*time.Second)
+		c := New(source, 5*time.Second)
 		state := stamped{t: t}
 		state.take(c)
 		for i, ahead := range steps {
@@ -36,7 +36,7 @@ func TestD2StampsRunEvenly(t *testing.T) {
 			source.ahead = ahead
 			state.take(c)
 			passed := int64(i+1) * 1000
-			if state.lease > passed+1 || state.lease < passed-passed/slew-2 {
+			if state.lease > passed+1 || state.lease < passed-passed/Slew-2 {
 				t.Errorf("steps to %v: after %d ms leases have had %d ms", steps, passed, state.lease)
 			}
 		}
@@ -47,9 +47,9 @@ func TestD2StampsRunEvenly(t *testing.T) {
 // skew.
 func TestD2TermsRunEvenly(t *testing.T) {
 	sources := []*movedClock{{ahead: 4 * time.Second}, {}, {ahead: time.Second}}
-	var clocks []*clock
+	var clocks []*Clock
 	for _, s := range sources {
-		clocks = append(clocks, newClock(s, 5*time.Second))
+		clocks = append(clocks, New(s, 5*time.Second))
 	}
 	state := stamped{t: t}
 	var passed int64
@@ -57,11 +57,11 @@ func TestD2TermsRunEvenly(t *testing.T) {
 	for term := range 30 {
 		c := clocks[term%3]
 		if term > 0 {
-			c.begin(state.wall + c.since(applied).Milliseconds())
+			c.Begin(state.wall + c.Since(applied).Milliseconds())
 		}
 		for range 10 {
 			state.take(c)
-			applied = c.steady()
+			applied = c.Steady()
 			for _, s := range sources {
 				s.passed += 200 * time.Millisecond
 			}
@@ -72,7 +72,7 @@ func TestD2TermsRunEvenly(t *testing.T) {
 		}
 	}
 	state.take(clocks[0])
-	if state.lease > passed+30 || state.lease < passed-passed/slew-60 {
+	if state.lease > passed+30 || state.lease < passed-passed/Slew-60 {
 		t.Errorf("after %d ms leases have had %d ms", passed, state.lease)
 	}
 }
@@ -80,11 +80,11 @@ func TestD2TermsRunEvenly(t *testing.T) {
 // If the wall clock falls behind by a few seconds, the stamps converge on it within hours.
 func TestStampsComeNearToTheWallClock(t *testing.T) {
 	source := &movedClock{ahead: 2 * time.Second}
-	c := newClock(source, 5*time.Second)
+	c := New(source, 5*time.Second)
 	state := stamped{t: t}
 	state.take(c)
 	source.ahead = 0
-	for range 2 * slew {
+	for range 2 * Slew {
 		source.passed += time.Second
 		state.take(c)
 	}
@@ -97,15 +97,15 @@ func TestStampsComeNearToTheWallClock(t *testing.T) {
 func TestD2StampsRunOnFromTheClustersTime(t *testing.T) {
 	for _, off := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
 		source := new(movedClock)
-		c := newClock(source, 5*time.Second)
+		c := New(source, 5*time.Second)
 		state := stamped{t: t, wall: source.wall().Add(off).UnixMilli()}
-		c.begin(state.wall)
+		c.Begin(state.wall)
 		// The first entry is lost, so the next one must report the jump.
-		_, jumped, _ := c.stamp()
-		c.retell(jumped)
+		_, jumped, _ := c.Stamp()
+		c.Retell(jumped)
 		source.passed += time.Minute
 		state.take(c)
-		if state.lease > 60_000 || state.lease < 60_000-60_000/slew {
+		if state.lease > 60_000 || state.lease < 60_000-60_000/Slew {
 			t.Errorf("with the cluster's time off by %s, leases have had %d ms of a minute", off, state.lease)
 		}
 	}
@@ -122,9 +122,9 @@ type stamped struct {
 	wall, lease int64
 }
 
-func (s *stamped) take(c *clock) {
+func (s *stamped) take(c *Clock) {
 	s.t.Helper()
-	ms, jumped, fault := c.stamp()
+	ms, jumped, fault := c.Stamp()
 	if fault != nil {
 		s.t.Fatal(fault)
 	}

@@ -1,0 +1,259 @@
+// Package clock reads a node's clocks, decides whether its wall clock can be trusted, and stamps
+// log entries (rules D2, D3).
+package clock
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/cluster/internal/failure"
+)
+
+// Source is a node's source of time. Raft's own timers don't use it.
+type Source interface {
+	// Now reads the wall clock and the steady clock together. The steady clock is monotonic and
+	// unaffected by changes to the wall clock. Only differences between its readings are
+	// meaningful.
+	Now() (wall, steady time.Time)
+}
+
+// Status describes how a node's clock compares with those of the other nodes (rule D3).
+type Status struct {
+	// Others maps each other node to how far its clock was ahead at the last comparison. It omits
+	// nodes that didn't answer in time, and is nil before the first comparison.
+	Others map[string]time.Duration
+	// Age is the time since the last comparison.
+	Age time.Duration
+	// Limit is the largest allowed difference.
+	Limit time.Duration
+	// Fault is an *Error that says why this node's clock is not trusted, or nil.
+	Fault error
+}
+
+// Worst returns the node whose clock differs most, and how far that clock is ahead. node is empty
+// if no clocks were compared.
+func (s Status) Worst() (node string, ahead time.Duration) {
+	for id, d := range s.Others {
+		if node == "" || d.Abs() > ahead.Abs() || d.Abs() == ahead.Abs() && id < node {
+			node, ahead = id, d
+		}
+	}
+	return node, ahead
+}
+
+// System is the machine's clock. Its steady time is Go's monotonic reading.
+type System struct{}
+
+func (System) Now() (wall, steady time.Time) {
+	now := time.Now()
+	// gofail: var clockOffset int
+	// return now.Round(0).Add(time.Duration(clockOffset) * time.Millisecond), now
+	return now.Round(0), now
+}
+
+// Clock supplies the timestamps for log entries, as long as the node's wall clock is trusted (rule
+// D3). The wall clock is trusted if it agreed with the other nodes at the last comparison, and has
+// not jumped against the steady clock since.
+//
+// It is safe for concurrent use.
+type Clock struct {
+	Source
+	// Doubts reports whether stamps must ignore a jump of the wall clock. It must not call the
+	// clock's methods.
+	Doubts func(from, to time.Time) bool
+
+	mu      sync.Mutex
+	most    time.Duration
+	others  map[string]time.Duration // how far ahead each clock was when last compared
+	checked time.Time                // steady time of the last comparison
+	at      time.Time                // wall time of the last comparison
+	fault   *failure.Error
+
+	// even is the smoothed time used for stamps. It had this value when the steady clock read
+	// evenAt.
+	even, evenAt time.Time
+	// untold is the part of a jump that no entry has reported yet, in milliseconds.
+	untold int64
+}
+
+// Slew is how many seconds the stamps take to give up one second of their lead over the wall clock.
+// The rate is that of adjtime(3).
+const Slew = 2000
+
+func New(source Source, most time.Duration) *Clock {
+	c := &Clock{Source: source, most: most, Doubts: func(_, _ time.Time) bool { return false }}
+	c.mark()
+	c.even, c.evenAt = c.Now()
+	return c
+}
+
+// Begin makes the stamps continue from the cluster's time ms, or from the wall clock if ms is 0. If
+// the wall clock is ahead of ms, the difference doesn't count against leases.
+func (c *Clock) Begin(ms int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.even, c.evenAt = c.Now()
+	c.untold = 0
+	if ms != 0 {
+		c.even = time.UnixMilli(ms)
+	}
+}
+
+// KeepUp moves the stamps forward to the cluster's time ms if they are behind it.
+func (c *Clock) KeepUp(ms int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now, steady := c.Now(); c.evenly(now, steady).UnixMilli() < ms {
+		c.even, c.evenAt = time.UnixMilli(ms), steady
+	}
+}
+
+func (c *Clock) SetLimit(most time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.most = most
+}
+
+// Agrees reports whether a node's clock was within the limit at the last comparison.
+func (c *Clock) Agrees(node string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d, known := c.others[node]
+	return known && d.Abs() <= c.most
+}
+
+// Compared returns the result of the last comparison.
+func (c *Clock) Compared() Status {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := Status{Limit: c.most, Others: maps.Clone(c.others)}
+	if c.fault != nil {
+		s.Fault = c.fault
+	}
+	if s.Others != nil {
+		_, steady := c.Now()
+		s.Age = steady.Sub(c.checked)
+	}
+	return s
+}
+
+func (c *Clock) mark() { c.at, c.checked = c.Now() }
+
+// Wall reads the wall clock.
+func (c *Clock) Wall() time.Time {
+	wall, _ := c.Now()
+	return wall
+}
+
+// Steady reads the steady clock.
+func (c *Clock) Steady() time.Time {
+	_, steady := c.Now()
+	return steady
+}
+
+// Since returns the time elapsed since a reading of the steady clock.
+func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
+
+// Stamp returns the timestamp for an entry in milliseconds, or an error if the wall clock is not
+// trusted.
+//
+// Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or
+// another, the stamps keep advancing at almost full speed until it catches up. Stopping them would
+// make leases last longer (rule D2). If the wall clock is ahead, the stamp follows it unless
+// c.doubts objects, and jumped says by how much. That time doesn't count against leases.
+func (c *Clock) Stamp() (ms, jumped int64, fault *failure.Error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.fault != nil {
+		return 0, 0, c.fault
+	}
+	now, steady := c.Now()
+	if jump := now.Sub(c.at.Add(steady.Sub(c.checked))); jump.Abs() > c.most {
+		return 0, 0, failure.Errorf(failure.ClockSkew, "This node's clock jumped by %s, more than %s; it writes nothing until other nodes confirm its time.",
+			jump.Round(time.Millisecond), c.most)
+	}
+	even := c.evenly(now, steady)
+	if c.Doubts(even, now) {
+		now = even
+	}
+	if lead := now.Sub(even); lead > time.Millisecond {
+		jumped = lead.Milliseconds()
+		even = even.Add(time.Duration(jumped) * time.Millisecond)
+	}
+	c.even, c.evenAt = even, steady
+	jumped, c.untold = jumped+c.untold, 0
+	return Later(now, even).UnixMilli(), jumped, nil
+}
+
+// Retell makes the next stamp report a jump whose entry didn't reach the log.
+func (c *Clock) Retell(jumped int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.untold += jumped
+}
+
+// Next returns the time that a stamp would have now, in milliseconds.
+func (c *Clock) Next() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now, steady := c.Now()
+	even := c.evenly(now, steady)
+	if c.Doubts(even, now) {
+		return even.UnixMilli()
+	}
+	return Later(now, even).UnixMilli()
+}
+
+// evenly advances the smoothed time by the elapsed steady time, and slews it towards the wall clock
+// if that is behind. The caller holds c.mu.
+func (c *Clock) evenly(now, steady time.Time) time.Time {
+	passed := steady.Sub(c.evenAt)
+	even := c.even.Add(passed)
+	if even.After(now) {
+		even = Later(now, even.Add(-passed/Slew))
+	}
+	return even
+}
+
+// Compare records how far the other nodes' clocks differ from this one, and keeps the map. This
+// clock is trusted only if more nodes agree with it than disagree, counting this node. Nodes that
+// didn't answer don't count.
+func (c *Clock) Compare(differences map[string]time.Duration) (disagree int, fault *failure.Error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var worst time.Duration
+	var which string
+	for node, d := range differences {
+		if d.Abs() > c.most {
+			disagree++
+			if d.Abs() > worst.Abs() {
+				worst, which = d, node
+			}
+		}
+	}
+	agree := 1 + len(differences) - disagree
+	c.fault = nil
+	c.others = differences
+	if disagree >= agree {
+		c.fault = failure.Errorf(failure.ClockSkew, "This node's clock differs from that of %d of %d nodes asked, most from %s: by %s; %s is allowed.",
+			disagree, len(differences), which, worst.Round(time.Millisecond), c.most)
+	}
+	c.mark()
+	return disagree, c.fault
+}
+
+// Suspect returns the reason why the clock is not trusted, or nil.
+func (c *Clock) Suspect() *failure.Error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.fault
+}
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
