@@ -110,8 +110,8 @@ func (n *Node) followAddress() {
 }
 
 func (n *Node) moveRequest() *clusterpb.JoinRequest {
-	cluster, _ := n.identity.cluster()
-	return &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Cluster: cluster, Admission: n.identity.admission()}
+	cluster, _ := n.identity.Cluster()
+	return &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Cluster: cluster, Admission: n.identity.Admission()}
 }
 
 // announce sends this node's address to the leader, if the leader is among the replies.
@@ -135,10 +135,10 @@ func (n *Node) move(request *clusterpb.JoinRequest) *failure.Error {
 	if n.raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
 	}
-	if n.identity.barred(request.Node) {
+	if n.identity.Barred(request.Node) {
 		return failure.Errorf(failure.MemberRefused, "Node %s was a member that was removed.", request.Node)
 	}
-	if own, _ := n.identity.cluster(); own != request.Cluster {
+	if own, _ := n.identity.Cluster(); own != request.Cluster {
 		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s; this is %s.", request.Node, request.Cluster, own)
 	}
 	old, _ := n.server(request.Node)

@@ -17,7 +17,7 @@ const aloneAfter = 10 * time.Second
 
 // Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
 func (n *Node) Anchor() string {
-	return fsm.AnchorName(n.options.Site, n.options.ID, n.identity.admission())
+	return fsm.AnchorName(n.options.Site, n.options.ID, n.identity.Admission())
 }
 
 // isAnchor reports whether a name stands for this node. Its site may have been renamed since.

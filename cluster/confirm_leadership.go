@@ -114,7 +114,7 @@ func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply 
 // refuses, because it has forgotten in which terms it voted. A node with another admission number
 // also refuses.
 func (n *Node) serveVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	if n.blank() || request.Admission != n.identity.admission() {
+	if n.blank() || request.Admission != n.identity.Admission() {
 		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", n.options.ID)
 	}
 	return &clusterpb.VouchReply{Term: n.raft.CurrentTerm()}, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/fsm"
 )
 
@@ -135,13 +136,13 @@ func replaceOdd(id string) string {
 
 // differs reports whether a probe reply shows that the member's data differs from the cluster's.
 func (n *Node) differs(r *clusterpb.ProbeReply) bool {
-	own, _ := n.identity.cluster()
+	own, _ := n.identity.Cluster()
 	c := &n.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.with[r.GetNode()]
 	seen := last.differs && r.Formed && last.admission == r.Admission && c.fault.Load() == nil
-	return seen || r.GetDiffers() || otherCluster(own, r.GetCluster())
+	return seen || r.GetDiffers() || identity.OtherCluster(own, r.GetCluster())
 }
 
 // isOdd reports whether this node's own state is the one that differs.

@@ -29,7 +29,7 @@ func (n *Node) Entry(index uint64) (*raft.Log, error) {
 
 // Belongs returns the id of the cluster that the node is bound to.
 func (n *Node) Belongs() string {
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	return cluster
 }
 
@@ -173,13 +173,13 @@ func (n *Node) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey) erro
 }
 
 // SigningKeys returns the ids of the node's private keys.
-func (n *Node) SigningKeys() []string { return n.identity.signingKeys().IDs() }
+func (n *Node) SigningKeys() []string { return n.identity.SigningKeys().IDs() }
 
 // KnowsAll reports whether every voter has announced all of this build's features to the node.
 func (n *Node) KnowsAll() bool { return n.gate() == nil }
 
 // Bars reports whether this node knows that another was removed.
-func (n *Node) Bars(node string) bool { return n.identity.barred(node) }
+func (n *Node) Bars(node string) bool { return n.identity.Barred(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
 func (n *Node) Diverge() { n.replica.Diverge() }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/pace"
@@ -155,7 +156,7 @@ func recoveredLast(a, b *probed) *probed {
 // known returns all known node addresses: from the configuration, from gossip, from callers, and of
 // members that a recovery left behind.
 func (n *Node) known() []string {
-	list := slices.Concat(n.options.Peers, n.outsiders.addresses(), n.identity.droppedAddresses())
+	list := slices.Concat(n.options.Peers, n.outsiders.addresses(), n.identity.DroppedAddresses())
 	if n.gossip != nil {
 		list = append(list, n.gossip.Addresses()...)
 	}
@@ -187,8 +188,8 @@ func (n *Node) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeReply)
 func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error {
 	n.forming.Lock()
 	defer n.forming.Unlock()
-	cluster, founder := n.identity.cluster()
-	signing := n.identity.signingKeys()
+	cluster, founder := n.identity.Cluster()
+	signing := n.identity.SigningKeys()
 	switch {
 	case founder != "" && founder != n.options.ID:
 		return fmt.Errorf("this node is promised to %s", founder)
@@ -197,7 +198,7 @@ func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error 
 		if cluster, signing, err = newCluster(signing); err != nil {
 			return err
 		}
-		if err := n.identity.bind(cluster, n.options.ID, 0, signing); err != nil {
+		if err := n.identity.Bind(cluster, n.options.ID, 0, signing); err != nil {
 			return err
 		}
 	}
@@ -222,7 +223,7 @@ func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error 
 // bootstrap. Only the founder can have started term 1, and a stored vote would show that the
 // bootstrap finished.
 func (n *Node) resumeFounding() error {
-	if _, founder := n.identity.cluster(); founder != n.options.ID {
+	if _, founder := n.identity.Cluster(); founder != n.options.ID {
 		return nil
 	}
 	voted, err := n.storedTerm(lastVoteTerm)
@@ -300,7 +301,7 @@ func (n *Node) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster 
 // release withdraws the promises after a failed attempt to found a cluster. If a node can't be
 // reached, its promise stays for this founder's next attempt.
 func (n *Node) release(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
-	if err := n.identity.release(cluster); err != nil {
+	if err := n.identity.Release(cluster); err != nil {
 		n.log.Error("the promise could not be taken back", "reason", err)
 		return
 	}
@@ -354,8 +355,8 @@ func (n *Node) join(ctx context.Context, a probed) string {
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err = n.identity.adopt(recoveryOf(reply.Recovery)); err == nil {
-		err = n.identity.bind(reply.Cluster, "", reply.Admission, keys)
+	if err = n.identity.Adopt(identity.RecoveryOf(reply.Recovery)); err == nil {
+		err = n.identity.Bind(reply.Cluster, "", reply.Admission, keys)
 	}
 	if err != nil {
 		n.failToWrite(err)
@@ -367,7 +368,7 @@ func (n *Node) join(ctx context.Context, a probed) string {
 // boundTo explains why a node that already belongs or is promised to a cluster must not ask to
 // join. It returns "" if the node is free.
 func (n *Node) boundTo(a probed) string {
-	switch cluster, founder := n.identity.cluster(); {
+	switch cluster, founder := n.identity.Cluster(); {
 	case cluster == "":
 		return ""
 	case cluster != a.reply.Cluster:
@@ -392,13 +393,13 @@ func keysGiven(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 // asks again.
 func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
 	ask := func() (*clusterpb.JoinReply, error) {
-		return leader.Join(ctx, &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Token: n.options.JoinToken, Admission: n.identity.offered(), Admissions: true})
+		return leader.Join(ctx, &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Token: n.options.JoinToken, Admission: n.identity.Offered(), Admissions: true})
 	}
 	reply, err := ask()
 	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
 		return reply, err
 	}
-	if err := n.identity.offer(reply.Admission); err != nil {
+	if err := n.identity.Offer(reply.Admission); err != nil {
 		return nil, err
 	}
 	return ask()

@@ -80,7 +80,7 @@ func (n *Node) Erased() uint64 { return n.keeper.Erased() }
 // signTrail signs a checkpoint of the audit trail. It returns "" if the node has no signing key
 // yet.
 func (n *Node) signTrail(end history.End) (string, error) {
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	key := n.heldSigningKey(n.View())
 	if cluster == "" || key == nil {
 		return "", nil

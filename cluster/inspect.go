@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/fsm"
 )
@@ -37,7 +38,7 @@ type Inspection struct {
 	// FirstIndex and LastIndex give the range of the log. Both are 0 if it is empty.
 	FirstIndex, LastIndex uint64
 	// Members comes from the newest configuration in the snapshots and the log.
-	Members []InspectedMember
+	Members []identity.Member
 	// View is the state after the whole log. The last entries may be uncommitted, so the node may
 	// discard them when it rejoins.
 	View *fsm.View
@@ -48,19 +49,13 @@ type Inspection struct {
 
 	// servers holds Members in Raft's form. end is the last entry in the snapshots and the log.
 	servers []raft.Server
-	end     position
-}
-
-// InspectedMember is a member in a configuration.
-type InspectedMember struct {
-	ID, Address string
-	Voter       bool
+	end     identity.Position
 }
 
 func (i *Inspection) setMembers(c raft.Configuration) {
 	i.servers, i.Members = c.Servers, nil
 	for _, m := range withoutAdmissions(c.Servers) {
-		i.Members = append(i.Members, InspectedMember{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
+		i.Members = append(i.Members, identity.Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
 	}
 }
 
@@ -91,7 +86,7 @@ func inspect(o Options, entries int) (i *Inspection, err error) {
 			i, err = nil, fmt.Errorf("%s is damaged: %v", dir, p)
 		}
 	}()
-	lock := filepath.Join(dir, lockFile)
+	lock := filepath.Join(dir, identity.LockFile)
 	if _, err := os.Stat(lock); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", dir, ErrNoData, err)
 	}
@@ -120,13 +115,13 @@ func inspect(o Options, entries int) (i *Inspection, err error) {
 }
 
 func (i *Inspection) readIdentity(dir string) error {
-	text, err := os.ReadFile(filepath.Join(dir, identityFile))
+	text, err := os.ReadFile(filepath.Join(dir, identity.File))
 	if err != nil {
 		return err
 	}
-	var is identityDocument
+	var is identity.Document
 	if err := json.Unmarshal(text, &is); err != nil {
-		return fmt.Errorf("%s is damaged: %w", identityFile, err)
+		return fmt.Errorf("%s is damaged: %w", identity.File, err)
 	}
 	i.Node, i.Cluster, i.Left = is.Node, is.Cluster, is.Left
 	return nil
@@ -168,7 +163,7 @@ func (i *Inspection) readLog(dir string, s raft.LogStore, entries int) error {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
 		if index > from {
-			i.end = position{l.Term, l.Index}
+			i.end = identity.Position{Term: l.Term, Index: l.Index}
 			if l.Type == raft.LogCommand {
 				if state, err = i.apply(state, l); err != nil {
 					return err
@@ -209,7 +204,7 @@ func (i *Inspection) restored(dir string) (*fsm.State, uint64, error) {
 		state, err := fsm.Restore(file)
 		_ = file.Close() // the file was only read
 		i.setMembers(f.Configuration)
-		i.end = position{f.Term, f.Index}
+		i.end = identity.Position{Term: f.Term, Index: f.Index}
 		return state, f.Index, err
 	}
 	if len(i.Snapshots) > 0 {

@@ -89,7 +89,7 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 	switch {
 	case id == n.options.ID:
 		return failure.Errorf(failure.MemberRefused, "Node %s leads, so it has its data.", id)
-	case !member && !n.identity.barred(id):
+	case !member && !n.identity.Barred(id):
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.options.ID)
 	}
 	if err := n.checkAdmissions(id); err != nil {
@@ -170,7 +170,7 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	if fault != nil {
 		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
 	}
-	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.identity.signingKeys().Derivation(), Admission: number, Recovery: n.identity.recovery().proto()}, nil
+	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.identity.SigningKeys().Derivation(), Admission: number, Recovery: n.identity.Recovery().Proto()}, nil
 }
 
 // takeIn admits a node and returns its admission number. With NumberOffered, it returns the number
@@ -252,7 +252,7 @@ func (n *Node) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by s
 }
 
 func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	former := n.identity.barred(request.Node)
+	former := n.identity.Barred(request.Node)
 	switch {
 	case again:
 		return nodeItself(request.Node), nil

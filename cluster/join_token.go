@@ -48,7 +48,7 @@ func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if err != nil {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s is not one of this cluster.", r.Node)
 	}
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	switch {
 	case j.Cluster != cluster:
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s is one of cluster %s.", r.Node, j.Cluster)

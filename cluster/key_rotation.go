@@ -17,7 +17,7 @@ import (
 func (n *Node) rotator() rotation.Leader {
 	return rotation.Leader{
 		ID: n.options.ID, Log: n.log, Repeats: n.refusals.news, Members: n.members, Client: n.peers.at,
-		Keyring: n.keyring, SigningKeys: n.identity.signingKeys, KeepSigningKey: n.identity.keepSigningKey,
+		Keyring: n.keyring, SigningKeys: n.identity.SigningKeys, KeepSigningKey: n.identity.KeepSigningKey,
 	}
 }
 

@@ -81,7 +81,7 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 			holder.Answered, holder.Keys = true, a.reply.SigningKeys
 		}
 		if holder.ID == n.options.ID {
-			holder.Answered, holder.Keys = true, n.identity.signingKeys().IDs()
+			holder.Answered, holder.Keys = true, n.identity.SigningKeys().IDs()
 		}
 		list = append(list, holder)
 	}
@@ -178,7 +178,7 @@ const forgetEvery = time.Second
 // watchSigningKeys deletes the private keys that the cluster no longer signs with.
 func (n *Node) watchSigningKeys() {
 	for pace.Beat(n.ctx, forgetEvery) {
-		forgotten, err := n.identity.forgetFormerKeys(n.View())
+		forgotten, err := n.identity.ForgetFormerKeys(n.View())
 		if err != nil {
 			n.failToWrite(err)
 			return
@@ -194,7 +194,7 @@ func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSig
 	if fault := n.memberFault(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
-	for _, key := range n.identity.signingKeys().Private {
+	for _, key := range n.identity.SigningKeys().Private {
 		if signed.KeyID(signingkey.PublicOf(key)) == request.Key {
 			text, err := signed.EncodePrivateKey(key)
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
@@ -210,7 +210,7 @@ func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSig
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {
-			err = n.identity.keepSigningKey(key, n.View())
+			err = n.identity.KeepSigningKey(key, n.View())
 		}
 		if err != nil {
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)

@@ -89,8 +89,8 @@ func (n *Node) initialise(term uint64) *failure.Error {
 	if n.View().ClusterID() != "" {
 		return nil
 	}
-	cluster, _ := n.identity.cluster()
-	signing := n.identity.signingKeys().Private
+	cluster, _ := n.identity.Cluster()
+	signing := n.identity.SigningKeys().Private
 	if cluster == "" || len(signing) == 0 {
 		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
 	}

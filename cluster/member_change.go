@@ -123,7 +123,7 @@ func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 		return err
 	}
 	n.removed.Store(true)
-	if err := n.identity.leave(); err != nil {
+	if err := n.identity.Leave(); err != nil {
 		return fmt.Errorf("node %s left, but its data directory could not be marked: %w", n.options.ID, err)
 	}
 	return nil

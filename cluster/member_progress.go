@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -103,7 +104,7 @@ func (n *Node) savedProgress() (term, index uint64) {
 			term, index = 0, 0
 		}
 	}
-	if members := n.identity.membersIndex(); members > 0 {
+	if members := n.identity.MembersIndex(); members > 0 {
 		term, index = max(term, 1), max(index, members)
 	}
 	return term, index
@@ -147,15 +148,15 @@ func (n *Node) refuseOlderData() error {
 	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
-	for _, a := range n.peers.probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: n.identity.admission()}) {
+	for _, a := range n.peers.probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: n.identity.Admission()}) {
 		if err := n.mustYield(a.reply); err != nil {
 			return err
 		}
-		if n.identity.dropped(a.reply.Node) {
+		if n.identity.Dropped(a.reply.Node) {
 			continue // that node is on another fork of the history
 		}
 		if err := n.wasReplaced(a.reply); err != nil {
-			return errors.Join(err, n.identity.leave())
+			return errors.Join(err, n.identity.Leave())
 		}
 		if err := n.checkProgress(a.reply, last, term); err != nil {
 			return err
@@ -167,26 +168,22 @@ func (n *Node) refuseOlderData() error {
 // checkProgress returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
 func (n *Node) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error {
-	if cluster, _ := n.identity.cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
+	if cluster, _ := n.identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
 		return nil
 	}
 	return fmt.Errorf("%w: %s ends with entry %d and term %d, and node %s saw this node at entry %d and term %d. An older copy was put in its place, or its disk lost what it had "+
 		"called written; %s", errRolledBack, n.options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, n.comeBack())
 }
 
-// comeBack returns instructions for bringing back a node with unusable data.
-func (n *Node) comeBack() string { return comeBack(n.options.ID, n.options.DataDir) }
-
-func comeBack(node, dir string) string {
-	return fmt.Sprintf("wipe %s, start the node and run `licet cluster replace %s`", dir, node)
-}
+// ComeBack returns instructions for bringing back a node with unusable data.
+func (n *Node) comeBack() string { return identity.ComeBack(n.options.ID, n.options.DataDir) }
 
 // probeRequest returns a probe request that also reports this node's own progress.
 func (n *Node) probeRequest() *clusterpb.ProbeRequest {
-	request := &clusterpb.ProbeRequest{Node: n.options.ID, AppliedIndex: n.View().Index(), Admission: n.identity.admission(), Term: n.raft.CurrentTerm()}
+	request := &clusterpb.ProbeRequest{Node: n.options.ID, AppliedIndex: n.View().Index(), Admission: n.identity.Admission(), Term: n.raft.CurrentTerm()}
 	if n.formed() {
-		request.Cluster, _ = n.identity.cluster()
-		request.Address, request.RecoveredMs = n.options.Advertise, n.identity.recovery().AtMs
+		request.Cluster, _ = n.identity.Cluster()
+		request.Address, request.RecoveredMs = n.options.Advertise, n.identity.Recovery().AtMs
 	}
 	return request
 }

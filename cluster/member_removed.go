@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
@@ -12,11 +10,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/transport"
 )
-
-// maxRemoved limits how many removed members a node remembers. The oldest are forgotten first.
-const maxRemoved = 1000
 
 // noteMembers saves a committed configuration, and disconnects the members that it removes. A
 // removed node still has a valid certificate, so it must be barred by id. Unknown ids are not
@@ -28,12 +24,12 @@ func (n *Node) noteMembers(index uint64, servers []raft.Server) {
 	for i, m := range servers {
 		members[i] = string(m.ID)
 	}
-	gone, err := n.identity.follow(index, members)
+	gone, err := n.identity.Follow(index, members)
 	if err != nil {
 		n.failToWrite(err)
 	}
 	if len(gone) > 0 {
-		n.stream.Drop(n.identity.barred)
+		n.stream.Drop(n.identity.Barred)
 	}
 }
 
@@ -42,7 +38,7 @@ func (n *Node) refuseBarred(node string) {
 	if _, said := n.refused.LoadOrStore(node, true); said {
 		return
 	}
-	if n.identity.dropped(node) {
+	if n.identity.Dropped(node) {
 		n.log.Error("a member that the recovery left behind runs again; wipe its data directory, start it and run `licet cluster replace`", "node", node)
 		return
 	}
@@ -54,43 +50,13 @@ func (n *Node) refuseBarred(node string) {
 func (n *Node) admitCalls(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
 	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
-	if !open && n.identity.barred(caller) {
+	if !open && n.identity.Barred(caller) {
 		n.refuseBarred(caller)
 		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, n.options.ID, caller)
 	}
-	own, _ := n.identity.cluster()
-	if theirs := metadata.ValueFromIncomingContext(ctx, clusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && otherCluster(own, theirs[0]) {
+	own, _ := n.identity.Cluster()
+	if theirs := metadata.ValueFromIncomingContext(ctx, clusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
 		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], n.options.ID, own)
 	}
 	return handle(ctx, request)
-}
-
-// follow saves the configuration committed at index, unless a newer one is known. It returns the
-// members that this removes.
-func (i *identity) follow(index uint64, members []string) (gone []string, err error) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if index <= i.is.MembersIndex {
-		return nil, nil
-	}
-	for _, node := range i.is.Members {
-		if !slices.Contains(members, node) {
-			gone = append(gone, node)
-		}
-	}
-	known := func(node string) bool { return slices.Contains(members, node) || slices.Contains(gone, node) }
-	removed := append(slices.DeleteFunc(slices.Clone(i.is.Removed), known), gone...)
-	i.is.Removed = removed[max(0, len(removed)-maxRemoved):]
-	i.is.Dropped = slices.DeleteFunc(i.is.Dropped, func(node string) bool { return slices.Contains(members, node) })
-	maps.DeleteFunc(i.is.DroppedAt, func(node, _ string) bool { return !slices.Contains(i.is.Dropped, node) })
-	i.is.Members, i.is.MembersIndex = members, index
-	return gone, i.save()
-}
-
-// barred reports whether a node must be refused, because it was removed or was dropped by a
-// recovery.
-func (i *identity) barred(node string) bool {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return slices.Contains(i.is.Removed, node) || slices.Contains(i.is.Dropped, node)
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,13 +10,9 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/internal/pace"
 )
-
-// ErrNotMember is wrapped by the errors of a node that has left its cluster or was removed, both
-// while it runs and at its next start. To rejoin, the node needs an empty data directory, and
-// either an operator's permission or a join token.
-var ErrNotMember = errors.New("no longer a member of its cluster")
 
 // compareClocksEvery is how often a follower compares clocks, so that its operator learns of a
 // wrong clock before the node is elected (rule D3).
@@ -74,7 +69,7 @@ func (n *Node) watchMembership() {
 // leader died while admitting it. If the admission was not committed, the node would wait for a
 // leader for ever. If it was, the node is a member without the cluster's id and signing key.
 func (n *Node) joinAgain() {
-	if cluster, _ := n.identity.cluster(); cluster != "" {
+	if cluster, _ := n.identity.Cluster(); cluster != "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
@@ -93,11 +88,11 @@ func (n *Node) wasRemoved() bool {
 	n.noteReach(replies)
 	for _, r := range replies {
 		if r.Leads && !r.Member && r.LastTerm >= n.raft.CurrentTerm() {
-			if err := n.identity.leave(); err != nil {
+			if err := n.identity.Leave(); err != nil {
 				n.log.Error("the data directory could not be marked", "reason", err)
 			}
 			n.fail(fmt.Errorf("node %s was removed from the cluster, says its leader %s; to come back, %s: %w",
-				n.options.ID, r.Node, n.comeBack(), ErrNotMember))
+				n.options.ID, r.Node, n.comeBack(), identity.ErrNotMember))
 			return true
 		}
 	}
@@ -136,7 +131,7 @@ func (n *Node) leaderless() *failure.Error {
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
 // the replies from this cluster.
 func (n *Node) probeLeader() []*clusterpb.ProbeReply {
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	asked := append(n.known(), n.takeCallers()...)
 	for _, m := range n.members() {
 		asked = append(asked, string(m.Address))

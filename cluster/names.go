@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
 )
 
 // Code says why a request to a node failed.
@@ -40,3 +41,19 @@ type Clock = clock.Source
 
 // ClockStatus describes how a node's clock compares with those of the other nodes (rule D3).
 type ClockStatus = clock.Status
+
+// InspectedMember is a member in a configuration.
+type InspectedMember = identity.Member
+
+// ErrNotMember is wrapped by the errors of a node that has left its cluster or was removed, both
+// while it runs and at its next start.
+var ErrNotMember = identity.ErrNotMember
+
+// Directory says which node and cluster a data directory belongs to.
+type Directory = identity.Directory
+
+// DirectoryOf reads a data directory's identity without locking it.
+func DirectoryOf(dir string) (Directory, error) { return identity.DirectoryOf(dir) }
+
+// SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
+func SigningKeyFile(dir string) string { return identity.SigningKeyFile(dir) }

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -49,7 +50,7 @@ type Node struct {
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
-	identity *identity
+	identity *identity.Identity
 	contact  contact
 	clock    *clock.Clock
 	// stopwatches measure durations across leader changes and restarts.
@@ -195,7 +196,7 @@ func (n *Node) open() error {
 		}
 	}
 	var err error
-	if n.identity, err = openIdentity(o.DataDir, o.ID); err != nil {
+	if n.identity, err = identity.Open(o.DataDir, o.ID); err != nil {
 		return err
 	}
 	if err := o.Certificates.Bind(o.ID, o.Site); err != nil {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -68,17 +69,14 @@ func (o *outsiders) isForeign(node string) bool {
 
 // noteCaller remembers the sender of a probe if this node may belong to the sender's cluster.
 func (n *Node) noteCaller(caller string, request *clusterpb.ProbeRequest) {
-	own, _ := n.identity.cluster()
+	own, _ := n.identity.Cluster()
 	switch {
 	case request.Cluster == "" && request.AppliedIndex == 0:
 		// The caller has no data.
-	case own == "", otherCluster(own, request.Cluster), request.RecoveredMs > n.identity.recovery().AtMs:
+	case own == "", identity.OtherCluster(own, request.Cluster), request.RecoveredMs > n.identity.Recovery().AtMs:
 		n.outsiders.called(caller, request.Address)
 	}
 }
-
-// otherCluster reports whether two cluster ids are both known, and differ.
-func otherCluster(own, other string) bool { return own != "" && other != "" && own != other }
 
 // callOutsiders probes the known addresses that belong to no member, and returns the replies. Each
 // reply is also passed to meet.
@@ -106,8 +104,8 @@ func (n *Node) meet(r *clusterpb.ProbeReply) {
 	if n.runningRaft.Load() == nil {
 		return // during start-up, refuseOlderData checks the replies
 	}
-	own, _ := n.identity.cluster()
-	foreign := otherCluster(own, r.Cluster)
+	own, _ := n.identity.Cluster()
+	foreign := identity.OtherCluster(own, r.Cluster)
 	if m, member := n.server(r.Node); member && string(m.Address) == r.Address {
 		n.noteForeign(r, foreign)
 	}
@@ -115,7 +113,7 @@ func (n *Node) meet(r *clusterpb.ProbeReply) {
 		n.fail(err)
 		return
 	}
-	if foreign || n.identity.dropped(r.Node) && r.Recovery.GetAtMs() < n.identity.recovery().AtMs {
+	if foreign || n.identity.Dropped(r.Node) && r.Recovery.GetAtMs() < n.identity.Recovery().AtMs {
 		return
 	}
 	n.hear(r)
@@ -138,7 +136,7 @@ func (n *Node) noteForeign(r *clusterpb.ProbeReply, foreign bool) {
 // mustYield returns an error if a probe reply shows that the real cluster continues without this
 // node.
 func (n *Node) mustYield(r *clusterpb.ProbeReply) error {
-	switch own, _ := n.identity.cluster(); {
+	switch own, _ := n.identity.Cluster(); {
 	case own == "" || r.Cluster == "" || !r.Formed || r.Node == n.options.ID:
 		return nil
 	case r.Cluster == own:
@@ -158,10 +156,10 @@ func (n *Node) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it from the older cluster %s. To return to that one, %s: %w",
-		n.options.ID, own, r.Node, r.Cluster, n.comeBack(), ErrNotMember)
+		n.options.ID, own, r.Node, r.Cluster, n.comeBack(), identity.ErrNotMember)
 	switch view := n.View(); {
 	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
-		return n.identity.yield(err)
+		return n.identity.Yield(err)
 	case r.Leads && !r.Removed:
 		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, n.options.ID)
 	}
@@ -182,12 +180,12 @@ func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeR
 		}
 	}
 	if decided {
-		reply.MembersIndex = n.identity.membersIndex()
+		reply.MembersIndex = n.identity.MembersIndex()
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
 		n.noteCaller(caller, request)
-		reply.Former, reply.Removed = n.identity.barred(caller), n.identity.removed(caller)
-		if !otherCluster(reply.Cluster, request.Cluster) {
+		reply.Former, reply.Removed = n.identity.Barred(caller), n.identity.Removed(caller)
+		if !identity.OtherCluster(reply.Cluster, request.Cluster) {
 			n.progress.note(caller, reached{request.Admission, request.Term, request.AppliedIndex}, members)
 		}
 		seen := n.progress.of(caller, request.Admission)
@@ -196,7 +194,7 @@ func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeR
 		// removal is committed before a new admission starts.
 		reply.CallerAdmission = n.admissionOf(caller)
 	}
-	reply.Recovery, reply.Differs = n.identity.recovery().proto(), n.comparisons.fault.Load() != nil
+	reply.Recovery, reply.Differs = n.identity.Recovery().Proto(), n.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
 		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.digests.at(request.AppliedIndex)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/transport"
 )
 
@@ -38,7 +39,7 @@ type peers struct {
 	heard func(*clusterpb.ProbeReply)
 	// identity belongs to the calling node, and is nil if no node is running. Set it before the
 	// first call.
-	identity *identity
+	identity *identity.Identity
 
 	mu    sync.Mutex
 	conns map[peer]*grpc.ClientConn
@@ -87,7 +88,7 @@ func (p *peers) to(key peer) (clusterpb.NodeClient, error) {
 
 // nameCluster adds clusterHeader to a call.
 func (p *peers) nameCluster(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
-	cluster, _ := p.identity.cluster()
+	cluster, _ := p.identity.Cluster()
 	return invoke(metadata.AppendToOutgoingContext(ctx, clusterHeader, cluster), method, request, reply, conn, options...)
 }
 

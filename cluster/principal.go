@@ -141,7 +141,7 @@ func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error {
 // TokenSecret derives the secret for the API token that a request creates. As with a lease's
 // handle, a retry through any node gets the same secret (rule E1), and it is never stored.
 func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
-	secret, ok := n.identity.signingKeys().TokenSecret(actor, requestID)
+	secret, ok := n.identity.SigningKeys().TokenSecret(actor, requestID)
 	if !ok {
 		return nil, n.keyless()
 	}

@@ -156,7 +156,7 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	if err != nil {
 		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
-	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.raft.CurrentTerm(), Admission: n.identity.admission()})
+	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.raft.CurrentTerm(), Admission: n.identity.Admission()})
 	if err != nil {
 		// Reads are always safe to retry.
 		return 0, failure.Errorf(failure.NotLeader, "The leader did not answer: %s.", status.Convert(err).Message())

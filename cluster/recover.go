@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/transport"
@@ -38,29 +39,29 @@ func Recover(o Options) (dropped []string, err error) {
 	if before.Cluster == "" || before.LastIndex == 0 && len(before.Snapshots) == 0 {
 		return nil, fmt.Errorf("%s: %w: it has no data of a cluster", o.DataDir, ErrNoData)
 	}
-	others := slices.DeleteFunc(slices.Clone(before.Members), func(m InspectedMember) bool { return m.ID == o.ID })
+	others := slices.DeleteFunc(slices.Clone(before.Members), func(m identity.Member) bool { return m.ID == o.ID })
 	for _, m := range others {
 		dropped = append(dropped, m.ID)
 	}
-	own, err := lockIdentity(o.DataDir, o.ID)
+	own, err := identity.Lock(o.DataDir, o.ID)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, own.close()) }()
-	if left, yielded := own.hasLeft(); left && !yielded {
-		return nil, own.mayVote()
+	defer func() { err = errors.Join(err, own.Close()) }()
+	if left, yielded := own.HasLeft(); left && !yielded {
+		return nil, own.MayVote()
 	}
 	now, _ := o.Clock.Now()
-	last := own.recovery().AtMs
-	if err := own.fork(recovery{AtMs: max(now.UnixMilli(), last+1), AfterMs: last, End: before.end}, others); err != nil {
+	last := own.Recovery().AtMs
+	if err := own.Fork(identity.Recovery{AtMs: max(now.UnixMilli(), last+1), AfterMs: last, End: before.end}, others); err != nil {
 		return nil, err
 	}
 	var faults []error
-	if err := errors.Join(recoverAlone(o, own.admission(), before.Broken, func(err error) { faults = append(faults, err) }), errors.Join(faults...)); err != nil {
+	if err := errors.Join(recoverAlone(o, own.Admission(), before.Broken, func(err error) { faults = append(faults, err) }), errors.Join(faults...)); err != nil {
 		return dropped, err
 	}
-	own.forgetLeaving()
-	return dropped, own.claim()
+	own.ForgetLeaving()
+	return dropped, own.Claim()
 }
 
 func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
@@ -129,23 +130,6 @@ func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, err
 	}
 	return r.replica.Snapshot()
-}
-
-// fork saves a recovery and the members that it leaves behind.
-func (i *identity) fork(r recovery, others []InspectedMember) error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.is.DroppedAt == nil {
-		i.is.DroppedAt = map[string]string{}
-	}
-	for _, m := range others {
-		if !slices.Contains(i.is.Dropped, m.ID) {
-			i.is.Dropped = append(i.is.Dropped, m.ID)
-		}
-		i.is.DroppedAt[m.ID] = m.Address
-	}
-	i.is.Recovery = r
-	return i.save()
 }
 
 // guardedStream is a Raft stream layer that drops connections from unwanted nodes. For example, two

@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/internal/pace"
 )
@@ -28,19 +29,19 @@ const rejoinWithin = 15 * time.Second
 // trail stays. If most voters are copies, they keep their logs instead (see resume.go).
 func (n *Node) rejoin() (err error) {
 	o := n.options
-	is, unread := DirectoryOf(o.DataDir)
+	is, unread := identity.DirectoryOf(o.DataDir)
 	if unread != nil || !is.Copy && !is.Left {
-		return nil // openIdentity reports any problem
+		return nil // Open reports any problem
 	}
 	log := inspectCopy(o)
-	own, err := lockIdentity(o.DataDir, o.ID)
+	own, err := identity.Lock(o.DataDir, o.ID)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, own.close()) }()
-	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, func(m InspectedMember) bool { return m.Voter && m.ID != o.ID })
+	defer func() { err = errors.Join(err, own.Close()) }()
+	needsOthers := len(log.Members) == 0 || slices.ContainsFunc(log.Members, func(m identity.Member) bool { return m.Voter && m.ID != o.ID })
 	if !is.Left && (is.Cluster == "" || !needsOthers) {
-		return own.claim()
+		return own.Claim()
 	}
 	resumed, err := n.resumeOrResign(own, log)
 	if err != nil {
@@ -49,12 +50,12 @@ func (n *Node) rejoin() (err error) {
 	if resumed != nil {
 		n.log.Info("most voters were moved, and go on with their data", "longest_log", resumed.first)
 		n.resume(resumed)
-		return own.claim()
+		return own.Claim()
 	}
 	n.log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
-	err = own.leave()
-	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, contactFile, anchor.File, identityFile} {
+	err = own.Leave()
+	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, contactFile, anchor.File, identity.File} {
 		if err == nil {
 			err = os.RemoveAll(filepath.Join(o.DataDir, name))
 		}
@@ -63,13 +64,13 @@ func (n *Node) rejoin() (err error) {
 }
 
 // unreadable stands for the end of a log that exists but can't be read.
-var unreadable = position{Index: 1}
+var unreadable = identity.Position{Index: 1}
 
 // inspectCopy reads a copy's log. If that fails, the result has no members.
 func inspectCopy(o Options) *Inspection {
 	// A copy may lack the lock file, which an inspection needs and locking creates.
-	if own, err := lockIdentity(o.DataDir, o.ID); err == nil {
-		_ = own.close() // the caller locks it again and reports any error
+	if own, err := identity.Lock(o.DataDir, o.ID); err == nil {
+		_ = own.Close() // the caller locks it again and reports any error
 	}
 	log, err := inspect(o, 0)
 	if err == nil {
@@ -83,7 +84,7 @@ func inspectCopy(o Options) *Inspection {
 
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (n *Node) resumeOrResign(own *identity, log *Inspection) (resumed *resumption, err error) {
+func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed *resumption, err error) {
 	others := newPeers(n.options.Certificates, n.refusals, anybody, n.clock.Steady)
 	others.dial = n.options.Dial
 	defer func() { err = errors.Join(err, others.close()) }()
@@ -94,7 +95,7 @@ func (n *Node) resumeOrResign(own *identity, log *Inspection) (resumed *resumpti
 	slices.Sort(addresses)
 	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
 	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: n.options.Advertise} //nolint:gosec // G404: it is no secret
-	left, _ := own.hasLeft()
+	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {
 		stop := waiting.serve(n.options.Port)
@@ -121,9 +122,9 @@ func (n *Node) resumeOrResign(own *identity, log *Inspection) (resumed *resumpti
 			continue
 		}
 		if refused = n.mayGiveUp(own, log.end, leader); refused == nil {
-			refused = n.resignAt(ctx, others, leader, own.admission())
+			refused = n.resignAt(ctx, others, leader, own.Admission())
 		}
-		if refused == nil || errors.Is(refused, ErrNotMember) {
+		if refused == nil || errors.Is(refused, identity.ErrNotMember) {
 			return nil, refused
 		}
 	}
@@ -141,17 +142,17 @@ func noLeaderFor(missing []string) error {
 
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
 // nodes report to addresses.
-func (n *Node) findLeader(others *peers, own *identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
+func (n *Node) findLeader(others *peers, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
-	cluster, _ := own.cluster()
-	latest := own.recovery().AtMs
-	for _, a := range others.probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: own.admission()}) {
+	cluster, _ := own.Cluster()
+	latest := own.Recovery().AtMs
+	for _, a := range others.probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: own.Admission()}) {
 		switch r := a.reply; {
 		case r.Cluster != cluster:
 		case r.Node == n.options.ID:
 			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.address)
-		case r.Recovery.GetAtMs() < latest && own.dropped(r.Node):
+		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
 			leader, latest = r, max(latest, r.Recovery.GetAtMs())
@@ -164,16 +165,16 @@ func (n *Node) findLeader(others *peers, own *identity, addresses *[]string) (le
 
 // mayGiveUp returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
-func (n *Node) mayGiveUp(own *identity, end position, leader *clusterpb.ProbeReply) error {
+func (n *Node) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
 	const choose = "To keep this log, stop the cluster and run `licet cluster recover` here. To give it up"
-	ours, theirs := own.recovery(), recoveryOf(leader.Recovery)
-	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.admission())
+	ours, theirs := own.Recovery(), identity.RecoveryOf(leader.Recovery)
+	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
 	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:
-		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, n.comeBack(), ErrNotMember)
-	case forked && end.compare(theirs.End) > 0:
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, n.comeBack(), ErrNotMember)
-	case !forked && end.compare(position{leader.LastTerm, leader.LastIndex}) > 0:
+		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, n.comeBack(), identity.ErrNotMember)
+	case forked && end.Compare(theirs.End) > 0:
+		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, n.comeBack(), identity.ErrNotMember)
+	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
 		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, n.comeBack())
 	}
@@ -188,7 +189,7 @@ func (n *Node) resignAt(ctx context.Context, others *peers, leader *clusterpb.Pr
 	case !leader.Member:
 		return nil
 	case leader.CallerAdmission != admission:
-		return fmt.Errorf("another disk has taken the place of this one, says node %s: %w", leader.Node, ErrNotMember)
+		return fmt.Errorf("another disk has taken the place of this one, says node %s: %w", leader.Node, identity.ErrNotMember)
 	case !leader.Admissions:
 		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
 	}

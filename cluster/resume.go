@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/transport"
 )
 
@@ -53,11 +54,11 @@ func (n *Node) endWaiting() {
 }
 
 // describeLog builds the CompareLogs reply for a node with this configuration and log end.
-func describeLog(ctx context.Context, own *identity, servers []raft.Server, end position, request *clusterpb.CompareLogsRequest) *clusterpb.CompareLogsReply {
+func describeLog(ctx context.Context, own *identity.Identity, servers []raft.Server, end identity.Position, request *clusterpb.CompareLogsRequest) *clusterpb.CompareLogsReply {
 	caller, _ := transport.PeerNode(ctx)
-	cluster, _ := own.cluster()
+	cluster, _ := own.Cluster()
 	return &clusterpb.CompareLogsReply{
-		Node: own.node(), Cluster: cluster, RecoveredMs: own.recovery().AtMs, Admission: own.admission(), Term: end.Term, Index: end.Index,
+		Node: own.Node(), Cluster: cluster, RecoveredMs: own.Recovery().AtMs, Admission: own.Admission(), Term: end.Term, Index: end.Index,
 		Member: slices.ContainsFunc(servers, func(m raft.Server) bool {
 			_, admission := splitAdmission(m.Address)
 			return string(m.ID) == caller && admission == request.Admission
@@ -71,12 +72,12 @@ func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareL
 	if err != nil {
 		return nil, err
 	}
-	var end position
+	var end identity.Position
 	if len(snapshots) > 0 {
-		end = position{snapshots[0].Term, snapshots[0].Index}
+		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
 	}
 	if last := new(raft.Log); n.logs.GetLog(n.raft.LastIndex(), last) == nil && last.Index > end.Index {
-		end = position{last.Term, last.Index}
+		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
 	reply := describeLog(ctx, n.identity, n.latest(), end, request)
 	reply.Led = n.leader.address() != ""
@@ -90,7 +91,7 @@ func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareL
 // running nodes consider it down.
 type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
-	own *identity
+	own *identity.Identity
 	log *Inspection
 	// number distinguishes this process from others with the same node id.
 	number uint64
@@ -127,7 +128,7 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers, addresses []string
 	addresses = append(c.callers.addresses(), addresses...)
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
-	request := &clusterpb.CompareLogsRequest{Admission: c.own.admission(), Address: c.address}
+	request := &clusterpb.CompareLogsRequest{Admission: c.own.Admission(), Address: c.address}
 	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
 	var asking sync.WaitGroup
 	for i, address := range addresses {
@@ -152,8 +153,8 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers, addresses []string
 // decide returns a resumption if this copy may continue as the original. Otherwise it returns the
 // voters that haven't answered, if any.
 func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (decided *resumption, missing []string) {
-	if answers[c.own.node()].GetCopy() != c.number {
-		return nil, []string{c.own.node() + " (it runs twice)"}
+	if answers[c.own.Node()].GetCopy() != c.number {
+		return nil, []string{c.own.Node() + " (it runs twice)"}
 	}
 	led := false
 	for _, r := range answers {
@@ -172,7 +173,7 @@ func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (de
 // answered, and the originals among them are not a majority.
 func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (decided *resumption, missing []string) {
 	decided = new(resumption)
-	voters, originals, longest := 0, 0, position{}
+	voters, originals, longest := 0, 0, identity.Position{}
 	for _, m := range c.log.servers {
 		id := string(m.ID)
 		_, admission := splitAdmission(m.Address)
@@ -192,7 +193,7 @@ func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (dec
 		if r.Copy == 0 {
 			originals++
 		}
-		if end := (position{r.Term, r.Index}); end.compare(longest) > 0 {
+		if end := (identity.Position{Term: r.Term, Index: r.Index}); end.Compare(longest) > 0 {
 			longest, decided.first = end, id
 		}
 	}

@@ -21,7 +21,7 @@ type server struct {
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
 	view := n.View()
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	own := n.features.Of(n.options.ID)
 	reply := &clusterpb.ProbeReply{
 		Node: n.options.ID, Site: n.options.Site, Address: n.options.Advertise, HttpAddress: n.options.HTTPAdvertise, Version: own.Version,
@@ -29,7 +29,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		WallMs: n.clock.Wall().UnixMilli(), ContactMs: -1,
 		LastTerm: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), AppliedIndex: view.Index(), Digest: view.Digest().String(),
 		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.leader.address(), Keyring: n.keyringState(),
-		SigningKeys: n.identity.signingKeys().IDs(), Admission: n.identity.admission(), Admissions: own.Admissions,
+		SigningKeys: n.identity.SigningKeys().IDs(), Admission: n.identity.Admission(), Admissions: own.Admissions,
 	}
 	n.describeTime(reply, view, request.BeforeTerm)
 	n.describeMembership(ctx, request, reply, view)
@@ -49,7 +49,7 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s asks in the name of %s", caller, request.Founder)}, nil
 	}
-	cluster, founder := n.identity.cluster()
+	cluster, founder := n.identity.Cluster()
 	switch {
 	case n.formed():
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", n.options.ID, cluster)}, nil
@@ -58,7 +58,7 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 	case founder != "" && founder != request.Founder:
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", n.options.ID, founder)}, nil
 	case request.Release:
-		return &clusterpb.PromiseReply{}, n.identity.release(request.Cluster)
+		return &clusterpb.PromiseReply{}, n.identity.Release(request.Cluster)
 	case n.calledByCluster() != "":
 		return &clusterpb.PromiseReply{Reason: n.calledByCluster()}, nil
 	}
@@ -70,7 +70,7 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 	if err != nil {
 		return nil, err
 	}
-	if err := n.identity.bind(request.Cluster, request.Founder, 0, keys); err != nil {
+	if err := n.identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
 		n.failToWrite(err)
 		return nil, err
 	}

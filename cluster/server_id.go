@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
 )
 
 // A node id can be reused, for example after a disk is replaced or a group of machines shrinks and
@@ -77,7 +78,7 @@ func (n *Node) isDecided(servers []raft.Server) bool {
 
 // changedAt returns the log index of the last committed membership change that this node knows.
 func (n *Node) changedAt() uint64 {
-	at := n.identity.membersIndex()
+	at := n.identity.MembersIndex()
 	if list, err := n.snapshots.List(); err == nil && len(list) > 0 {
 		at = max(at, list[0].ConfigurationIndex)
 	}
@@ -110,8 +111,8 @@ func (n *Node) handTo(node raft.ServerID) raft.Future {
 // read only the two numbers.
 func (n *Node) greet(address string) (dialled, hello string) {
 	dialled, to := splitAdmission(raft.ServerAddress(address))
-	cluster, _ := n.identity.cluster()
-	return dialled, strings.TrimSuffix(fmt.Sprintf("%d.%d.%s", to, n.identity.admission(), cluster), ".")
+	cluster, _ := n.identity.Cluster()
+	return dialled, strings.TrimSuffix(fmt.Sprintf("%d.%d.%s", to, n.identity.Admission(), cluster), ".")
 }
 
 // acceptsRaftFrom reports whether this node accepts Raft messages on a connection.
@@ -121,17 +122,17 @@ func (n *Node) acceptsRaftFrom(conn net.Conn) bool {
 	var theirs string
 	// Versions without admission numbers send no greeting. They only know founders, so 0 is right.
 	_, _ = fmt.Sscanf(hello, "%d.%d.%s", &to, &from, &theirs)
-	cluster, _ := n.identity.cluster()
+	cluster, _ := n.identity.Cluster()
 	first := n.waitsFor()
-	switch own := n.identity.admission(); {
+	switch own := n.identity.Admission(); {
 	case n.blank():
 		n.log.Debug("Raft messages are ignored before this node belongs to a cluster", "from", node)
 		n.outsiders.called(node, "")
-	case otherCluster(cluster, theirs), theirs == "" && n.outsiders.isForeign(node):
+	case identity.OtherCluster(cluster, theirs), theirs == "" && n.outsiders.isForeign(node):
 		n.log.Debug("Raft messages from another cluster are ignored", "from", node, "its_cluster", theirs)
 	case first != "" && node != first:
 		n.log.Debug("Raft messages are ignored before the node with the longest log leads", "from", node, "longest_log", first)
-	case n.identity.barred(node), from < n.admissionOf(node):
+	case n.identity.Barred(node), from < n.admissionOf(node):
 		n.refuseBarred(node)
 	case to != own:
 		n.log.Debug("Raft messages for another admission of this node are ignored", "from", node, "means", to, "own", own)
@@ -145,7 +146,7 @@ func (n *Node) acceptsRaftFrom(conn net.Conn) bool {
 // disk, and with it its votes and acknowledged entries. A node that founds or joins is bound to a
 // cluster before it accepts its first entry.
 func (n *Node) blank() bool {
-	if cluster, _ := n.identity.cluster(); cluster != "" {
+	if cluster, _ := n.identity.Cluster(); cluster != "" {
 		return false
 	}
 	r := n.runningRaft.Load()
@@ -155,12 +156,12 @@ func (n *Node) blank() bool {
 // wasReplaced returns an error if a probe reply shows that another node has since been admitted
 // with this node's id.
 func (n *Node) wasReplaced(r *clusterpb.ProbeReply) error {
-	cluster, _ := n.identity.cluster()
-	if own := n.identity.admission(); cluster == "" || r.Cluster != cluster || r.CallerAdmission <= own {
+	cluster, _ := n.identity.Cluster()
+	if own := n.identity.Admission(); cluster == "" || r.Cluster != cluster || r.CallerAdmission <= own {
 		return nil
 	}
 	return fmt.Errorf("node %s was replaced, says node %s: another disk has taken the place of this one. To use this one, %s: %w",
-		n.options.ID, r.Node, n.comeBack(), ErrNotMember)
+		n.options.ID, r.Node, n.comeBack(), identity.ErrNotMember)
 }
 
 // hearOfMembers stops this node if a probe reply shows that it was replaced or rolled back. It also
@@ -168,7 +169,7 @@ func (n *Node) wasReplaced(r *clusterpb.ProbeReply) error {
 // otherwise only learn of it from the barred member itself.
 func (n *Node) hearOfMembers(r *clusterpb.ProbeReply) {
 	if err := n.wasReplaced(r); err != nil {
-		n.fail(errors.Join(err, n.identity.leave()))
+		n.fail(errors.Join(err, n.identity.Leave()))
 		return
 	}
 	// This repeats the check from start-up, when no other node may have been reachable.
@@ -176,45 +177,7 @@ func (n *Node) hearOfMembers(r *clusterpb.ProbeReply) {
 		n.fail(err)
 		return
 	}
-	if err := n.identity.readmit(r.MembersIndex, r.Members); err != nil {
+	if err := n.identity.Readmit(r.MembersIndex, r.Members); err != nil {
 		n.failToWrite(err)
 	}
-}
-
-// readmit unbars the former members that appear in a newer configuration than this node's.
-func (i *identity) readmit(index uint64, members []string) error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	member := func(node string) bool { return slices.Contains(members, node) }
-	if index <= i.is.MembersIndex || !slices.ContainsFunc(slices.Concat(i.is.Removed, i.is.Dropped), member) {
-		return nil
-	}
-	i.is.Removed, i.is.Dropped = slices.DeleteFunc(i.is.Removed, member), slices.DeleteFunc(i.is.Dropped, member)
-	return i.save()
-}
-
-// admission returns the node's admission number. It is 0 for a founder, and for a node without a
-// cluster.
-func (i *identity) admission() uint64 {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.is.Cluster == "" {
-		return 0
-	}
-	return i.is.Admission
-}
-
-// offered returns the admission number that a leader has offered, or 0.
-func (i *identity) offered() uint64 {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.is.Admission
-}
-
-// offer saves an offered admission number before it is used.
-func (i *identity) offer(admission uint64) error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.is.Admission = admission
-	return i.save()
 }

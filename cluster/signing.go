@@ -11,7 +11,7 @@ import (
 // from the cluster's first signing key, and only members have it. A retry through any node
 // therefore gets the same handle (rule E1), and handles are never stored.
 func (n *Node) Handle(actor, requestID string, item int) (string, error) {
-	handle, ok := n.identity.signingKeys().Handle(actor, requestID, item)
+	handle, ok := n.identity.SigningKeys().Handle(actor, requestID, item)
 	if !ok {
 		return "", n.keyless()
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -19,12 +20,12 @@ func TestHandle(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		own, err := openIdentity(t.TempDir(), "lyon")
+		own, err := identity.Open(t.TempDir(), "lyon")
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = own.close() })
-		if err := own.bind("test", "", 0, keys); err != nil {
+		t.Cleanup(func() { _ = own.Close() })
+		if err := own.Bind("test", "", 0, keys); err != nil {
 			t.Fatal(err)
 		}
 		return &Node{identity: own}
@@ -56,7 +57,7 @@ func TestHandle(t *testing.T) {
 
 // A node without a key reports that it is not ready.
 func TestHandleWithoutKey(t *testing.T) {
-	n := &Node{identity: &identity{}, replica: newReplica(time.Now, nil)}
+	n := &Node{identity: &identity.Identity{}, replica: newReplica(time.Now, nil)}
 	if _, err := n.Handle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}

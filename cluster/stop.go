@@ -121,7 +121,7 @@ func (n *Node) close() error {
 	}
 	errs = append(errs, n.store.Close())
 	if n.identity != nil {
-		errs = append(errs, n.identity.close())
+		errs = append(errs, n.identity.Close())
 	}
 	return errors.Join(errs...)
 }

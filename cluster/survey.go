@@ -2,11 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -61,30 +56,3 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 	}
 	return list, p.close()
 }
-
-// Directory says which node and cluster a data directory belongs to.
-type Directory struct {
-	Node, Cluster string
-	// Left is true once the node left its cluster or was removed from it.
-	Left bool
-	// Copy is true if the directory was copied from where the node last ran.
-	Copy bool
-}
-
-// DirectoryOf reads a data directory's identity without locking it. It returns the zero value if
-// the directory has no identity yet.
-func DirectoryOf(dir string) (Directory, error) {
-	text, err := os.ReadFile(filepath.Join(dir, identityFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return Directory{}, nil
-	}
-	var is identityDocument
-	if err == nil {
-		err = json.Unmarshal(text, &is)
-	}
-	inode, _ := inodeOf(filepath.Join(dir, lockFile)) // a copy may lack the file
-	return Directory{Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory}, err
-}
-
-// SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
-func SigningKeyFile(dir string) string { return filepath.Join(dir, signingFile) }

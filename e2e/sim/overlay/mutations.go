@@ -224,7 +224,7 @@ var mutations = []mutation{
 		{"cluster/left_behind.go", "case theirs.AtMs <= own.AtMs:", "case theirs.AtMs < 1<<62:"},
 	}},
 	{name: "rejoin deletes a log that has more than the recovered one", edits: []edit{
-		{"cluster/rejoin.go", "case forked && end.compare(theirs.End) > 0:", "case forked && end.compare(theirs.End) > 1:"},
+		{"cluster/rejoin.go", "case forked && end.Compare(theirs.End) > 0:", "case forked && end.Compare(theirs.End) > 1:"},
 	}},
 	{name: "moved directories wait for a leader that can't come", edits: []edit{
 		{"cluster/resume.go", "originals > voters/2 ||", "originals >= 0 ||"},
@@ -236,7 +236,7 @@ var mutations = []mutation{
 		{"cluster/outsiders.go", "n.outsiders.called(caller, request.Address)", "_ = caller"},
 	}, test: "./cluster TestFoundersDoNotFoundAgain"},
 	{name: "nodes of different clusters speak Raft", edits: []edit{
-		{"cluster/server_id.go", "case otherCluster(cluster, theirs),", `case cluster == "?",`},
+		{"cluster/server_id.go", "case identity.OtherCluster(cluster, theirs),", `case cluster == "?",`},
 	}, test: "./cluster TestRaftOfAnotherClusterIsNotHeard"},
 	{name: "a node that differs from the others serves", edits: []edit{
 		{"cluster/divergence.go", "own != theirs, !r.Differs}", `theirs == "?", !r.Differs}`},

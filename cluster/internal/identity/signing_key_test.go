@@ -1,4 +1,4 @@
-package cluster
+package identity
 
 import (
 	"crypto/ed25519"
@@ -48,38 +48,38 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &identity{dir: dir, signing: kept}
+	i := &Identity{dir: dir, signing: kept}
 	has := func(when string, want ...string) {
 		t.Helper()
-		onDisk := &identity{dir: dir}
+		onDisk := &Identity{dir: dir}
 		if err := onDisk.loadSigningKeys(); err != nil {
 			t.Fatal(err)
 		}
-		if got := i.signingKeys().IDs(); !slices.Equal(got, want) || !slices.Equal(onDisk.signingKeys().IDs(), want) {
-			t.Errorf("%s the node has %q, on disk %q, instead of %q", when, got, onDisk.signingKeys().IDs(), want)
+		if got := i.SigningKeys().IDs(); !slices.Equal(got, want) || !slices.Equal(onDisk.SigningKeys().IDs(), want) {
+			t.Errorf("%s the node has %q, on disk %q, instead of %q", when, got, onDisk.SigningKeys().IDs(), want)
 		}
 	}
 	for _, key := range []ed25519.PrivateKey{orphan, current} {
-		if err := i.keepSigningKey(key, state.View()); err != nil {
+		if err := i.KeepSigningKey(key, state.View()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	has("before its log is applied", ids[:3]...)
 
 	apply("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{ClusterId: "01J00000000000000000000000", VendorKeys: [][]byte{signingkey.PublicOf(first)}, SigningKey: signingkey.PublicOf(first)}}})
-	if forgotten, err := i.forgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
+	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
 		t.Errorf("it forgot %q while the first was current: %v", forgotten, err)
 	}
 	apply("operator", "rotates", &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: &fsmpb.AddSigningKey{Key: signingkey.PublicOf(current)}}})
-	if forgotten, err := i.forgetFormerKeys(state.View()); err != nil || !slices.Equal(forgotten, ids[:2]) {
+	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || !slices.Equal(forgotten, ids[:2]) {
 		t.Errorf("it forgot %q, %v", forgotten, err)
 	}
 	has("when its log is applied", ids[2])
 
-	if err := i.keepSigningKey(next, state.View()); err != nil {
+	if err := i.KeepSigningKey(next, state.View()); err != nil {
 		t.Fatal(err)
 	}
-	if forgotten, err := i.forgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
+	if forgotten, err := i.ForgetFormerKeys(state.View()); err != nil || len(forgotten) != 0 {
 		t.Errorf("it forgot %q before the next one's rotation came to its end: %v", forgotten, err)
 	}
 	has("during a rotation", ids[2:]...)

@@ -1,4 +1,7 @@
-package cluster
+// Package identity ties a data directory to its node and cluster. It keeps what a node must
+// remember beside Raft's log: its admission number, former members, the last recovery and the
+// signing keys.
+package identity
 
 import (
 	"encoding/json"
@@ -19,26 +22,26 @@ import (
 
 // The files in a data directory.
 const (
-	lockFile     = "LOCK"
-	identityFile = "identity.json"
-	signingFile  = "signing.key"
+	LockFile    = "LOCK"
+	File        = "identity.json"
+	signingFile = "signing.key"
 )
 
-// identity records which node and cluster a data directory belongs to. It holds a lock on the
+// Identity records which node and cluster a data directory belongs to. It holds a lock on the
 // directory while the node runs. It is safe for concurrent use.
-type identity struct {
+type Identity struct {
 	dir  string
 	lock *flock.Flock
 	// inode is the inode of the lock file.
 	inode uint64
 
 	mu      sync.Mutex
-	is      identityDocument
+	is      Document
 	signing signingkey.Set
 }
 
-// identityDocument is the content of identity.json.
-type identityDocument struct {
+// Document is the content of identity.json.
+type Document struct {
 	Node string `json:"node"`
 	// Directory is the inode of the lock file. It detects a copied directory, which has a different
 	// one.
@@ -56,7 +59,7 @@ type identityDocument struct {
 	// holds the reason.
 	Yielded string `json:"yielded,omitempty"`
 	// Recovery is the last recovery that the node's data went through.
-	Recovery recovery `json:"recovery,omitzero"`
+	Recovery Recovery `json:"recovery,omitzero"`
 	// Dropped lists the members that a recovery left behind. DroppedAt holds their addresses.
 	Dropped   []string          `json:"dropped,omitempty"`
 	DroppedAt map[string]string `json:"dropped_at,omitempty"`
@@ -68,25 +71,25 @@ type identityDocument struct {
 	Removed []string `json:"removed,omitempty"`
 }
 
-// openIdentity is like lockIdentity, and also checks that the directory is fit to take part in
+// Open is like Lock, and also checks that the directory is fit to take part in
 // Raft.
-func openIdentity(dir, node string) (*identity, error) {
-	i, err := lockIdentity(dir, node)
+func Open(dir, node string) (*Identity, error) {
+	i, err := Lock(dir, node)
 	if err != nil {
 		return nil, err
 	}
-	if err := i.mayVote(); err != nil {
-		return nil, errors.Join(err, i.close())
+	if err := i.MayVote(); err != nil {
+		return nil, errors.Join(err, i.Close())
 	}
 	return i, nil
 }
 
-func (i *identity) mayVote() error {
+func (i *Identity) MayVote() error {
 	switch node := i.is.Node; {
 	case i.is.Left && i.is.Yielded != "":
 		return fmt.Errorf("%s: %w", strings.TrimSuffix(i.is.Yielded, ": "+ErrNotMember.Error()), ErrNotMember)
 	case i.is.Left:
-		return fmt.Errorf("node %q left its cluster or was removed from it; to come back, %s: %w", node, comeBack(node, i.dir), ErrNotMember)
+		return fmt.Errorf("node %q left its cluster or was removed from it; to come back, %s: %w", node, ComeBack(node, i.dir), ErrNotMember)
 	case i.is.Directory != i.inode:
 		return fmt.Errorf("data directory %s is a copy of another one; two nodes with one past would break the cluster. "+
 			"Start the original. If it is gone, set cluster.rejoin to true and start the node. If the others still have a leader, also run `licet cluster replace %s`", i.dir, node)
@@ -94,21 +97,21 @@ func (i *identity) mayVote() error {
 	return nil
 }
 
-// claim turns a copied directory into the original. That is only safe if there is no leader that
+// Claim turns a copied directory into the original. That is only safe if there is no leader that
 // could remove the original instead.
-func (i *identity) claim() error {
+func (i *Identity) Claim() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.is.Directory = i.inode
 	return i.save()
 }
 
-// lockIdentity locks the directory and checks that it belongs to this node.
-func lockIdentity(dir, node string) (*identity, error) {
+// Lock locks the directory and checks that it belongs to this node.
+func Lock(dir, node string) (*Identity, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	lock := flock.New(filepath.Join(dir, lockFile), flock.SetPermissions(0o600))
+	lock := flock.New(filepath.Join(dir, LockFile), flock.SetPermissions(0o600))
 	held, err := lock.TryLock()
 	if err != nil {
 		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
@@ -116,20 +119,20 @@ func lockIdentity(dir, node string) (*identity, error) {
 	if !held {
 		return nil, fmt.Errorf("data directory %s is in use by another process; each node needs its own", dir)
 	}
-	i := &identity{dir: dir, lock: lock}
+	i := &Identity{dir: dir, lock: lock}
 	if err := i.load(node); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return i, nil
 }
 
-func (i *identity) load(node string) error {
+func (i *Identity) load(node string) error {
 	inode, err := inodeOf(i.lock.Path())
 	if err != nil {
 		return err
 	}
 	i.inode = inode
-	path := filepath.Join(i.dir, identityFile)
+	path := filepath.Join(i.dir, File)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := i.create(node, inode); err != nil {
@@ -142,7 +145,7 @@ func (i *identity) load(node string) error {
 		return err
 	}
 	if err := json.Unmarshal(text, &i.is); err != nil {
-		return fmt.Errorf("%s is damaged: %w; %s", path, err, comeBack(node, i.dir))
+		return fmt.Errorf("%s is damaged: %w; %s", path, err, ComeBack(node, i.dir))
 	}
 	if i.is.Recovery.AtMs == 0 && len(i.is.Dropped) > 0 {
 		i.is.Recovery = unrecorded
@@ -155,46 +158,46 @@ func (i *identity) load(node string) error {
 
 // create writes the identity of a new directory. It refuses a directory with Raft data, because the
 // owner of that data is unknown.
-func (i *identity) create(node string, inode uint64) error {
+func (i *Identity) create(node string, inode uint64) error {
 	if _, err := os.Stat(filepath.Join(i.dir, raftstore.File)); err == nil {
-		return fmt.Errorf("data directory %s has a log but no %s; it is not whole, restore it or wipe it", i.dir, identityFile)
+		return fmt.Errorf("data directory %s has a log but no %s; it is not whole, restore it or wipe it", i.dir, File)
 	}
-	i.is = identityDocument{Node: node, Directory: inode}
+	i.is = Document{Node: node, Directory: inode}
 	return i.save()
 }
 
-func (i *identity) save() error {
+func (i *Identity) save() error {
 	text, err := json.MarshalIndent(i.is, "", "  ")
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(filepath.Join(i.dir, identityFile), append(text, '\n'), 0o600)
+	return renameio.WriteFile(filepath.Join(i.dir, File), append(text, '\n'), 0o600)
 }
 
-// node returns the id of the node that owns the directory.
-func (i *identity) node() string {
+// Node returns the id of the node that owns the directory.
+func (i *Identity) Node() string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.is.Node
 }
 
-// cluster returns the cluster that the node belongs or is promised to, and the founder that got the
+// Cluster returns the cluster that the node belongs or is promised to, and the founder that got the
 // promise.
-func (i *identity) cluster() (id, founder string) {
+func (i *Identity) Cluster() (id, founder string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.is.Cluster, i.is.Founder
 }
 
-// membersIndex returns the log index of the last configuration known to be committed.
-func (i *identity) membersIndex() uint64 {
+// MembersIndex returns the log index of the last configuration known to be committed.
+func (i *Identity) MembersIndex() uint64 {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.is.MembersIndex
 }
 
-// bind ties the directory to a cluster, and saves that before it returns.
-func (i *identity) bind(cluster, founder string, admission uint64, signing signingkey.Set) error {
+// Bind ties the directory to a cluster, and saves that before it returns.
+func (i *Identity) Bind(cluster, founder string, admission uint64, signing signingkey.Set) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if err := i.writeSigningKeys(signing); err != nil {
@@ -204,8 +207,8 @@ func (i *identity) bind(cluster, founder string, admission uint64, signing signi
 	return i.save()
 }
 
-// release undoes bind for a cluster that was never formed.
-func (i *identity) release(cluster string) error {
+// Release undoes bind for a cluster that was never formed.
+func (i *Identity) Release(cluster string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.is.Cluster != cluster {
@@ -215,29 +218,29 @@ func (i *identity) release(cluster string) error {
 	return i.save()
 }
 
-// leave records in the directory that the node is no longer a member.
-func (i *identity) leave() error {
+// Leave records in the directory that the node is no longer a member.
+func (i *Identity) Leave() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.is.Left = true
 	return i.save()
 }
 
-// hasLeft reports whether the node is no longer a member, and whether that is because it yielded.
-func (i *identity) hasLeft() (left, yielded bool) {
+// HasLeft reports whether the node is no longer a member, and whether that is because it yielded.
+func (i *Identity) HasLeft() (left, yielded bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.is.Left, i.is.Yielded != ""
 }
 
-// forgetLeaving undoes leave and yield. The next save makes that last.
-func (i *identity) forgetLeaving() {
+// ForgetLeaving undoes leave and yield. The next save makes that last.
+func (i *Identity) ForgetLeaving() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.is.Left, i.is.Yielded = false, ""
 }
 
-func (i *identity) close() error { return i.lock.Close() }
+func (i *Identity) Close() error { return i.lock.Close() }
 
 func inodeOf(path string) (uint64, error) {
 	info, err := os.Stat(path)
@@ -246,3 +249,15 @@ func inodeOf(path string) (uint64, error) {
 	}
 	return inode(info)
 }
+
+// ErrNotMember is wrapped by the errors of a node that has left its cluster or was removed, both
+// while it runs and at its next start. To rejoin, the node needs an empty data directory, and
+// either an operator's permission or a join token.
+var ErrNotMember = errors.New("no longer a member of its cluster")
+
+func ComeBack(node, dir string) string {
+	return fmt.Sprintf("wipe %s, start the node and run `licet cluster replace %s`", dir, node)
+}
+
+// OtherCluster reports whether two cluster ids are both known, and differ.
+func OtherCluster(own, other string) bool { return own != "" && other != "" && own != other }

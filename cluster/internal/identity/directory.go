@@ -1,0 +1,36 @@
+package identity
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Directory says which node and cluster a data directory belongs to.
+type Directory struct {
+	Node, Cluster string
+	// Left is true once the node left its cluster or was removed from it.
+	Left bool
+	// Copy is true if the directory was copied from where the node last ran.
+	Copy bool
+}
+
+// DirectoryOf reads a data directory's identity without locking it. It returns the zero value if
+// the directory has no identity yet.
+func DirectoryOf(dir string) (Directory, error) {
+	text, err := os.ReadFile(filepath.Join(dir, File))
+	if errors.Is(err, fs.ErrNotExist) {
+		return Directory{}, nil
+	}
+	var is Document
+	if err == nil {
+		err = json.Unmarshal(text, &is)
+	}
+	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
+	return Directory{Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory}, err
+}
+
+// SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
+func SigningKeyFile(dir string) string { return filepath.Join(dir, signingFile) }

@@ -1,0 +1,114 @@
+package identity
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/cluster/clusterpb"
+)
+
+// Position is the end of a log.
+type Position struct {
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
+}
+
+// Compare orders logs as Raft's elections do.
+func (p Position) Compare(other Position) int {
+	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index))
+}
+
+func (p Position) String() string { return fmt.Sprintf("entry %d of term %d", p.Index, p.Term) }
+
+// Recovery describes the last `licet cluster recover` in a node's history, or is zero. A recovery
+// keeps the cluster's id but forks its history. When two forks meet, the later recovery wins.
+type Recovery struct {
+	// AtMs is the time of the recovery, in Unix milliseconds. AfterMs is the time of the previous
+	// one.
+	AtMs    int64 `json:"at_ms"`
+	AfterMs int64 `json:"after_ms,omitempty"`
+	// End is where the recovered log ended, or zero if that is unknown.
+	End Position `json:"end"`
+}
+
+// unrecorded stands for a recovery by an older version, which only recorded the dropped members.
+var unrecorded = Recovery{AtMs: 1}
+
+func (r Recovery) Proto() *clusterpb.Recovery {
+	if r.AtMs == 0 {
+		return nil
+	}
+	return &clusterpb.Recovery{AtMs: r.AtMs, AfterMs: r.AfterMs, Term: r.End.Term, Index: r.End.Index}
+}
+
+func RecoveryOf(r *clusterpb.Recovery) Recovery {
+	return Recovery{AtMs: r.GetAtMs(), AfterMs: r.GetAfterMs(), End: Position{r.GetTerm(), r.GetIndex()}}
+}
+
+// Recovery returns the last recovery that the node's data went through.
+func (i *Identity) Recovery() Recovery {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.is.Recovery
+}
+
+// Adopt saves a recovery that another node made.
+func (i *Identity) Adopt(r Recovery) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if r == i.is.Recovery {
+		return nil
+	}
+	i.is.Recovery = r
+	return i.save()
+}
+
+// Yield marks the directory so that the node can't start again, and returns why. Unlike a removed
+// member's directory, it can still be recovered, in case the operator chose the wrong survivor.
+func (i *Identity) Yield(why error) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.is.Left, i.is.Yielded = true, why.Error()
+	return errors.Join(why, i.save())
+}
+
+// Dropped reports whether a recovery removed the node.
+func (i *Identity) Dropped(node string) bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return slices.Contains(i.is.Dropped, node)
+}
+
+// Removed reports whether a node was removed normally, and not by a recovery.
+func (i *Identity) Removed(node string) bool { return i.Barred(node) && !i.Dropped(node) }
+
+// DroppedAddresses returns the last addresses of the members that a recovery left behind.
+func (i *Identity) DroppedAddresses() (list []string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, node := range i.is.Dropped {
+		if address := i.is.DroppedAt[node]; address != "" {
+			list = append(list, address)
+		}
+	}
+	return list
+}
+
+// Fork saves a recovery and the members that it leaves behind.
+func (i *Identity) Fork(r Recovery, others []Member) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.is.DroppedAt == nil {
+		i.is.DroppedAt = map[string]string{}
+	}
+	for _, m := range others {
+		if !slices.Contains(i.is.Dropped, m.ID) {
+			i.is.Dropped = append(i.is.Dropped, m.ID)
+		}
+		i.is.DroppedAt[m.ID] = m.Address
+	}
+	i.is.Recovery = r
+	return i.save()
+}
