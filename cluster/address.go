@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
 )
 
 // addressOverrides holds the real addresses of members that are no longer at their address in
@@ -25,29 +26,29 @@ type addressOverride struct{ from, to string }
 
 // locate returns the address to dial, after any override, and the id of the member expected there,
 // if known.
-func (n *Node) locate(address string) peer {
+func (n *Node) locate(address string) peers.Peer {
 	id := n.nodeAt(address)
 	n.overrides.mu.Lock()
 	defer n.overrides.mu.Unlock()
 	if d, ok := n.overrides.byID[id]; ok && d.from == address {
 		address = d.to
 	}
-	return peer{address, id}
+	return peers.Peer{Address: address, ID: id}
 }
 
 // probeWhoever probes each address twice: once for the expected member, and once for any node.
 // Members may have swapped addresses.
-func (n *Node) probeWhoever(ctx context.Context, addresses []string) []probed {
-	var found map[string]probed
+func (n *Node) probeWhoever(ctx context.Context, addresses []string) []peers.Probed {
+	var found map[string]peers.Probed
 	var asking sync.WaitGroup
-	asking.Go(func() { found = n.peers.probeBy(ctx, anybody, addresses, n.probeRequest()) })
-	expected := n.peers.probe(ctx, addresses, n.probeRequest())
+	asking.Go(func() { found = n.peers.ProbeBy(ctx, peers.Anybody, addresses, n.probeRequest()) })
+	expected := n.peers.Probe(ctx, addresses, n.probeRequest())
 	asking.Wait()
-	var list []probed
-	for _, answers := range []map[string]probed{expected, found} {
+	var list []peers.Probed
+	for _, answers := range []map[string]peers.Probed{expected, found} {
 		for _, address := range addresses {
 			a, ok := answers[address]
-			if ok && !slices.ContainsFunc(list, func(b probed) bool { return b.dialled == a.dialled }) {
+			if ok && !slices.ContainsFunc(list, func(b peers.Probed) bool { return b.Dialled == a.Dialled }) {
 				list = append(list, a)
 			}
 		}
@@ -57,15 +58,15 @@ func (n *Node) probeWhoever(ctx context.Context, addresses []string) []probed {
 
 // updateOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
 // at another address than its configured one.
-func (n *Node) updateOverrides(answers []probed) {
+func (n *Node) updateOverrides(answers []peers.Probed) {
 	next := map[string]addressOverride{}
 	for _, m := range n.latest() {
 		id := string(m.ID)
 		from, admission := splitAdmission(m.Address)
-		known, to := n.locate(from).address, ""
+		known, to := n.locate(from).Address, ""
 		for _, a := range answers {
-			if a.reply.Node == id && a.reply.Admission == admission && (to == "" || a.dialled == known) {
-				to = a.dialled
+			if a.Reply.Node == id && a.Reply.Admission == admission && (to == "" || a.Dialled == known) {
+				to = a.Dialled
 			}
 		}
 		if to != "" && to != from {
@@ -122,7 +123,7 @@ func (n *Node) announce(replies []*clusterpb.ProbeReply) *failure.Error {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, memberTimeout)
 	defer cancel()
-	return call(ctx, n.peers, peer{replies[i].Address, replies[i].Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
+	return peers.Call(ctx, n.peers, peers.Peer{Address: replies[i].Address, ID: replies[i].Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Join(ctx, n.moveRequest())
 		return reply.GetFault(), err
 	})
@@ -195,16 +196,16 @@ func (n *Node) readdress(m raft.Server, address string) *failure.Error {
 // caller holds n.changing.
 func (n *Node) vacate(request *clusterpb.JoinRequest) *failure.Error {
 	former := n.locate(request.Address)
-	m, taken := n.server(former.id)
-	if !taken || former.id == request.Node {
+	m, taken := n.server(former.ID)
+	if !taken || former.ID == request.Node {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
-	if n.peers.probeOne(ctx, peer{request.Address, request.Node}, n.probeRequest()).err != nil {
+	if n.peers.ProbeOne(ctx, peers.Peer{Address: request.Address, ID: request.Node}, n.probeRequest()).Err != nil {
 		return n.checkAddress(request)
 	}
-	nowhere := former.id + ":moved"
-	n.redirect(former.id, nowhere, former.address)
+	nowhere := former.ID + ":moved"
+	n.redirect(former.ID, nowhere, former.Address)
 	return n.readdress(m, nowhere)
 }

@@ -118,7 +118,7 @@ func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb
 	if !ok {
 		return nil, fmt.Errorf("node %s is not a member", id)
 	}
-	client, err := n.peers.at(string(member.Address))
+	client, err := n.peers.At(string(member.Address))
 	if err != nil {
 		return nil, err
 	}

@@ -5,17 +5,18 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 )
 
 // checkClock compares this node's clock with the probe replies, and reports whether it is trusted.
 // A leader hands over leadership if most nodes disagree with it.
-func (n *Node) checkClock(answers map[string]probed) bool {
+func (n *Node) checkClock(answers map[string]peers.Probed) bool {
 	differences := make(map[string]time.Duration, len(answers))
 	for _, a := range answers {
 		// Skip slow replies, because it is unclear when their clock was read.
-		if a.replied.Sub(a.asked) <= probeTimeout {
-			differences[a.reply.Node] = a.difference(n.clock)
+		if a.Replied.Sub(a.Asked) <= peers.ProbeTimeout {
+			differences[a.Reply.Node] = a.Difference(n.clock)
 		}
 	}
 	if len(differences) == 0 && len(n.members()) > 1 {

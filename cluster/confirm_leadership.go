@@ -102,7 +102,7 @@ type termReply struct {
 
 func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
 	address, admission := splitAdmission(place)
-	client, err := n.peers.at(address)
+	client, err := n.peers.At(address)
 	if err != nil {
 		return termReply{err: err}
 	}

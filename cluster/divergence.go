@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 )
 
@@ -181,9 +182,9 @@ func (n *Node) settleDifference() {
 // compareWithLeader probes the leader, so that a node notices a different state before it reports
 // ready.
 func (n *Node) compareWithLeader(reign context.Context) {
-	ctx, cancel := context.WithTimeout(reign, probeTimeout)
+	ctx, cancel := context.WithTimeout(reign, peers.ProbeTimeout)
 	defer cancel()
 	if address := n.leader.address(); address != n.options.Advertise {
-		n.peers.probe(ctx, []string{address}, n.probeRequest())
+		n.peers.Probe(ctx, []string{address}, n.probeRequest())
 	}
 }

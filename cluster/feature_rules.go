@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -25,10 +26,10 @@ func (n *Node) awaitsRules(v *fsm.View) bool {
 
 // rulesKnownFor returns how long all members have supported the newest rules. Every node measures
 // this, and the shortest answer counts, because a node that was down may have missed a rollback.
-func (n *Node) rulesKnownFor(answers map[string]probed) time.Duration {
+func (n *Node) rulesKnownFor(answers map[string]peers.Probed) time.Duration {
 	known := n.stopwatches.read().Known
 	for _, a := range answers {
-		if ms := a.reply.RulesKnownMs; ms != nil {
+		if ms := a.Reply.RulesKnownMs; ms != nil {
 			known = min(known, time.Duration(*ms)*time.Millisecond)
 		}
 	}

@@ -189,7 +189,7 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.peers.at(address)
+	client, err := n.peers.At(address)
 	if err != nil {
 		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}

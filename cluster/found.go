@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/pace"
@@ -64,8 +65,8 @@ func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, 
 		n.gossip.Join()
 	}
 	addresses := n.known()
-	probing, cancel := context.WithTimeout(ctx, probeTimeout)
-	answers := n.peers.probe(probing, addresses, n.probeRequest())
+	probing, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	answers := n.peers.Probe(probing, addresses, n.probeRequest())
 	cancel()
 	quiet := silent(addresses, answers)
 	n.dismissStrangers(answers)
@@ -94,9 +95,9 @@ func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, 
 
 // dismissStrangers forgets callers that no longer have data, or whose cluster never knew this node.
 // It also removes their replies, unless they are peers.
-func (n *Node) dismissStrangers(answers map[string]probed) {
+func (n *Node) dismissStrangers(answers map[string]peers.Probed) {
 	for address, a := range answers {
-		if r := a.reply; !r.Formed || !r.Member && !r.Former {
+		if r := a.Reply; !r.Formed || !r.Member && !r.Former {
 			n.outsiders.forget(r.Node)
 			if !slices.Contains(n.known(), address) {
 				delete(answers, address)
@@ -118,17 +119,17 @@ func (n *Node) calledByCluster() string {
 
 // classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster.
 // conflict describes a misconfiguration that prevents both joining and founding.
-func (n *Node) classifyPeers(answers map[string]probed) (fresh []*clusterpb.ProbeReply, formed *probed, conflict string) {
+func (n *Node) classifyPeers(answers map[string]peers.Probed) (fresh []*clusterpb.ProbeReply, formed *peers.Probed, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		a := answers[address]
-		switch r := a.reply; {
+		switch r := a.Reply; {
 		case r.Node == n.options.ID && r.Address == n.options.Advertise:
 			// This is the node itself, reached through another name for its address.
 		case r.Node == n.options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; ids must differ", r.Node, address)
-		case r.Formed && formed != nil && formed.reply.Cluster != r.Cluster:
+		case r.Formed && formed != nil && formed.Reply.Cluster != r.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s and %s to %s; name peers of one cluster only",
-				formed.reply.Node, formed.reply.Cluster, r.Node, r.Cluster)
+				formed.Reply.Node, formed.Reply.Cluster, r.Node, r.Cluster)
 		case r.Formed:
 			formed = recoveredLast(formed, &a)
 		case r.Nonvoter || r.Expect == 0 || n.options.Expect == 0:
@@ -146,8 +147,8 @@ func (n *Node) classifyPeers(answers map[string]probed) (fresh []*clusterpb.Prob
 }
 
 // recoveredLast returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
-func recoveredLast(a, b *probed) *probed {
-	if a != nil && a.reply.Recovery.GetAtMs() > b.reply.Recovery.GetAtMs() {
+func recoveredLast(a, b *peers.Probed) *peers.Probed {
+	if a != nil && a.Reply.Recovery.GetAtMs() > b.Reply.Recovery.GetAtMs() {
 		return a
 	}
 	return b
@@ -166,7 +167,7 @@ func (n *Node) known() []string {
 
 // silent returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
 // logs it.
-func silent(addresses []string, answers map[string]probed) []string {
+func silent(addresses []string, answers map[string]peers.Probed) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { _, answered := answers[a]; return answered })
 }
 
@@ -282,11 +283,11 @@ func (n *Node) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster 
 	if err != nil {
 		return err
 	}
-	client, err := n.peers.at(other.Address)
+	client, err := n.peers.At(other.Address)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.options.ID, SigningKey: key})
 	if err != nil {
@@ -306,11 +307,11 @@ func (n *Node) release(ctx context.Context, others []*clusterpb.ProbeReply, clus
 		return
 	}
 	for _, other := range others {
-		client, err := n.peers.at(other.Address)
+		client, err := n.peers.At(other.Address)
 		if err != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 		if _, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.options.ID, Release: true}); err != nil {
 			n.log.Debug("a promise was not taken back", "node", other.Node, "reason", err)
 		}
@@ -319,19 +320,19 @@ func (n *Node) release(ctx context.Context, others []*clusterpb.ProbeReply, clus
 }
 
 // join asks a cluster's leader to admit this node, and returns a status for the log.
-func (n *Node) join(ctx context.Context, a probed) string {
+func (n *Node) join(ctx context.Context, a peers.Probed) string {
 	if bound := n.boundTo(a); bound != "" {
 		return bound
 	}
-	if a.reply.Member && a.reply.LeaderAddress == "" {
+	if a.Reply.Member && a.Reply.LeaderAddress == "" {
 		_ = n.noteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.options.ID), "Start the other nodes, then bring it back")
 	}
-	if a.reply.LeaderAddress == "" {
-		return fmt.Sprintf("cluster %s has no leader now", a.reply.Cluster)
+	if a.Reply.LeaderAddress == "" {
+		return fmt.Sprintf("cluster %s has no leader now", a.Reply.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	client, err := n.peers.at(a.reply.LeaderAddress)
+	client, err := n.peers.At(a.Reply.LeaderAddress)
 	if err != nil {
 		return err.Error()
 	}
@@ -343,7 +344,7 @@ func (n *Node) join(ctx context.Context, a probed) string {
 	switch {
 	case fault == nil:
 	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
-		return "looking for the leader of cluster " + a.reply.Cluster
+		return "looking for the leader of cluster " + a.Reply.Cluster
 	case reply.Lost:
 		fault = n.noteLost(fault, "Bring it back as a new member")
 		fallthrough
@@ -367,12 +368,12 @@ func (n *Node) join(ctx context.Context, a probed) string {
 
 // boundTo explains why a node that already belongs or is promised to a cluster must not ask to
 // join. It returns "" if the node is free.
-func (n *Node) boundTo(a probed) string {
+func (n *Node) boundTo(a peers.Probed) string {
 	switch cluster, founder := n.identity.Cluster(); {
 	case cluster == "":
 		return ""
-	case cluster != a.reply.Cluster:
-		return fmt.Sprintf("this node is promised to cluster %s, but %s belongs to %s; wipe its data directory to join that one", cluster, a.reply.Node, a.reply.Cluster)
+	case cluster != a.Reply.Cluster:
+		return fmt.Sprintf("this node is promised to cluster %s, but %s belongs to %s; wipe its data directory to join that one", cluster, a.Reply.Node, a.Reply.Cluster)
 	case founder == n.options.ID:
 		return fmt.Sprintf("cluster %s has gone on without this founder's data; %s", cluster, n.comeBack())
 	default:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/rotation"
 	"github.com/licet/licet/transport"
 )
@@ -16,7 +17,7 @@ import (
 // rotator returns the interface to this node that key rotations use. The caller holds n.rotating.
 func (n *Node) rotator() rotation.Leader {
 	return rotation.Leader{
-		ID: n.options.ID, Log: n.log, Repeats: n.refusals.news, Members: n.members, Client: n.peers.at,
+		ID: n.options.ID, Log: n.log, Repeats: n.refusals.News, Members: n.members, Client: n.peers.At,
 		Keyring: n.keyring, SigningKeys: n.identity.SigningKeys, KeepSigningKey: n.identity.KeepSigningKey,
 	}
 }
@@ -29,14 +30,14 @@ func rotationFault(e *rotation.Error) *failure.Error {
 }
 
 // spreadKeys brings the keys of all members up to date, unless a rotation is under way.
-func (n *Node) spreadKeys(ctx context.Context, answers map[string]probed) {
+func (n *Node) spreadKeys(ctx context.Context, answers map[string]peers.Probed) {
 	if !n.rotating.TryLock() {
 		return
 	}
 	defer n.rotating.Unlock()
 	replies := make(map[string]*clusterpb.ProbeReply, len(answers))
 	for address, a := range answers {
-		replies[address] = a.reply
+		replies[address] = a.Reply
 	}
 	n.rotator().SpreadGossipKey(ctx, replies)
 	n.rotator().SpreadSigningKey(ctx, replies, n.View())

@@ -36,11 +36,11 @@ func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
 	var list []MemberKeys
 	for _, m := range n.members() {
 		keys, a := MemberKeys{ID: string(m.ID)}, answers[string(m.Address)]
-		state := a.reply.GetKeyring()
+		state := a.Reply.GetKeyring()
 		if string(m.ID) == n.options.ID {
 			state = own
 		}
-		keys.Answered = string(m.ID) == n.options.ID || a.reply != nil
+		keys.Answered = string(m.ID) == n.options.ID || a.Reply != nil
 		keys.Generation, keys.Key, keys.Other = state.GetGeneration(), state.GetPrimary(), state.GetOther()
 		list = append(list, keys)
 	}

@@ -78,7 +78,7 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 	for _, m := range n.members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
 		if a, ok := answers[string(m.Address)]; ok {
-			holder.Answered, holder.Keys = true, a.reply.SigningKeys
+			holder.Answered, holder.Keys = true, a.Reply.SigningKeys
 		}
 		if holder.ID == n.options.ID {
 			holder.Answered, holder.Keys = true, n.identity.SigningKeys().IDs()

@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -19,12 +20,12 @@ func (n *Node) watchCounts() {
 
 // mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
 // older version would stop at that command, so it waits until no member runs one.
-func (n *Node) mendCounts(term uint64, answers map[string]probed) {
+func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
 	v := n.View()
 	found := &fsmpb.Recount{Node: n.options.ID, Wrong: n.replica.counts.Wrong(v)}
 	for _, a := range answers {
 		// A member that is behind the last Recount still reports what that has mended.
-		if r := a.reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
+		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
 			found.Node, found.Wrong = r.Node, r.Miscounted
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/duty"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -136,15 +137,15 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 
 // lastLedMs returns the cluster's time when it last had a leader, according to the members that
 // answered. It uses only steady clocks, so a wrong wall clock can't shorten leases (rule D2).
-func (n *Node) lastLedMs(answers map[string]probed) int64 {
+func (n *Node) lastLedMs(answers map[string]peers.Probed) int64 {
 	view := n.View()
 	if view.Clock().WallMs == 0 {
 		return 0
 	}
 	led := n.stopwatches.ledAfter(entryOf(view)).Milliseconds()
 	for _, a := range answers {
-		if a.reply.AppliedIndex == view.Index() {
-			led = max(led, a.reply.LedMs)
+		if a.Reply.AppliedIndex == view.Index() {
+			led = max(led, a.Reply.LedMs)
 		}
 	}
 	return view.Clock().WallMs + led

@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
@@ -60,23 +59,23 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 	for i, m := range servers {
 		addresses[i] = string(m.Address)
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	request := n.probeRequest()
 	request.Thorough = true
-	answers := n.peers.probe(ctx, addresses, request)
+	answers := n.peers.Probe(ctx, addresses, request)
 	leader := n.leader.leaderID()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
 		if a, ok := answers[string(m.Address)]; ok {
-			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.reply.Nonvoter, n.differs(a.reply)
-			list[i].HTTPAddress, list[i].Site, list[i].Version = a.reply.HttpAddress, a.reply.Site, a.reply.Version
-			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.reply.LastIndex, a.reply.AppliedIndex, a.reply.Digest
-			list[i].Contact = time.Duration(a.reply.ContactMs) * time.Millisecond
-			list[i].ClockDifference = a.difference(n.clock)
-			list[i].Miscounted = a.reply.Miscounted
-			list[i].takeUpkeep(a.reply)
+			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, n.differs(a.Reply)
+			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version
+			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.Reply.LastIndex, a.Reply.AppliedIndex, a.Reply.Digest
+			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
+			list[i].ClockDifference = a.Difference(n.clock)
+			list[i].Miscounted = a.Reply.Miscounted
+			list[i].takeUpkeep(a.Reply)
 		}
 	}
 	return list, nil
@@ -142,7 +141,7 @@ func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
 		if n.raft.State() == raft.Leader {
 			fault = here()
 		} else if address := n.leader.address(); address != "" {
-			fault = call(ctx, n.peers, n.locate(address), there)
+			fault = peers.Call(ctx, n.peers, n.locate(address), there)
 		}
 		if fault == nil {
 			return nil
@@ -154,23 +153,6 @@ func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
 			return err
 		}
 	}
-}
-
-func call(ctx context.Context, p *peers, leader peer,
-	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
-) *failure.Error {
-	client, err := p.to(leader)
-	if err != nil {
-		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
-	}
-	fault, err := there(ctx, client)
-	if status.Code(err) == codes.Unimplemented {
-		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
-	}
-	if err != nil {
-		return failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
-	}
-	return failure.FromProto(fault)
 }
 
 // removeFor checks the principal's rights and calls removeHere.
@@ -240,7 +222,7 @@ func (n *Node) votersBut(id string) (voters, well int) {
 		}
 		voters++
 		a, ok := answers[string(m.Address)]
-		if string(m.ID) == n.options.ID || ok && a.reply.LeaderAddress == n.options.Advertise {
+		if string(m.ID) == n.options.ID || ok && a.Reply.LeaderAddress == n.options.Advertise {
 			well++
 		}
 	}

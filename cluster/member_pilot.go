@@ -5,12 +5,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
 )
 
 // connectPilot connects a pilot to the node, once Raft runs.
 func (n *Node) connectPilot() {
-	n.rounds = make(chan map[string]probed, 1)
+	n.rounds = make(chan map[string]peers.Probed, 1)
 	n.pilot = pilot.New(pilot.Node{
 		ID: n.options.ID, Site: n.options.Site, HeartbeatTimeout: n.options.HeartbeatTimeout,
 		Raft: n.raft, Log: n.log, Changing: &n.changing, Members: n.members,
@@ -46,10 +47,10 @@ func (n *Node) probeRound(ctx context.Context) (list []pilot.Answer) {
 	default: // guardMembers is still busy with the previous round
 	}
 	for _, a := range answers {
-		list = append(list, pilot.Answer{Reply: a.reply, At: a.replied})
+		list = append(list, pilot.Answer{Reply: a.Reply, At: a.Replied})
 	}
 	return list
 }
 
 // probeRounds returns the channel that gets the replies of each round.
-func (n *Node) probeRounds() <-chan map[string]probed { return n.rounds }
+func (n *Node) probeRounds() <-chan map[string]peers.Probed { return n.rounds }

@@ -2,17 +2,15 @@ package cluster
 
 import (
 	"context"
-	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/peers"
 )
 
-// probeTimeout limits how long a probe of the members may take.
-const probeTimeout = 500 * time.Millisecond
-
 // probeMembers probes all other members, and returns the replies by address.
-func (n *Node) probeMembers(ctx context.Context, beforeTerm uint64) map[string]probed {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+func (n *Node) probeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.Probed {
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
 	var addresses []string
 	for _, m := range n.members() {
@@ -22,7 +20,7 @@ func (n *Node) probeMembers(ctx context.Context, beforeTerm uint64) map[string]p
 	}
 	request := n.probeRequest()
 	request.BeforeTerm = beforeTerm
-	return n.peers.probe(ctx, addresses, request)
+	return n.peers.Probe(ctx, addresses, request)
 }
 
 // members returns the members in Raft's latest configuration with plain addresses, or nil before

@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -146,19 +147,19 @@ func (n *Node) refuseOlderData() error {
 	}
 	slices.Sort(addresses)
 	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
-	for _, a := range n.peers.probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: n.identity.Admission()}) {
-		if err := n.mustYield(a.reply); err != nil {
+	for _, a := range n.peers.Probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: n.identity.Admission()}) {
+		if err := n.mustYield(a.Reply); err != nil {
 			return err
 		}
-		if n.identity.Dropped(a.reply.Node) {
+		if n.identity.Dropped(a.Reply.Node) {
 			continue // that node is on another fork of the history
 		}
-		if err := n.wasReplaced(a.reply); err != nil {
+		if err := n.wasReplaced(a.Reply); err != nil {
 			return errors.Join(err, n.identity.Leave())
 		}
-		if err := n.checkProgress(a.reply, last, term); err != nil {
+		if err := n.checkProgress(a.Reply, last, term); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/transport"
 )
 
@@ -55,7 +56,7 @@ func (n *Node) admitCalls(ctx context.Context, request any, info *grpc.UnaryServ
 		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, n.options.ID, caller)
 	}
 	own, _ := n.identity.Cluster()
-	if theirs := metadata.ValueFromIncomingContext(ctx, clusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
+	if theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
 		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], n.options.ID, own)
 	}
 	return handle(ctx, request)

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -22,7 +23,7 @@ const compareClocksEvery = 5 * time.Second
 // has a wrong clock.
 func (n *Node) watchMembership() {
 	var compared time.Time
-	var outside map[string]probed
+	var outside map[string]peers.Probed
 	warned := false
 	for pace.Beat(n.ctx, time.Second) {
 		if n.gossip != nil {
@@ -32,9 +33,9 @@ func (n *Node) watchMembership() {
 		for address := range outside {
 			// Keep only the connections that answered. The others are dialled afresh, which avoids
 			// gRPC's backoff.
-			wanted[anybody(address)] = true
+			wanted[peers.Anybody(address)] = true
 		}
-		if err := n.peers.keep(wanted); err != nil {
+		if err := n.peers.Keep(wanted); err != nil {
 			n.log.Debug("closing connections", "reason", err)
 		}
 		n.findLeaderAPI()
@@ -72,8 +73,8 @@ func (n *Node) joinAgain() {
 	if cluster, _ := n.identity.Cluster(); cluster != "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
-	answers := n.peers.probe(ctx, n.known(), n.probeRequest())
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+	answers := n.peers.Probe(ctx, n.known(), n.probeRequest())
 	cancel()
 	if _, formed, conflict := n.classifyPeers(answers); formed != nil && conflict == "" {
 		n.log.Info("joining again, as the leader that took this node in has not answered", "state", n.join(n.ctx, *formed))
@@ -137,20 +138,20 @@ func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 		asked = append(asked, string(m.Address))
 	}
 	var replies []*clusterpb.ProbeReply
-	var ours []probed
+	var ours []peers.Probed
 	for range 2 {
 		slices.Sort(asked)
 		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == n.options.Advertise })
-		ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+		ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 		answers := n.probeWhoever(ctx, asked)
 		cancel()
 		var further []string
 		for _, a := range answers {
-			if a.reply.Cluster != cluster || !a.reply.Formed || a.reply.Node == n.options.ID {
+			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == n.options.ID {
 				continue
 			}
-			replies, ours = append(replies, a.reply), append(ours, a)
-			if leader := a.reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
+			replies, ours = append(replies, a.Reply), append(ours, a)
+			if leader := a.Reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
 				further = append(further, leader)
 			}
 		}
@@ -171,9 +172,9 @@ func (n *Node) hasTwin(address string, request *clusterpb.JoinRequest) bool {
 
 // ask probes one address. It returns nil if there is no answer in time.
 func (n *Node) ask(address string) *clusterpb.ProbeReply {
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
-	return n.peers.probe(ctx, []string{address}, n.probeRequest())[address].reply
+	return n.peers.Probe(ctx, []string{address}, n.probeRequest())[address].Reply
 }
 
 // server looks up a member by id.
@@ -186,8 +187,8 @@ func (n *Node) server(id string) (raft.Server, bool) {
 	return raft.Server{}, false
 }
 
-func (n *Node) memberPeers() map[peer]bool {
-	peers := map[peer]bool{}
+func (n *Node) memberPeers() map[peers.Peer]bool {
+	peers := map[peers.Peer]bool{}
 	for _, m := range n.members() {
 		peers[n.locate(string(m.Address))] = true
 	}

@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 )
 
 // Code says why a request to a node failed.
@@ -57,3 +60,9 @@ func DirectoryOf(dir string) (Directory, error) { return identity.DirectoryOf(di
 
 // SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
 func SigningKeyFile(dir string) string { return identity.SigningKeyFile(dir) }
+
+// Refusals logs the connections that this node refuses on its port.
+type Refusals = peers.Refusals
+
+// NewRefusals returns a Refusals that writes to log.
+func NewRefusals(log hclog.Logger) *Refusals { return peers.NewRefusals(log) }

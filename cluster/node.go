@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -68,8 +69,8 @@ type Node struct {
 	stream    *transport.RaftLayer[raft.ServerAddress]
 	transport raftnet.Transport
 	rpc       *grpc.Server
-	peers     *peers
-	refusals  *Refusals
+	peers     *peers.Pool
+	refusals  *peers.Refusals
 	progress  progress
 	overrides addressOverrides
 	gossip    *gossip.Gossip
@@ -97,7 +98,7 @@ type Node struct {
 	// broken is set after a fatal error.
 	broken atomic.Bool
 	// rounds passes each round of probe replies to guardMembers.
-	rounds chan map[string]probed
+	rounds chan map[string]peers.Probed
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
 	// stamping is held while the leader stamps an entry and hands it to Raft.
@@ -180,7 +181,7 @@ func (n *Node) configure(o Options) {
 	}
 	n.options, n.log, n.metrics = o, o.Log.Named("cluster"), o.Metrics
 	n.failed, n.started = make(chan error, 1), time.Now()
-	n.refusals = NewRefusals(n.log)
+	n.refusals = peers.NewRefusals(n.log)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.stopped = n.ctx.Done()
 	n.clock = clock.New(o.Clock, o.MaxClockSkew)
@@ -216,8 +217,8 @@ func (n *Node) open() error {
 	n.replica.trail, n.replica.snapshots, n.replica.metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
 	n.replica.readable, n.replica.members = n.snapshotReadable, n.noteMembers
 	n.replica.counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
-	n.peers = newPeers(o.Certificates, n.refusals, n.locate, n.clock.Steady)
-	n.peers.heard, n.peers.dial, n.peers.identity = n.meet, o.Dial, n.identity
+	n.peers = peers.New(o.Certificates, n.refusals, n.locate, n.clock.Steady)
+	n.peers.Heard, n.peers.Dial, n.peers.Identity = n.meet, o.Dial, n.identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
@@ -265,8 +266,8 @@ func (n *Node) openRaft() error {
 	n.logs = storage.Logs
 	n.replica.startedFrom = n.newestSnapshot().Index
 	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.addOutgoing, Dial: o.Dial,
-		Detour: func(address string) string { return n.locate(address).address },
+		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.AddOutgoing, Dial: o.Dial,
+		Detour: func(address string) string { return n.locate(address).Address },
 	})
 	n.transport = raftnet.New(n.guardStream(), log, raftnet.Options{
 		Repeat: o.HeartbeatTimeout / 10, Stopped: n.stopped, Logs: n.logs, To: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
@@ -314,7 +315,7 @@ func (n *Node) run() {
 	n.connectPilot()
 	n.startWriting()
 	n.startReading()
-	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(maxFrame), grpc.UnaryInterceptor(n.admitCalls),
+	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.admitCalls),
 		grpc.NumStreamWorkers(callWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})

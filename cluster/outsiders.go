@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -80,13 +81,13 @@ func (n *Node) noteCaller(caller string, request *clusterpb.ProbeRequest) {
 
 // callOutsiders probes the known addresses that belong to no member, and returns the replies. Each
 // reply is also passed to meet.
-func (n *Node) callOutsiders() map[string]probed {
+func (n *Node) callOutsiders() map[string]peers.Probed {
 	members := n.memberPeers()
 	addresses := slices.DeleteFunc(n.known(), func(a string) bool { return members[n.locate(a)] })
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
 	// A caller may use a member's address, so always call it back.
-	return n.peers.probeBy(ctx, anybody, append(addresses, n.takeCallers()...), n.probeRequest())
+	return n.peers.ProbeBy(ctx, peers.Anybody, append(addresses, n.takeCallers()...), n.probeRequest())
 }
 
 // takeCallers returns the callers' addresses and forgets them. That is safe, because a cluster

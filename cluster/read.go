@@ -152,7 +152,7 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	if address == "" || address == n.options.Advertise {
 		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.peers.at(address)
+	client, err := n.peers.At(address)
 	if err != nil {
 		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/internal/pace"
 )
@@ -85,9 +86,9 @@ func inspectCopy(o Options) *Inspection {
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
 func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed *resumption, err error) {
-	others := newPeers(n.options.Certificates, n.refusals, anybody, n.clock.Steady)
-	others.dial = n.options.Dial
-	defer func() { err = errors.Join(err, others.close()) }()
+	others := peers.New(n.options.Certificates, n.refusals, peers.Anybody, n.clock.Steady)
+	others.Dial = n.options.Dial
+	defer func() { err = errors.Join(err, others.Close()) }()
 	addresses := slices.Clone(n.options.Peers)
 	for _, m := range log.Members {
 		addresses = append(addresses, m.Address)
@@ -111,7 +112,7 @@ func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed 
 			return nil, err
 		}
 		if mayResume {
-			asking, done := context.WithTimeout(n.ctx, probeTimeout)
+			asking, done := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 			resumed, missing = waiting.decide(waiting.ask(asking, others, addresses))
 			done()
 		}
@@ -142,16 +143,16 @@ func noLeaderFor(missing []string) error {
 
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
 // nodes report to addresses.
-func (n *Node) findLeader(others *peers, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+func (n *Node) findLeader(others *peers.Pool, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
 	cluster, _ := own.Cluster()
 	latest := own.Recovery().AtMs
-	for _, a := range others.probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: own.Admission()}) {
-		switch r := a.reply; {
+	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: own.Admission()}) {
+		switch r := a.Reply; {
 		case r.Cluster != cluster:
 		case r.Node == n.options.ID:
-			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.address)
+			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.Address)
 		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
@@ -184,7 +185,7 @@ func (n *Node) mayGiveUp(own *identity.Identity, end identity.Position, leader *
 	return nil
 }
 
-func (n *Node) resignAt(ctx context.Context, others *peers, leader *clusterpb.ProbeReply, admission uint64) error {
+func (n *Node) resignAt(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
 	switch {
 	case !leader.Member:
 		return nil
@@ -193,7 +194,7 @@ func (n *Node) resignAt(ctx context.Context, others *peers, leader *clusterpb.Pr
 	case !leader.Admissions:
 		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
 	}
-	fault := call(ctx, others, peer{leader.Address, leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
+	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.options.ID, Actor: n.self().Actor(), Principal: principalProto(n.self())})
 		return reply.GetFault(), err
 	})

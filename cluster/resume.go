@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/transport"
 )
 
@@ -124,7 +125,7 @@ func (c *waitingCopy) serve(port *transport.Port) (stop func()) {
 
 // ask returns the replies of the nodes with the same cluster and history as this copy, including
 // its own.
-func (c *waitingCopy) ask(ctx context.Context, others *peers, addresses []string) map[string]*clusterpb.CompareLogsReply {
+func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []string) map[string]*clusterpb.CompareLogsReply {
 	addresses = append(c.callers.addresses(), addresses...)
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
@@ -133,7 +134,7 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers, addresses []string
 	var asking sync.WaitGroup
 	for i, address := range addresses {
 		asking.Go(func() {
-			if client, err := others.at(address); err == nil {
+			if client, err := others.At(address); err == nil {
 				replies[i], _ = client.CompareLogs(ctx, request) // decide reports the silent nodes
 			}
 		})

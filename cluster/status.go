@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 )
 
@@ -90,11 +91,11 @@ func (n *Node) findLeaderAPI() {
 	if known := n.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
 	defer cancel()
-	answers := n.peers.probe(ctx, []string{address}, n.probeRequest())
+	answers := n.peers.Probe(ctx, []string{address}, n.probeRequest())
 	for _, a := range answers {
-		n.leaderHTTP.Store(&leaderAPI{id: a.reply.Node, http: a.reply.HttpAddress})
+		n.leaderHTTP.Store(&leaderAPI{id: a.Reply.Node, http: a.Reply.HttpAddress})
 	}
 }
 

@@ -117,7 +117,7 @@ func (n *Node) close() error {
 		errs = append(errs, n.gossip.Stop())
 	}
 	if n.peers != nil {
-		errs = append(errs, n.peers.close())
+		errs = append(errs, n.peers.Close())
 	}
 	errs = append(errs, n.store.Close())
 	if n.identity != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/transport"
 )
 
@@ -35,24 +36,24 @@ type Surveyed struct {
 // certificate but no running node, so it can check a setup before the start. It returns when all
 // have answered or ctx ends.
 func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]Surveyed, error) {
-	p := newPeers(certificates, NewRefusals(hclog.NewNullLogger()), anybody, time.Now)
-	answers := make([]probed, len(addresses))
+	p := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), peers.Anybody, time.Now)
+	answers := make([]peers.Probed, len(addresses))
 	var asked sync.WaitGroup
 	for i, address := range addresses {
 		asked.Go(func() {
-			answers[i] = p.probeOne(ctx, anybody(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
+			answers[i] = p.ProbeOne(ctx, peers.Anybody(address), &clusterpb.ProbeRequest{Node: certificates.Identity().Name})
 		})
 	}
 	asked.Wait()
 	list := make([]Surveyed, len(addresses))
 	for i, a := range answers {
-		list[i] = Surveyed{Address: a.address, Err: a.err}
-		if r := a.reply; a.err == nil {
+		list[i] = Surveyed{Address: a.Address, Err: a.Err}
+		if r := a.Reply; a.Err == nil {
 			list[i] = Surveyed{
-				Address: a.address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
-				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.difference(clock.System{}),
+				Address: a.Address, Node: r.Node, Site: r.Site, Version: r.Version, HTTP: r.HttpAddress, Cluster: r.Cluster,
+				Formed: r.Formed, Expect: int(r.Expect), Member: r.Member, Leads: r.Leads, ClockDifference: a.Difference(clock.System{}),
 			}
 		}
 	}
-	return list, p.close()
+	return list, p.Close()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
 )
 
@@ -111,7 +112,7 @@ func (n *Node) seenPeers() []Peer {
 }
 
 // noteSeen stores the other members' status from the leader's latest probe.
-func (n *Node) noteSeen(answers map[string]probed) {
+func (n *Node) noteSeen(answers map[string]peers.Probed) {
 	own := n.raft.LastIndex()
 	var seen []Peer
 	for _, m := range n.members() {
@@ -120,8 +121,8 @@ func (n *Node) noteSeen(answers map[string]probed) {
 		}
 		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
 		if a, ok := answers[string(m.Address)]; ok {
-			p.Reachable, p.Offset = true, a.difference(n.clock)
-			p.Lag = own - min(own, a.reply.LastIndex)
+			p.Reachable, p.Offset = true, a.Difference(n.clock)
+			p.Lag = own - min(own, a.Reply.LastIndex)
 		}
 		seen = append(seen, p)
 	}

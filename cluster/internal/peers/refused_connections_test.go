@@ -1,4 +1,4 @@
-package cluster
+package peers
 
 import (
 	"bytes"
@@ -23,7 +23,7 @@ func TestRefusals(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
 	r := NewRefusals(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
-	r.news = repeats.NewFilter(func() time.Time { return now })
+	r.News = repeats.NewFilter(func() time.Time { return now })
 	at := func(host byte, port int) net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, host), Port: port} }
 	foreign := errors.New("certificate does not lead to the cluster's authority")
 	for _, c := range []struct {

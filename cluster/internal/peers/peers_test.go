@@ -1,4 +1,4 @@
-package cluster
+package peers
 
 import (
 	"bytes"
@@ -63,8 +63,8 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	go func() { _ = server.Serve(port.RPC()) }()
 	defer server.Stop()
 	var log bytes.Buffer
-	p := newPeers(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), anybody, time.Now)
-	defer func() { _ = p.close() }()
+	p := New(load("paris", ""), NewRefusals(hclog.New(&hclog.LoggerOptions{Output: &log, DisableTime: true})), Anybody, time.Now)
+	defer func() { _ = p.Close() }()
 	address := port.Addr().String()
 	for _, test := range []struct{ node, site, want string }{
 		{"lyon", "east", ""},
@@ -73,7 +73,7 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	} {
 		liar.reply = &clusterpb.ProbeReply{Node: test.node, Site: test.site}
 		log.Reset()
-		_, answered := p.probe(t.Context(), []string{address}, &clusterpb.ProbeRequest{})[address]
+		_, answered := p.Probe(t.Context(), []string{address}, &clusterpb.ProbeRequest{})[address]
 		if answered != (test.want == "") {
 			t.Errorf("%+v: answered is %v", test, answered)
 		}

@@ -1,4 +1,4 @@
-package cluster
+package peers
 
 import (
 	"errors"
@@ -15,12 +15,12 @@ import (
 // away for a minute. Refusals is safe for concurrent use.
 type Refusals struct {
 	log  hclog.Logger
-	news *repeats.Filter
+	News *repeats.Filter
 }
 
 // NewRefusals returns a Refusals that writes to log.
 func NewRefusals(log hclog.Logger) *Refusals {
-	return &Refusals{log: log, news: repeats.NewFilter(time.Now)}
+	return &Refusals{log: log, News: repeats.NewFilter(time.Now)}
 }
 
 // Add logs a refused incoming connection. Use it as transport.Options.Rejected.
@@ -29,7 +29,7 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 	if address, ok := remote.(*net.TCPAddr); ok {
 		host = address.IP.String()
 	}
-	level := r.news.Level(host, err.Error())
+	level := r.News.Level(host, err.Error())
 	if remote != nil && errors.Is(err, net.ErrClosed) {
 		// The node is stopping, so this is not a real refusal.
 		level = hclog.Debug
@@ -37,8 +37,8 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 	r.log.Log(level, "connection refused", "remote", remote, "reason", err)
 }
 
-// addOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
+// AddOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
 // node of its cluster. Use it as a transport.Refused.
-func (r *Refusals) addOutgoing(address string, err error) {
-	r.log.Log(r.news.Level(address, err.Error()), "no connection to node", "address", address, "reason", err)
+func (r *Refusals) AddOutgoing(address string, err error) {
+	r.log.Log(r.News.Level(address, err.Error()), "no connection to node", "address", address, "reason", err)
 }

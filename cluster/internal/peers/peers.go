@@ -1,0 +1,205 @@
+// Package peers keeps the connections to other nodes, probes them, and logs the connections that
+// are refused.
+package peers
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/metadata"
+	grpcpeer "google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/transport"
+)
+
+// MaxFrame is the maximum size of a message between nodes, in bytes.
+const MaxFrame = 16 << 20
+
+// ClusterHeader carries the caller's cluster id in each call, so that other clusters can refuse the
+// call.
+const ClusterHeader = "licet-cluster"
+
+// Pool keeps one gRPC connection per peer, opened on first use. It is safe for concurrent use.
+type Pool struct {
+	certificates *transport.Certificates
+	refusals     *Refusals
+	// Dial opens connections. If it is nil, gRPC dials TCP itself. Set it before the first call.
+	Dial transport.Dial
+	// locate maps an address to the address to dial and the node expected there.
+	locate func(address string) Peer
+	// steady reads the steady clock.
+	steady func() time.Time
+	// Heard is called with each probe reply. Set it before the first probe.
+	Heard func(*clusterpb.ProbeReply)
+	// Identity belongs to the calling node, and is nil if no node is running. Set it before the
+	// first call.
+	Identity *identity.Identity
+
+	mu    sync.Mutex
+	conns map[Peer]*grpc.ClientConn
+}
+
+// Peer is an address to dial, and the id of the node expected there, if known.
+type Peer struct{ Address, ID string }
+
+// Anybody returns a peer that accepts any node at the address.
+func Anybody(address string) Peer { return Peer{Address: address} }
+
+func New(certificates *transport.Certificates, refusals *Refusals, locate func(string) Peer, steady func() time.Time) *Pool {
+	return &Pool{certificates: certificates, refusals: refusals, locate: locate, steady: steady, conns: map[Peer]*grpc.ClientConn{}}
+}
+
+func (p *Pool) At(address string) (clusterpb.NodeClient, error) { return p.to(p.locate(address)) }
+
+func (p *Pool) to(key Peer) (clusterpb.NodeClient, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	conn := p.conns[key]
+	if conn == nil {
+		options := []grpc.DialOption{
+			grpc.WithTransportCredentials(p.certificates.ClientCredentials(key.ID, p.refusals.AddOutgoing)),
+			grpc.WithConnectParams(grpc.ConnectParams{
+				Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
+				MinConnectTimeout: 2 * time.Second,
+			}),
+			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxFrame), grpc.MaxCallSendMsgSize(MaxFrame)),
+		}
+		if p.Identity != nil {
+			options = append(options, grpc.WithUnaryInterceptor(p.nameCluster))
+		}
+		if p.Dial != nil {
+			options = append(options, grpc.WithContextDialer(p.Dial))
+		}
+		var err error
+		if conn, err = grpc.NewClient("passthrough:///"+key.Address, options...); err != nil {
+			return nil, err
+		}
+		p.conns[key] = conn
+	}
+	return clusterpb.NewNodeClient(conn), nil
+}
+
+// nameCluster adds ClusterHeader to a call.
+func (p *Pool) nameCluster(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	cluster, _ := p.Identity.Cluster()
+	return invoke(metadata.AppendToOutgoingContext(ctx, ClusterHeader, cluster), method, request, reply, conn, options...)
+}
+
+// Keep closes all connections except those to members.
+func (p *Pool) Keep(members map[Peer]bool) error {
+	var errs []error
+	for _, conn := range p.drop(members) {
+		// Close can block for seconds on a broken link, so it runs outside the lock.
+		errs = append(errs, conn.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// drop removes and returns all connections except those to members.
+func (p *Pool) drop(members map[Peer]bool) (dropped []*grpc.ClientConn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, conn := range p.conns {
+		if !members[key] {
+			dropped = append(dropped, conn)
+			delete(p.conns, key)
+		}
+	}
+	return dropped
+}
+
+func (p *Pool) Close() error { return p.Keep(nil) }
+
+// Probe probes all addresses in parallel, and returns the replies that arrive in time.
+func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]Probed {
+	return p.ProbeBy(ctx, p.locate, addresses, request)
+}
+
+func (p *Pool) ProbeBy(ctx context.Context, locate func(string) Peer, addresses []string, request *clusterpb.ProbeRequest) map[string]Probed {
+	results := make(chan Probed, len(addresses))
+	for _, address := range addresses {
+		go func() {
+			r := p.ProbeOne(ctx, locate(address), request)
+			r.Address = address
+			results <- r
+		}()
+	}
+	answers := make(map[string]Probed, len(addresses))
+	for range addresses {
+		if r := <-results; r.Err == nil {
+			answers[r.Address] = r
+		}
+	}
+	return answers
+}
+
+// Probed is the reply or error from one probe, with its timing.
+type Probed struct {
+	// Address is the requested address. Dialled is the one actually used, after any override.
+	Address, Dialled string
+	Reply            *clusterpb.ProbeReply
+	Err              error
+	// Asked and Replied are readings of the steady clock.
+	Asked, Replied time.Time
+}
+
+func (p *Pool) ProbeOne(ctx context.Context, to Peer, request *clusterpb.ProbeRequest) Probed {
+	result := Probed{Address: to.Address, Dialled: to.Address, Asked: p.steady()}
+	client, err := p.to(to)
+	if err != nil {
+		result.Err = err
+		return result
+	}
+	var other grpcpeer.Peer
+	result.Reply, result.Err = client.Probe(ctx, request, grpc.Peer(&other))
+	result.Replied = p.steady()
+	if result.Err == nil {
+		if result.Err = transport.CheckPeer(&other, result.Reply.Node, result.Reply.Site); result.Err != nil {
+			p.refusals.AddOutgoing(to.Address, result.Err)
+		}
+	}
+	if result.Err == nil && p.Heard != nil {
+		p.Heard(result.Reply)
+	}
+	return result
+}
+
+// Difference returns how far the other node's clock is ahead, assuming that it was read halfway
+// through the call.
+func (a Probed) Difference(own clock.Source) time.Duration {
+	wall, steady := own.Now()
+	mine := wall.Add(-steady.Sub(a.Asked)).Add(a.Replied.Sub(a.Asked) / 2)
+	return time.UnixMilli(a.Reply.WallMs).Sub(mine)
+}
+
+// ProbeTimeout limits how long a probe of the members may take.
+const ProbeTimeout = 500 * time.Millisecond
+
+func Call(ctx context.Context, p *Pool, leader Peer,
+	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
+) *failure.Error {
+	client, err := p.to(leader)
+	if err != nil {
+		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
+	}
+	fault, err := there(ctx, client)
+	if status.Code(err) == codes.Unimplemented {
+		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
+	}
+	if err != nil {
+		return failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
+	}
+	return failure.FromProto(fault)
+}
