@@ -53,7 +53,7 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // leader, so the node applies by itself what it knew to be committed.
 func (n *Node) openAnchor() (err error) {
 	n.anchor, err = anchor.Open(n.options.DataDir, anchor.Node{
-		Now: n.clock.Now, Applied: n.replica.lastApplied, Skew: func() time.Duration { return n.clock.Compared().Limit },
+		Now: n.clock.Now, Applied: n.replica.LastApplied, Skew: func() time.Duration { return n.clock.Compared().Limit },
 	})
 	if err == nil {
 		n.applyKnown()
@@ -63,7 +63,7 @@ func (n *Node) openAnchor() (err error) {
 
 func (n *Node) applyKnown() {
 	for _, e := range n.anchor.Committed() {
-		n.replica.applyAhead(n.logs, e.Term, e.Index)
+		n.replica.ApplyAhead(n.logs, e.Term, e.Index)
 	}
 }
 
@@ -100,7 +100,7 @@ func (n *Node) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsm
 	if !n.isAnchor(asked.GetNode()) || n.blank() {
 		return nil, fmt.Errorf("node %s is not the anchor %q", n.options.ID, asked.GetNode())
 	}
-	if _, err := n.replica.wait(ctx, asked.Index); err != nil {
+	if _, err := n.replica.Wait(ctx, asked.Index); err != nil {
 		return nil, err
 	}
 	confirmed, err := n.anchor.Confirm(asked)
@@ -129,7 +129,7 @@ func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb
 // leaseNowMs returns the lease clock as it would be after an entry now. It uses the steady clock,
 // because a jump of the wall clock doesn't count against leases (rule D2).
 func (n *Node) leaseNowMs() int64 {
-	view, applied := n.replica.lastApplied()
+	view, applied := n.replica.LastApplied()
 	return view.Clock().LeaseMs() + n.clock.Since(applied).Milliseconds()
 }
 

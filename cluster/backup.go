@@ -226,9 +226,9 @@ func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore
 	case fault != nil:
 		return nil, fault
 	}
-	switch refusal := done.outcomes[0].Refusal; fsm.Code(refusal.GetCode()) {
+	switch refusal := done.Outcomes[0].Refusal; fsm.Code(refusal.GetCode()) {
 	case "":
-		return done.view, nil
+		return done.View, nil
 	case fsm.Superseded:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")
 	case fsm.StagingIncomplete:

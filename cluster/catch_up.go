@@ -60,7 +60,7 @@ func (n *Node) applies(ctx context.Context, index uint64) bool {
 			return false
 		}
 	}
-	_, err := n.replica.wait(ctx, n.committed())
+	_, err := n.replica.Wait(ctx, n.committed())
 	return err == nil
 }
 

@@ -20,7 +20,7 @@ const (
 // clusterTime returns the current view, and the state's wall clock advanced by the steady time
 // since its last entry.
 func (n *Node) clusterTime() time.Time {
-	view, applied := n.replica.lastApplied()
+	view, applied := n.replica.LastApplied()
 	if view.Clock().WallMs == 0 {
 		return n.clock.Wall()
 	}
@@ -111,8 +111,8 @@ func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	n.clock.Begin(done.view.Clock().WallMs)
-	o := done.outcomes[0]
+	n.clock.Begin(done.View.Clock().WallMs)
+	o := done.Outcomes[0]
 	if x := o.GetClockSet(); x.GetFromMs() != x.GetToMs() && !o.Repeated {
 		n.log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
 	}

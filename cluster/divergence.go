@@ -14,38 +14,6 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// keptDigests is the number of recent entries whose digest a node remembers. Under load, two nodes
-// are rarely at the same index.
-const keptDigests = 1024
-
-// digests holds a replica's digests after its most recent entries. It is safe for concurrent use.
-type digests struct {
-	mu   sync.Mutex
-	ring [keptDigests]indexedDigest
-}
-
-type indexedDigest struct {
-	index  uint64
-	digest fsm.Digest
-}
-
-func (d *digests) note(v *fsm.View) {
-	now := indexedDigest{v.Index(), v.Digest()}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.ring[now.index%keptDigests] = now
-}
-
-// at returns the digest after an entry in hex, or "" if it is no longer known.
-func (d *digests) at(index uint64) string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if kept := d.ring[index%keptDigests]; index != 0 && kept.index == index {
-		return kept.digest.String()
-	}
-	return ""
-}
-
 // Replicas at the same index must have the same digest (rule D1), and each probe compares two of
 // them. A node that differs stops serving but keeps its vote. Its log may well be right, and a bug
 // that makes all nodes differ must not stop them all.
@@ -73,7 +41,7 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 	if r.EarlierDigest != "" {
 		index, theirs = r.EarlierIndex, r.EarlierDigest
 	}
-	own := n.replica.digests.at(index)
+	own := n.replica.Digests.At(index)
 	if own == "" || r.Node == n.options.ID {
 		return
 	}

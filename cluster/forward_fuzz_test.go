@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -117,7 +118,7 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 func FuzzForward(f *testing.F) {
 	view := tokenState(f)
 	n := &Node{
-		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: clock.New(stopped{}, time.Second), replica: newReplica(time.Now, nil),
+		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: clock.New(stopped{}, time.Second), replica: replica.New(time.Now, nil),
 	}
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.Snapshot(&snapshot), n.replica.Restore(io.NopCloser(&snapshot))); err != nil {

@@ -72,7 +72,7 @@ func (n *Node) reach() *Reach {
 }
 
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
-func (n *Node) Pacer() *pace.Pacer { return &n.replica.pacer }
+func (n *Node) Pacer() *pace.Pacer { return &n.replica.Pacer }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.
 func (n *Node) Erased() uint64 { return n.keeper.Erased() }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm"
 )
 
@@ -184,8 +185,8 @@ func (i *Inspection) readLog(dir string, s raft.LogStore, entries int) error {
 // apply returns the state after an entry, or the state before it if the entry is broken.
 func (i *Inspection) apply(state *fsm.State, l *raft.Log) (*fsm.State, error) {
 	before := state.View()
-	_, err := applyEntry(state, l)
-	if _, broken := errors.AsType[*brokenEntry](err); broken {
+	_, err := replica.ApplyEntry(state, l)
+	if _, broken := errors.AsType[*replica.BrokenEntryError](err); broken {
 		i.Broken = append(i.Broken, inspectEntry(l))
 		return before.Fork(), nil
 	}

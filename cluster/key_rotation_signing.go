@@ -120,7 +120,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 	if fault != nil {
 		return nil, fault
 	}
-	if r := done.outcomes[0].Refusal; r != nil {
+	if r := done.Outcomes[0].Refusal; r != nil {
 		return nil, refusedHere(r)
 	}
 	reply := &clusterpb.RotateSigningKeyReply{Key: signed.KeyID(signingkey.PublicOf(key)), Reached: reached, Missed: missed}

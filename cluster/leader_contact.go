@@ -61,7 +61,7 @@ func (n *Node) watchContact() {
 		if leader, _ := n.raft.LeaderWithID(); leader == "" || heard.IsZero() || n.raft.CurrentTerm() != term {
 			continue
 		}
-		view, applied := n.replica.lastApplied()
+		view, applied := n.replica.LastApplied()
 		if view.Term() != term {
 			// The lease clock stands still until the leader has opened its term.
 			continue

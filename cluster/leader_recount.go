@@ -10,7 +10,7 @@ import (
 
 // watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
 func (n *Node) watchCounts() {
-	n.replica.counts.Watch(n.ctx, func() *fsm.View {
+	n.replica.Counts.Watch(n.ctx, func() *fsm.View {
 		if n.Ready() != nil {
 			return nil
 		}
@@ -22,7 +22,7 @@ func (n *Node) watchCounts() {
 // older version would stop at that command, so it waits until no member runs one.
 func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
 	v := n.View()
-	found := &fsmpb.Recount{Node: n.options.ID, Wrong: n.replica.counts.Wrong(v)}
+	found := &fsmpb.Recount{Node: n.options.ID, Wrong: n.replica.Counts.Wrong(v)}
 	for _, a := range answers {
 		// A member that is behind the last Recount still reports what that has mended.
 		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {

@@ -74,7 +74,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	}
 	if v := n.View(); v.Rules() < fsm.RulesOfCounts && n.awaitsRules(v) {
 		// The log of an older version can have brought wrong counts. Mend them before the first request.
-		n.replica.counts.CheckIfDue(ctx, v)
+		n.replica.Counts.CheckIfDue(ctx, v)
 		n.mendCounts(term, answers)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
@@ -132,7 +132,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 	if fault != nil {
 		return nil, fault
 	}
-	return done.outcomes[0], nil
+	return done.Outcomes[0], nil
 }
 
 // lastLedMs returns the cluster's time when it last had a leader, according to the members that

@@ -29,6 +29,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/transport"
@@ -61,7 +62,7 @@ type Node struct {
 	// features records which commands and formats the members can read.
 	features  *feature.Members
 	store     raftstore.Store
-	replica   *replica
+	replica   *replica.Replica
 	keeper    *history.Keeper
 	raft      *raft.Raft
 	logs      raft.LogStore
@@ -210,13 +211,13 @@ func (n *Node) open() error {
 	if n.store, err = openStore(o, n.fail); err != nil {
 		return err
 	}
-	n.replica = newReplica(n.clock.Steady, n.fail)
+	n.replica = replica.New(n.clock.Steady, n.fail)
 	if err := n.openHistory(); err != nil {
 		return err
 	}
-	n.replica.trail, n.replica.snapshots, n.replica.metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
-	n.replica.readable, n.replica.members = n.snapshotReadable, n.noteMembers
-	n.replica.counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
+	n.replica.Trail, n.replica.SnapshotDir, n.replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
+	n.replica.Readable, n.replica.Members = n.snapshotReadable, n.noteMembers
+	n.replica.Counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
 	n.peers = peers.New(o.Certificates, n.refusals, n.locate, n.clock.Steady)
 	n.peers.Heard, n.peers.Dial, n.peers.Identity = n.meet, o.Dial, n.identity
 	if err := n.openRaft(); err != nil {
@@ -264,7 +265,7 @@ func (n *Node) openRaft() error {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
 	n.logs = storage.Logs
-	n.replica.startedFrom = n.newestSnapshot().Index
+	n.replica.StartedFrom = n.newestSnapshot().Index
 	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
 		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.AddOutgoing, Dial: o.Dial,
 		Detour: func(address string) string { return n.locate(address).Address },

@@ -197,7 +197,7 @@ func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeR
 	}
 	reply.Recovery, reply.Differs = n.identity.Recovery().Proto(), n.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
-		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.digests.at(request.AppliedIndex)
+		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.Digests.At(request.AppliedIndex)
 	}
 	reply.Leads = decided && n.leadsTerm.Load() != 0
 }

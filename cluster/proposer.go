@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -112,7 +113,7 @@ func (n *Node) propose(batch []*proposal) {
 		return
 	}
 	for i, p := range batch {
-		p.done <- answer{outcome: done.outcomes[i]}
+		p.done <- answer{outcome: done.Outcomes[i]}
 	}
 }
 
@@ -149,7 +150,7 @@ func dropLate(batch []*proposal) []*proposal {
 // commit stamps an entry, replicates it and returns its outcomes. term is the term that this node
 // leads, or 0 if it leads none. commit returns once the entry is on disk on a majority and applied
 // here (rule E3), or once that can no longer be known (rule E2). It reports the timing to told.
-func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*applied, *failure.Error) {
+func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*replica.Applied, *failure.Error) {
 	if term == 0 {
 		return nil, failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
@@ -159,7 +160,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 		return nil, fault
 	}
 	done, fault := n.awaitEntry(entry, future, told)
-	if fault == nil && done.view.Clock().WallMs > entry.WallMs {
+	if fault == nil && done.View.Clock().WallMs > entry.WallMs {
 		// A restored backup can bring a later time, and leases would stand still until the stamps
 		// reach it.
 		n.stamping.Lock()
@@ -170,7 +171,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 }
 
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
-func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*applied, *failure.Error) {
+func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*replica.Applied, *failure.Error) {
 	began := time.Now()
 	if err := future.Error(); err != nil {
 		n.clock.Retell(entry.PauseMs)
@@ -178,13 +179,13 @@ func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *ent
 	}
 	// gofail: var afterCommit struct{}
 	n.metrics.Commit.Observe(time.Since(began).Seconds())
-	done, err := appliedOf(future)
+	done, err := replica.AppliedOf(future)
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while it applied the entry: %v", err)
 	}
 	told.applied(future.Index(), entry.Term, done)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
-	for _, ms := range done.waits {
+	for _, ms := range done.Waits {
 		n.metrics.TicketWait.Observe(float64(ms) / 1000)
 	}
 	return done, nil

@@ -65,7 +65,7 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 		// gofail: var beforeReadWaits struct{}
 		r.MinIndex = max(r.MinIndex, index)
 	}
-	view, err := n.replica.wait(ctx, r.MinIndex)
+	view, err := n.replica.Wait(ctx, r.MinIndex)
 	if err != nil {
 		return nil, 0, err
 	}

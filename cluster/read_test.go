@@ -8,13 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/replica"
 )
 
 // Confirmed leadership is not enough for a read if this node hasn't opened the term. A node that
 // lost leadership and was re-elected may have missed the writes in between.
 func TestProofOfAnotherTerm(t *testing.T) {
 	r, _ := loneRaft(t)
-	n := &Node{options: Options{ID: loneID}, raft: r, logs: raft.NewInmemStore(), replica: newReplica(time.Now, func(error) {})}
+	n := &Node{options: Options{ID: loneID}, raft: r, logs: raft.NewInmemStore(), replica: replica.New(time.Now, func(error) {})}
 	n.runningRaft.Store(r)
 	term := r.CurrentTerm()
 	for opened, served := range map[uint64]bool{0: false, term - 1: false, term: true} {
@@ -37,7 +38,7 @@ func loneRaft(t *testing.T) (*raft.Raft, raft.ServerAddress) {
 	c.Logger = hclog.NewNullLogger()
 	address, trans := raft.NewInmemTransport("")
 	store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-	r, err := raft.NewRaft(c, newReplica(time.Now, func(error) {}), store, store, snapshots, trans)
+	r, err := raft.NewRaft(c, replica.New(time.Now, func(error) {}), store, store, snapshots, trans)
 	if err != nil {
 		t.Fatal(err)
 	}

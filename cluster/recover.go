@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/transport"
 )
@@ -83,8 +84,8 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	now := clock.New(o.Clock, o.MaxClockSkew)
-	r := newReplica(now.Steady, fail)
-	r.trail, r.snapshots = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
+	r := replica.New(now.Steady, fail)
+	r.Trail, r.SnapshotDir = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(o.ID), log
 	id, address := raftServer(o.ID, o.Advertise, admission)
@@ -93,43 +94,7 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	skip := func(index uint64) bool {
 		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
-	return raft.RecoverCluster(c, r.forRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
-}
-
-// recovering is a replica whose snapshot skips the ids that other nodes may have issued.
-type recovering struct {
-	*replica
-	wall   func() time.Time
-	broken func(index uint64) bool
-}
-
-// forRecovery returns the replica as a recovery needs it. broken says which entries to leave out.
-func (r *replica) forRecovery(wall func() time.Time, broken func(index uint64) bool) raft.FSM {
-	return recovering{r, wall, broken}
-}
-
-// Apply implements raft.FSM. It skips broken entries, which is safe because no node of this version
-// has acknowledged their commands.
-func (r recovering) Apply(l *raft.Log) any {
-	if r.broken(l.Index) {
-		return nil
-	}
-	return r.replica.Apply(l)
-}
-
-// Snapshot implements raft.FSM.
-func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
-	if r.failed != nil {
-		return nil, r.failed
-	}
-	if r.state.View().ClusterID() == "" {
-		return nil, errors.New("the state has no identity: the cluster was never initialised")
-	}
-	r.state.Recovered(r.wall().UnixMilli())
-	if err := r.publish(); err != nil {
-		return nil, err
-	}
-	return r.replica.Snapshot()
+	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }
 
 // guardedStream is a Raft stream layer that drops connections from unwanted nodes. For example, two

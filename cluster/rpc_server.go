@@ -34,7 +34,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	n.describeTime(reply, view, request.BeforeTerm)
 	n.describeMembership(ctx, request, reply, view)
 	reply.Nonvoter, reply.PreferredSites = n.options.Nonvoter, n.policy.Load().PreferredSites
-	reply.CertificateEndsMs, reply.Miscounted = n.certificateEndsMs(), n.replica.counts.Wrong(view)
+	reply.CertificateEndsMs, reply.Miscounted = n.certificateEndsMs(), n.replica.Counts.Wrong(view)
 	if request.Thorough {
 		reply.Safeguards, reply.Rollback = n.safeguards(), n.rollback()
 	}

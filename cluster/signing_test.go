@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -57,7 +58,7 @@ func TestHandle(t *testing.T) {
 
 // A node without a key reports that it is not ready.
 func TestHandleWithoutKey(t *testing.T) {
-	n := &Node{identity: &identity.Identity{}, replica: newReplica(time.Now, nil)}
+	n := &Node{identity: &identity.Identity{}, replica: replica.New(time.Now, nil)}
 	if _, err := n.Handle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}

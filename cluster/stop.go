@@ -102,7 +102,7 @@ func (n *Node) close() error {
 	defer n.stopReading()
 	if n.raft != nil {
 		errs = append(errs, n.raft.Shutdown().Error())
-		n.replica.stop()
+		n.replica.Stop()
 	}
 	if n.keeper != nil {
 		// Raft has stopped, so no more rows will arrive.

@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/replica"
 )
 
 // The span names along a write's path (see docs/decisions.md). A node only adds spans to existing
@@ -133,15 +134,15 @@ func (e *entryTrace) begin(p *proposal, commands int) {
 
 // applied adds the entry's index and term to the spans, and records the times for replicating and
 // applying it.
-func (e *entryTrace) applied(index, term uint64, a *applied) {
+func (e *entryTrace) applied(index, term uint64, a *replica.Applied) {
 	if e == nil {
 		return
 	}
 	for _, span := range e.spans {
 		span.SetAttributes(attribute.Int64("licet.entry.index", int64(index)), attribute.Int64("licet.entry.term", int64(term))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
 	}
-	e.step(spanReplicate, e.began, a.began)
-	e.step(spanApply, a.began, a.ended)
+	e.step(spanReplicate, e.began, a.Began)
+	e.step(spanApply, a.Began, a.Ended)
 }
 
 func (e *entryTrace) step(name string, began, ended time.Time) {

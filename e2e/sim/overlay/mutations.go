@@ -23,7 +23,7 @@ var mutations = []mutation{
 		{"cluster/read.go", "address := n.leader.address()\n", "if view := n.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.address()\n"},
 	}},
 	{name: "a read is answered one entry early", edits: []edit{
-		{"cluster/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
+		{"cluster/internal/replica/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
 	}},
 	// Writes.
 	{name: "a request is carried out again when it is repeated", edits: []edit{
@@ -33,10 +33,10 @@ var mutations = []mutation{
 		{"fsm/audit_write.go", "return t.clock.WallMs - int64(t.meta.Settings.RequestTTL)*1000", "return t.clock.WallMs - min(int64(t.meta.Settings.RequestTTL)*1000, 500)"},
 	}},
 	{name: "an entry's outcomes go to each other's callers", edits: []edit{
-		{"cluster/proposer.go", "p.done <- answer{outcome: done.outcomes[i]}", "p.done <- answer{outcome: done.outcomes[len(done.outcomes)-1-i]}"},
+		{"cluster/proposer.go", "p.done <- answer{outcome: done.Outcomes[i]}", "p.done <- answer{outcome: done.Outcomes[len(done.Outcomes)-1-i]}"},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
-		{"cluster/proposer.go", "done, err := appliedOf(future)\n", "done, err := &applied{outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.outcomes {\n\t\tdone.outcomes[i] = &fsmpb.Outcome{Index: n.View().Index()}\n\t}\n"},
+		{"cluster/proposer.go", "done, err := replica.AppliedOf(future)\n", "done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: n.View().Index()}\n\t}\n"},
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
@@ -67,7 +67,7 @@ var mutations = []mutation{
 		{"fsm/audit_write.go", "until != 0 && t.clock.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/cluster_time.go", "\tn.clock.Begin(done.view.Clock().WallMs)\n", ""},
+		{"cluster/cluster_time.go", "\tn.clock.Begin(done.View.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - from.LeaseMs()", "PauseMs: from.PauseMs"},
@@ -142,7 +142,7 @@ var mutations = []mutation{
 		{"cluster/internal/anchor/clock.go", "return max(ms, c.at(wall, steady)), !c.lost", "return ms, !c.lost"},
 	}, test: "load cuts"},
 	{name: "an anchor lacks its leases after a restart", edits: []edit{
-		{"cluster/anchor.go", "n.replica.applyAhead(n.logs, e.Term, e.Index)", "_ = e"},
+		{"cluster/anchor.go", "n.replica.ApplyAhead(n.logs, e.Term, e.Index)", "_ = e"},
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
 		{"cluster/internal/anchor/clock.go", "surely > p.Owed {", "surely < 0 && p.Owed < 0 {"},
@@ -168,7 +168,7 @@ var mutations = []mutation{
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
 		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.replica.Show(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
-		{"cluster/replica.go", "func (r *replica) View() ", "func (r *replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *replica) View() "},
+		{"cluster/internal/replica/replica.go", "func (r *Replica) View() ", "func (r *Replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *Replica) View() "},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
 		{"fsm/restoration.go", "*n = max(*n, *theirs[i])", "_, _ = n, theirs[i]"},
@@ -249,7 +249,7 @@ var mutations = []mutation{
 		{"fsm/seat_index.go", "if t.limits > 0 {\n\t\tt.tallyLease(d, l)", "if t.limits > 0 && d == comes {\n\t\tt.tallyLease(d, l)"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
-		{"cluster/replica.go", "if s.counts != nil {", "if s.view == nil {"},
+		{"cluster/internal/replica/replica.go", "if s.counts != nil {", "if s.view == nil {"},
 	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
 	{name: "the leader mends only its own counts", edits: []edit{
 		{"cluster/leader_recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},

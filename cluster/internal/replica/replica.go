@@ -1,4 +1,6 @@
-package cluster
+// Package replica connects the state machine to Raft. It applies entries, publishes a view after
+// each, and writes and restores snapshots.
+package replica
 
 import (
 	"context"
@@ -22,15 +24,15 @@ import (
 	"github.com/licet/licet/internal/pace"
 )
 
-// replica connects the state machine to Raft. Only Raft's goroutine and applyAhead change the state.
+// Replica connects the state machine to Raft. Only Raft's goroutine and ApplyAhead change the state.
 // All other code reads the view that is published after each entry.
-type replica struct {
+type Replica struct {
 	// applying guards state, failed and ahead.
 	applying sync.Mutex
-	// ahead is the last entry that applyAhead has applied, until Raft has come as far.
+	// ahead is the last entry that ApplyAhead has applied, until Raft has come as far.
 	ahead uint64
-	// startedFrom is the index of the snapshot that the process started from.
-	startedFrom uint64
+	// StartedFrom is the index of the snapshot that the process started from.
+	StartedFrom uint64
 
 	state *fsm.State
 	view  atomic.Pointer[fsm.View]
@@ -41,49 +43,49 @@ type replica struct {
 	// fail stops the node. A replica must not continue after it fails to apply an entry.
 	fail   func(error)
 	failed error
-	// trail writes the audit trail. It may be nil in tests.
-	trail *history.Keeper
-	// snapshots is Raft's snapshot directory. It may be empty in tests.
-	snapshots string
-	// metrics may be nil in tests.
-	metrics *metrics.Metrics
-	// readable returns an error if some member couldn't read this build's snapshots. It may be nil
+	// Trail writes the audit trail. It may be nil in tests.
+	Trail *history.Keeper
+	// SnapshotDir is Raft's snapshot directory. It may be empty in tests.
+	SnapshotDir string
+	// Metrics may be nil in tests.
+	Metrics *metrics.Metrics
+	// Readable returns an error if some member couldn't read this build's snapshots. It may be nil
 	// in tests.
-	readable func() error
-	// counts checks the derived data. It may be nil in tests.
-	counts *recount.Checker
-	// members is called with each committed configuration. It may be nil in tests.
-	members func(index uint64, servers []raft.Server)
+	Readable func() error
+	// Counts checks the derived data. It may be nil in tests.
+	Counts *recount.Checker
+	// Members is called with each committed configuration. It may be nil in tests.
+	Members func(index uint64, servers []raft.Server)
 
-	// digests holds the recent digests, for comparison with other nodes.
-	digests digests
-	// pacer makes long jobs yield while entries are being applied.
-	pacer pace.Pacer
+	// Digests holds the recent digests, for comparison with other nodes.
+	Digests Digests
+	// Pacer makes long jobs yield while entries are being applied.
+	Pacer pace.Pacer
 
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64
 }
 
-var _ raft.ConfigurationStore = (*replica)(nil)
+var _ raft.ConfigurationStore = (*Replica)(nil)
 
-func newReplica(steady func() time.Time, fail func(error)) *replica {
-	r := &replica{state: fsm.New(), steady: steady, fail: fail, waiters: map[chan struct{}]uint64{}}
+func New(steady func() time.Time, fail func(error)) *Replica {
+	r := &Replica{state: fsm.New(), steady: steady, fail: fail, waiters: map[chan struct{}]uint64{}}
 	r.view.Store(r.state.View())
 	return r
 }
 
-// applied holds an entry's outcomes, and when it was applied here.
-type applied struct {
-	outcomes     []*fsmpb.Outcome
-	began, ended time.Time
-	// waits holds the waiting time of each ticket that got an offer, in milliseconds.
-	waits []int64
-	// view is the state after the entry.
-	view *fsm.View
+// Applied holds an entry's outcomes, and when it was applied here.
+type Applied struct {
+	Outcomes     []*fsmpb.Outcome
+	Began, Ended time.Time
+	// Waits holds the waiting time of each ticket that got an offer, in milliseconds.
+	Waits []int64
+	// View is the state after the entry.
+	View *fsm.View
 }
 
 // Apply implements raft.FSM. It returns *applied, or an error if the replica has failed.
-func (r *replica) Apply(l *raft.Log) any {
+func (r *Replica) Apply(l *raft.Log) any {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	if l.Index > r.ahead {
@@ -95,13 +97,13 @@ func (r *replica) Apply(l *raft.Log) any {
 	return r.failed
 }
 
-func (r *replica) apply(l *raft.Log) any {
+func (r *Replica) apply(l *raft.Log) any {
 	if r.failed != nil {
 		return r.failed
 	}
 	// gofail: var beforeApply struct{}
 	began := time.Now()
-	outcomes, err := applyEntry(r.state, l)
+	outcomes, err := ApplyEntry(r.state, l)
 	if err != nil {
 		r.failed = err
 		r.fail(err)
@@ -113,25 +115,25 @@ func (r *replica) apply(l *raft.Log) any {
 	}
 	// gofail: var afterApply struct{}
 	ended := time.Now()
-	r.pacer.Busy(ended)
-	if r.metrics != nil {
-		r.metrics.Apply.Observe(ended.Sub(began).Seconds())
+	r.Pacer.Busy(ended)
+	if r.Metrics != nil {
+		r.Metrics.Apply.Observe(ended.Sub(began).Seconds())
 	}
-	return &applied{outcomes, began, ended, slices.Clone(r.state.Waits()), r.view.Load()}
+	return &Applied{outcomes, began, ended, slices.Clone(r.state.Waits()), r.view.Load()}
 }
 
 // StoreConfiguration implements raft.ConfigurationStore.
-func (r *replica) StoreConfiguration(index uint64, configuration raft.Configuration) {
-	if r.members != nil {
-		r.members(index, configuration.Servers)
+func (r *Replica) StoreConfiguration(index uint64, configuration raft.Configuration) {
+	if r.Members != nil {
+		r.Members(index, configuration.Servers)
 	}
 }
 
 // View returns the state after the last entry. It never blocks.
-func (r *replica) View() *fsm.View { return r.view.Load() }
+func (r *Replica) View() *fsm.View { return r.view.Load() }
 
-// lastApplied returns the current view, and a steady time by which it had been applied here.
-func (r *replica) lastApplied() (view *fsm.View, at time.Time) {
+// LastApplied returns the current view, and a steady time by which it had been applied here.
+func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 	view = r.view.Load()
 	if now := r.applied.Load(); now != nil {
 		at = *now
@@ -141,16 +143,16 @@ func (r *replica) lastApplied() (view *fsm.View, at time.Time) {
 
 // publish makes the current state visible to readers. It passes the view to the audit writer first,
 // so that readers find the rows that the view has dropped in the files.
-func (r *replica) publish() error {
+func (r *Replica) publish() error {
 	now := r.steady()
 	r.applied.Store(&now)
 	view := r.state.View()
-	if r.trail != nil {
-		if err := r.trail.Keep(view); err != nil {
+	if r.Trail != nil {
+		if err := r.Trail.Keep(view); err != nil {
 			return err
 		}
 	}
-	r.digests.note(view)
+	r.Digests.note(view)
 	r.view.Store(view)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,8 +165,8 @@ func (r *replica) publish() error {
 	return nil
 }
 
-// wait returns once the view has reached index.
-func (r *replica) wait(ctx context.Context, index uint64) (*fsm.View, error) {
+// Wait returns once the view has reached index.
+func (r *Replica) Wait(ctx context.Context, index uint64) (*fsm.View, error) {
 	if v := r.view.Load(); v.Index() >= index {
 		return v, nil
 	}
@@ -190,7 +192,7 @@ func (r *replica) wait(ctx context.Context, index uint64) (*fsm.View, error) {
 }
 
 // Snapshot implements raft.FSM. It only captures the current view, so it is cheap.
-func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
+func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	if r.failed != nil {
@@ -201,17 +203,17 @@ func (r *replica) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	// gofail: var snapshotBegun struct{}
-	if r.readable != nil {
-		if err := r.readable(); err != nil {
+	if r.Readable != nil {
+		if err := r.Readable(); err != nil {
 			return nil, err
 		}
 	}
-	return snapshot{r.view.Load(), r.trail, r.snapshots, r.metrics, &r.pacer, r.counts}, nil
+	return snapshot{r.view.Load(), r.Trail, r.SnapshotDir, r.Metrics, &r.Pacer, r.Counts}, nil
 }
 
 // Restore implements raft.FSM. It builds the new state separately, and switches to it only when it
 // is complete.
-func (r *replica) Restore(source io.ReadCloser) error {
+func (r *Replica) Restore(source io.ReadCloser) error {
 	// gofail: var beforeRestore struct{}
 	state, err := fsm.Restore(source)
 	if err != nil {
@@ -277,13 +279,13 @@ func (s snapshot) write(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot.
 func (s snapshot) Release() {}
 
-// appliedOf takes Apply's result out of a future, and clears it there. Raft's log cache retains
+// AppliedOf takes Apply's result out of a future, and clears it there. Raft's log cache retains
 // futures, which would otherwise keep outcomes and old states in memory.
-func appliedOf(f raft.ApplyFuture) (*applied, error) {
+func AppliedOf(f raft.ApplyFuture) (*Applied, error) {
 	switch response := f.Response().(type) {
-	case *applied:
+	case *Applied:
 		done := *response
-		*response = applied{}
+		*response = Applied{}
 		return &done, nil
 	case error:
 		return nil, response

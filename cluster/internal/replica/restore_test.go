@@ -1,4 +1,4 @@
-package cluster
+package replica
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 // An incomplete snapshot leaves the state unchanged.
 func TestReplicaKeepsItsStateWhenASnapshotIsDamaged(t *testing.T) {
 	t.Parallel()
-	r := newReplica(time.Now, func(err error) { t.Error(err) })
+	r := New(time.Now, func(err error) { t.Error(err) })
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -1,11 +1,11 @@
-package cluster
+package replica
 
 import "github.com/hashicorp/raft"
 
-// applyAhead applies the log up to an entry that is known to be committed, if the log has that
+// ApplyAhead applies the log up to an entry that is known to be committed, if the log has that
 // entry. Raft only applies what a leader tells it to, but an anchor needs its leases without one
 // (rule S2). Apply later skips these entries.
-func (r *replica) applyAhead(logs raft.LogStore, term, index uint64) {
+func (r *Replica) ApplyAhead(logs raft.LogStore, term, index uint64) {
 	if r.view.Load().Index() >= index {
 		return
 	}
@@ -18,7 +18,7 @@ func (r *replica) applyAhead(logs raft.LogStore, term, index uint64) {
 	for next := r.view.Load().Index() + 1; next <= index && r.failed == nil; next++ {
 		entry := new(raft.Log)
 		switch err := logs.GetLog(next, entry); {
-		case err != nil && next <= r.startedFrom:
+		case err != nil && next <= r.StartedFrom:
 			// A snapshot can end with entries of Raft's own, which the state's index leaves out.
 		case err != nil:
 			return
@@ -29,18 +29,18 @@ func (r *replica) applyAhead(logs raft.LogStore, term, index uint64) {
 	}
 }
 
-// stop makes applyAhead do nothing from now on, so that the audit trail can be closed.
-func (r *replica) stop() {
+// Stop makes ApplyAhead do nothing from now on, so that the audit trail can be closed.
+func (r *Replica) Stop() {
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	r.failed = raft.ErrRaftShutdown
 }
 
 // Hold keeps the replica from finishing an entry until release is called. Tests of whole nodes use it.
-func (r *replica) Hold() (release func()) {
+func (r *Replica) Hold() (release func()) {
 	r.mu.Lock()
 	return r.mu.Unlock
 }
 
 // Diverge changes an idle replica's state, as a bug or faulty memory would. Tests of whole nodes use it.
-func (r *replica) Diverge() { r.state.Recovered(0) }
+func (r *Replica) Diverge() { r.state.Recovered(0) }

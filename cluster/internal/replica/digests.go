@@ -1,0 +1,39 @@
+package replica
+
+import (
+	"sync"
+
+	"github.com/licet/licet/fsm"
+)
+
+// keptDigests is the number of recent entries whose digest a node remembers. Under load, two nodes
+// are rarely at the same index.
+const keptDigests = 1024
+
+// Digests holds a replica's digests after its most recent entries. It is safe for concurrent use.
+type Digests struct {
+	mu   sync.Mutex
+	ring [keptDigests]indexedDigest
+}
+
+func (d *Digests) note(v *fsm.View) {
+	now := indexedDigest{v.Index(), v.Digest()}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.ring[now.index%keptDigests] = now
+}
+
+// At returns the digest after an entry in hex, or "" if it is no longer known.
+func (d *Digests) At(index uint64) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if kept := d.ring[index%keptDigests]; index != 0 && kept.index == index {
+		return kept.digest.String()
+	}
+	return ""
+}
+
+type indexedDigest struct {
+	index  uint64
+	digest fsm.Digest
+}

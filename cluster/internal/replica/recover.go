@@ -1,0 +1,44 @@
+package replica
+
+import (
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// recovering is a replica whose snapshot skips the ids that other nodes may have issued.
+type recovering struct {
+	*Replica
+	wall   func() time.Time
+	broken func(index uint64) bool
+}
+
+// Apply implements raft.FSM. It skips broken entries, which is safe because no node of this version
+// has acknowledged their commands.
+func (r recovering) Apply(l *raft.Log) any {
+	if r.broken(l.Index) {
+		return nil
+	}
+	return r.Replica.Apply(l)
+}
+
+// Snapshot implements raft.FSM.
+func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
+	if r.failed != nil {
+		return nil, r.failed
+	}
+	if r.state.View().ClusterID() == "" {
+		return nil, errors.New("the state has no identity: the cluster was never initialised")
+	}
+	r.state.Recovered(r.wall().UnixMilli())
+	if err := r.publish(); err != nil {
+		return nil, err
+	}
+	return r.Replica.Snapshot()
+}
+
+// ForRecovery returns the replica as a recovery needs it. broken says which entries to leave out.
+func (r *Replica) ForRecovery(wall func() time.Time, broken func(index uint64) bool) raft.FSM {
+	return recovering{r, wall, broken}
+}
