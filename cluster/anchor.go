@@ -7,13 +7,11 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
+	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/pace"
 )
-
-// aloneAfter is how long a node must have known no leader to say that it is cut off.
-const aloneAfter = 10 * time.Second
 
 // Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
 func (n *Node) Anchor() string {
@@ -70,7 +68,7 @@ func (n *Node) applyKnown() {
 // watchAnchor saves what the node needs to go on extending leases after a restart.
 func (n *Node) watchAnchor() {
 	for pace.Beat(n.ctx, contactEvery) {
-		if n.leader.address() == "" {
+		if n.leader.Address() == "" {
 			n.applyKnown()
 		}
 		n.anchorFailed(n.anchor.Save(false))
@@ -133,9 +131,9 @@ func (n *Node) leaseNowMs() int64 {
 	return view.Clock().LeaseMs() + n.clock.Since(applied).Milliseconds()
 }
 
-// alone returns for how long the node has known no leader, or 0 if that is less than aloneAfter.
+// alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.
 func (n *Node) alone() time.Duration {
-	if gone := n.leader.outage(); gone >= aloneAfter && n.formed() {
+	if gone := n.leader.Outage(); gone >= leaderwatch.AloneAfter && n.formed() {
 		return gone
 	}
 	return 0
@@ -148,7 +146,7 @@ func (n *Node) Riding() (sites []fsm.RidingSite, here bool) {
 	if n.alone() > 0 || n.anchor.Extending() {
 		return view.Riding(n.anchor.LeaseMs(), func(name string, _ bool) bool { return n.isAnchor(name) }), true
 	}
-	if n.leader.address() == "" {
+	if n.leader.Address() == "" {
 		return nil, false
 	}
 	answered := n.clock.Compared().Others

@@ -131,7 +131,7 @@ func (n *Node) mustLead() *failure.Error {
 	if n.leadsTerm.Load() != 0 {
 		return nil
 	}
-	return failure.Errorf(failure.LeaderOnly, "Node %s does not lead; the leader is %q.", n.options.ID, n.leader.leaderID())
+	return failure.Errorf(failure.LeaderOnly, "Node %s does not lead; the leader is %q.", n.options.ID, n.leader.ID())
 }
 
 // replace stages a backup and then makes it the state.

@@ -21,10 +21,10 @@ const followTick = 10 * time.Millisecond
 func (n *Node) watchLog() {
 	var first sync.Once
 	for n.ctx.Err() == nil {
-		reign := n.leader.leaderContext()
-		if n.leader.address() != "" && n.catchUp(reign) {
+		reign := n.leader.Context()
+		if n.leader.Address() != "" && n.catchUp(reign) {
 			first.Do(func() { n.compareWithLeader(reign) })
-			n.leader.followed(reign)
+			n.leader.Followed(reign)
 		}
 		<-reign.Done()
 	}
@@ -50,7 +50,7 @@ func (n *Node) catchUp(reign context.Context) bool {
 // isUpToDate reports whether an append came from the current leader, reached that leader's commit
 // index, and follows on from this node's log.
 func (n *Node) isUpToDate(t *raftnet.Append) bool {
-	return t.Term == n.raft.CurrentTerm() && t.At.After(n.leader.lostAt()) && t.Committed <= t.Last && t.Previous <= n.raft.LastIndex()
+	return t.Term == n.raft.CurrentTerm() && t.At.After(n.leader.LostAt()) && t.Committed <= t.Last && t.Previous <= n.raft.LastIndex()
 }
 
 // applies waits until the state has applied all committed entries up to index.
@@ -66,7 +66,7 @@ func (n *Node) applies(ctx context.Context, index uint64) bool {
 
 // behind returns an error if this node knows a leader but can't serve yet.
 func (n *Node) behind() error {
-	if n.leader.isFollowed() {
+	if n.leader.IsFollowed() {
 		return nil
 	}
 	if n.raft.State() == raft.Leader {
@@ -80,7 +80,7 @@ func (n *Node) behind() error {
 		last = t.Committed
 	}
 	if last <= has {
-		return failure.Errorf(failure.NotReady, "Node %s waits for the log of leader %s.", n.options.ID, n.leader.leaderID())
+		return failure.Errorf(failure.NotReady, "Node %s waits for the log of leader %s.", n.options.ID, n.leader.ID())
 	}
-	return failure.Errorf(failure.NotReady, "Node %s catches up with leader %s: it is at entry %d of %d.", n.options.ID, n.leader.leaderID(), has, last)
+	return failure.Errorf(failure.NotReady, "Node %s catches up with leader %s: it is at entry %d of %d.", n.options.ID, n.leader.ID(), has, last)
 }

@@ -29,7 +29,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(n.leader.leaderContext(), cancel)
+	stop := context.AfterFunc(n.leader.Context(), cancel)
 	defer stop()
 	answers := make(chan termReply, len(places))
 	ask := func(places []raft.ServerAddress) {

@@ -152,7 +152,7 @@ func (n *Node) settleDifference() {
 func (n *Node) compareWithLeader(reign context.Context) {
 	ctx, cancel := context.WithTimeout(reign, peers.ProbeTimeout)
 	defer cancel()
-	if address := n.leader.address(); address != n.options.Advertise {
+	if address := n.leader.Address(); address != n.options.Advertise {
 		n.peers.Probe(ctx, []string{address}, n.probeRequest())
 	}
 }

@@ -63,7 +63,7 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
 	unknown := (*failure.Error)(nil)
 	for ; ; patient = false {
-		changed := n.leader.changed()
+		changed := n.leader.Changed()
 		a := n.attempt(ctx, who, c, patient)
 		switch {
 		case a.err == nil && fsm.Code(a.outcome.Refusal.GetCode()) != fsm.Superseded:
@@ -73,7 +73,7 @@ func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command
 		case a.err != nil && a.err.Kind != failure.NotLeader:
 			return nil, firstError(unknown, a.err)
 		}
-		if err := n.leader.wait(ctx, changed); err != nil {
+		if err := n.leader.Wait(ctx, changed); err != nil {
 			return nil, firstError(unknown, err)
 		}
 	}
@@ -105,7 +105,7 @@ func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command,
 		}
 		return n.await(ctx, p)
 	}
-	if address := n.leader.address(); address == "" || address == n.options.Advertise {
+	if address := n.leader.Address(); address == "" || address == n.options.Advertise {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
@@ -171,7 +171,7 @@ func (n *Node) forward(batch []*proposal) {
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).
-	ctx, cancel := context.WithDeadline(n.leader.leaderContext(), last)
+	ctx, cancel := context.WithDeadline(n.leader.Context(), last)
 	defer cancel()
 	reply, err := n.sendForward(ctx, request)
 	if err != nil {
@@ -185,7 +185,7 @@ func (n *Node) forward(batch []*proposal) {
 }
 
 func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
-	address := n.leader.address()
+	address := n.leader.Address()
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}

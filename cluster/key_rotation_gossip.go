@@ -144,7 +144,7 @@ func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyrin
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
 		before := n.keyringState()
-		done, err := n.keyring.Replace(request.Keyring, caller == n.leader.leaderID())
+		done, err := n.keyring.Replace(request.Keyring, caller == n.leader.ID())
 		switch {
 		case err != nil:
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)

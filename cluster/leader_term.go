@@ -81,7 +81,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	// entry.
 	// gofail: var afterTermOpens struct{}
 	n.leadsTerm.Store(term)
-	n.leader.wake()
+	n.leader.Wake()
 	return true
 }
 

@@ -64,7 +64,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 	request := n.probeRequest()
 	request.Thorough = true
 	answers := n.peers.Probe(ctx, addresses, request)
-	leader := n.leader.leaderID()
+	leader := n.leader.ID()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
@@ -136,11 +136,11 @@ func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	for {
-		changed := n.leader.changed()
+		changed := n.leader.Changed()
 		fault := failure.Errorf(failure.NotLeader, "No leader is known.")
 		if n.raft.State() == raft.Leader {
 			fault = here()
-		} else if address := n.leader.address(); address != "" {
+		} else if address := n.leader.Address(); address != "" {
 			fault = peers.Call(ctx, n.peers, n.locate(address), there)
 		}
 		if fault == nil {
@@ -149,7 +149,7 @@ func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
 		if fault.Kind != failure.NotLeader {
 			return fault
 		}
-		if err := n.leader.wait(ctx, changed); err != nil {
+		if err := n.leader.Wait(ctx, changed); err != nil {
 			return err
 		}
 	}

@@ -43,7 +43,7 @@ func (n *Node) watchMembership() {
 			continue
 		}
 		switch {
-		case n.leader.address() != "":
+		case n.leader.Address() != "":
 			n.reached.Store(nil)
 			n.endWaiting()
 			n.joinAgain()

@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
@@ -77,7 +78,7 @@ type Node struct {
 	gossip    *gossip.Gossip
 	// keyring is nil if gossip is not encrypted.
 	keyring *gossip.Keyring
-	leader  *leaderWatch
+	leader  *leaderwatch.Watch
 
 	policy    atomic.Pointer[Policy]
 	pilot     *pilot.Pilot
@@ -311,8 +312,8 @@ func (n *Node) nodeAt(address string) string {
 // run starts the node's background goroutines.
 func (n *Node) run() {
 	o := n.options
-	n.leader = newLeaderWatch(n.ctx, n.raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.tellLeader)
-	n.leader.site = cmp.Or(o.Site, o.ID)
+	n.leader = leaderwatch.New(n.ctx, n.raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.tellLeader)
+	n.leader.Site = cmp.Or(o.Site, o.ID)
 	n.connectPilot()
 	n.startWriting()
 	n.startReading()
@@ -325,7 +326,7 @@ func (n *Node) run() {
 			n.fail(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
-	n.start(func() { n.leader.follow(n.ctx) })
+	n.start(func() { n.leader.Follow(n.ctx) })
 	n.start(n.duties)
 	n.start(n.watchContact)
 	n.start(n.watchAnchor)
@@ -370,7 +371,7 @@ func (n *Node) Ready() error {
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
 	case n.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
-	case n.leader.address() == "":
+	case n.leader.Address() == "":
 		return n.leaderless()
 	}
 	return n.behind()

@@ -103,7 +103,7 @@ type readAnswer struct {
 // ctx ends.
 func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	for {
-		changed := n.leader.changed()
+		changed := n.leader.Changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !n.readers.Offer(r) {
 			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", n.options.Queue)
@@ -121,7 +121,7 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 		case <-n.stopped:
 			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", n.options.ID)
 		}
-		if err := n.leader.wait(ctx, changed); err != nil {
+		if err := n.leader.Wait(ctx, changed); err != nil {
 			return 0, err
 		}
 	}
@@ -134,7 +134,7 @@ func (n *Node) prove(batch []*waitingRead) {
 		deadline, _ := r.ctx.Deadline()
 		last = clock.Later(last, deadline)
 	}
-	ctx, cancel := context.WithDeadline(n.leader.leaderContext(), last)
+	ctx, cancel := context.WithDeadline(n.leader.Context(), last)
 	defer cancel()
 	began := time.Now()
 	index, err := n.confirmedIndex(ctx)
@@ -148,7 +148,7 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	if n.leadsTerm.Load() != 0 {
 		return n.leaderIndex(ctx, "", 0)
 	}
-	address := n.leader.address()
+	address := n.leader.Address()
 	if address == "" || address == n.options.Advertise {
 		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}

@@ -81,7 +81,7 @@ func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareL
 		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
 	reply := describeLog(ctx, n.identity, n.latest(), end, request)
-	reply.Led = n.leader.address() != ""
+	reply.Led = n.leader.Address() != ""
 	if r := n.resumed.Load(); r != nil {
 		reply.Resumed, reply.First = r.copies, r.first
 	}

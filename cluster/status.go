@@ -65,7 +65,7 @@ func (n *Node) Status() Status {
 	o, view := n.options, n.View()
 	s := Status{
 		ID: o.ID, Site: o.Site, Version: o.Version, Address: o.Advertise, HTTPAddress: o.HTTPAdvertise, Started: n.started,
-		Role: roles[n.raft.State()], Leader: n.leader.leaderID(),
+		Role: roles[n.raft.State()], Leader: n.leader.ID(),
 		Term: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), SnapshotIndex: n.newestSnapshot().Index,
 		Age: n.age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.clock.Compared(), Lost: n.lostData() != nil,
@@ -87,7 +87,7 @@ type leaderAPI struct{ id, http string }
 
 // findLeaderAPI asks a new leader for the URL of its API.
 func (n *Node) findLeaderAPI() {
-	id, address := n.leader.leaderID(), n.leader.address()
+	id, address := n.leader.ID(), n.leader.Address()
 	if known := n.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
 		return
 	}

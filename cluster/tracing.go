@@ -55,7 +55,7 @@ func (n *Node) spanFrom(named string) trace.Span {
 // traceForward wraps sendToLeader in a span.
 func (n *Node) traceForward(ctx context.Context, p *proposal) answer {
 	_, p.span = n.options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
-		trace.WithAttributes(attribute.String("licet.leader", n.leader.leaderID())))
+		trace.WithAttributes(attribute.String("licet.leader", n.leader.ID())))
 	a := n.sendToLeader(ctx, p)
 	endSpan(p.span, a.err)
 	return a

@@ -20,7 +20,7 @@ var mutations = []mutation{
 		{"cluster/read.go", "index := n.committed()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
-		{"cluster/read.go", "address := n.leader.address()\n", "if view := n.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.address()\n"},
+		{"cluster/read.go", "address := n.leader.Address()\n", "if view := n.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.Address()\n"},
 	}},
 	{name: "a read is answered one entry early", edits: []edit{
 		{"cluster/internal/replica/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
@@ -181,7 +181,7 @@ var mutations = []mutation{
 		{"cluster/internal/clock/clock.go", "\tif lead := now.Sub(even)", "\tif even.After(now) {\n\t\teven = now\n\t}\n\tif lead := now.Sub(even)"},
 	}, test: "./e2e/sim TestElectionsExtendNoLease"},
 	{name: "requests are forwarded to whoever led first", edits: []edit{
-		{"cluster/leader_watch.go", "func (w *leaderWatch) address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n", "var former = map[*leaderWatch]string{}\n\nfunc (w *leaderWatch) address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n"},
+		{"cluster/internal/leaderwatch/watch.go", "func (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n", "var former = map[*Watch]string{}\n\nfunc (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n"},
 	}},
 	{name: "a node whose admission died with the leader does not ask again", edits: []edit{
 		{"cluster/member_watch.go", "default:\n\t\t\tn.joinAgain()", "default:"},

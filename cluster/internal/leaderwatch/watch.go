@@ -1,4 +1,5 @@
-package cluster
+// Package leaderwatch tracks which node leads, and lets requests wait for a leader.
+package leaderwatch
 
 import (
 	"context"
@@ -14,11 +15,11 @@ import (
 // Raft doesn't announce, such as a known leader becoming ready to serve.
 const leaderTick = 50 * time.Millisecond
 
-// leaderWatch tracks the current leader. It is safe for concurrent use.
-type leaderWatch struct {
+// Watch tracks the current leader. It is safe for concurrent use.
+type Watch struct {
 	raft *raft.Raft
-	// site is the node's site, or its id if it has none.
-	site string
+	// Site is the node's site, or its id if it has none.
+	Site string
 	// patience is how long requests wait after the leader was lost. It is longer than an election,
 	// but short enough that an isolated node fails quickly.
 	patience time.Duration
@@ -38,15 +39,15 @@ type leaderWatch struct {
 	end     context.CancelFunc
 }
 
-// newLeaderWatch returns a watch whose leader contexts are derived from ctx.
-func newLeaderWatch(ctx context.Context, r *raft.Raft, patience time.Duration, tell func(string, time.Duration)) *leaderWatch {
-	w := &leaderWatch{raft: r, patience: patience, tell: tell, since: time.Now(), change: make(chan struct{})}
+// New returns a watch whose leader contexts are derived from ctx.
+func New(ctx context.Context, r *raft.Raft, patience time.Duration, tell func(string, time.Duration)) *Watch {
+	w := &Watch{raft: r, patience: patience, tell: tell, since: time.Now(), change: make(chan struct{})}
 	w.present, w.end = context.WithCancel(ctx)
 	return w
 }
 
-// follow keeps the watch up to date until ctx ends.
-func (w *leaderWatch) follow(ctx context.Context) {
+// Follow keeps the watch up to date until ctx ends.
+func (w *Watch) Follow(ctx context.Context) {
 	events := make(chan raft.Observation, 16)
 	observer := raft.NewObserver(events, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
@@ -66,7 +67,7 @@ func (w *leaderWatch) follow(ctx context.Context) {
 	}
 }
 
-func (w *leaderWatch) refresh(ctx context.Context) {
+func (w *Watch) refresh(ctx context.Context) {
 	if id, without, other := w.update(ctx); other {
 		w.tell(id, without)
 	}
@@ -74,7 +75,7 @@ func (w *leaderWatch) refresh(ctx context.Context) {
 
 // update reads the current leader from Raft. other reports whether the leader has changed or was
 // lost.
-func (w *leaderWatch) update(ctx context.Context) (leader string, without time.Duration, other bool) {
+func (w *Watch) update(ctx context.Context) (leader string, without time.Duration, other bool) {
 	address, id := w.raft.LeaderWithID()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,88 +99,88 @@ func (w *leaderWatch) update(ctx context.Context) (leader string, without time.D
 }
 
 // without returns how long there has been no leader. The caller holds w.mu.
-func (w *leaderWatch) without() time.Duration {
+func (w *Watch) without() time.Duration {
 	if w.since.IsZero() {
 		return 0
 	}
 	return time.Since(w.since)
 }
 
-// outage returns how long there has been no leader.
-func (w *leaderWatch) outage() time.Duration {
+// Outage returns how long there has been no leader.
+func (w *Watch) Outage() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.without()
 }
 
-// wake tells waiting requests to try again, because the leader has become ready.
-func (w *leaderWatch) wake() {
+// Wake tells waiting requests to try again, because the leader has become ready.
+func (w *Watch) Wake() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wakeLocked()
 }
 
-func (w *leaderWatch) wakeLocked() {
+func (w *Watch) wakeLocked() {
 	close(w.change)
 	w.change = make(chan struct{})
 }
 
-// address returns the leader's address, or "" if there is no known leader.
-func (w *leaderWatch) address() string {
+// Address returns the leader's address, or "" if there is no known leader.
+func (w *Watch) Address() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.current
 }
 
-// leaderContext returns a context for calls to the leader. It ends when the leader changes, because
+// Context returns a context for calls to the leader. It ends when the leader changes, because
 // an isolated leader may never answer and its successor can be asked instead.
-func (w *leaderWatch) leaderContext() context.Context {
+func (w *Watch) Context() context.Context {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.present
 }
 
-// followed records that the node has caught up, unless the leader has changed since the context was
+// Followed records that the node has caught up, unless the leader has changed since the context was
 // obtained.
-func (w *leaderWatch) followed(reign context.Context) {
+func (w *Watch) Followed(reign context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.has = w.has || w.present == reign
 }
 
-// isFollowed reports whether the node has caught up with the current leader.
-func (w *leaderWatch) isFollowed() bool {
+// IsFollowed reports whether the node has caught up with the current leader.
+func (w *Watch) IsFollowed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.has
 }
 
-// lostAt returns when the node last lost its leader.
-func (w *leaderWatch) lostAt() time.Time {
+// LostAt returns when the node last lost its leader.
+func (w *Watch) LostAt() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lost
 }
 
-func (w *leaderWatch) leaderID() string {
+func (w *Watch) ID() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.id
 }
 
-// changed returns a channel that is closed at the next change.
-func (w *leaderWatch) changed() <-chan struct{} {
+// Changed returns a channel that is closed at the next change.
+func (w *Watch) Changed() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.change
 }
 
-// wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
+// Wait blocks until another attempt is worthwhile. It returns an error if ctx ends, or if there has
 // been no leader for longer than an election takes.
-func (w *leaderWatch) wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
-	gone := w.outage()
-	if gone >= aloneAfter && w.raft.LastIndex() > 0 {
-		return failure.CutOff(w.site, gone)
+func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Error {
+	gone := w.Outage()
+	if gone >= AloneAfter && w.raft.LastIndex() > 0 {
+		return failure.CutOff(w.Site, gone)
 	}
 	if gone > w.patience {
 		return failure.Errorf(failure.NoLeader, "This node has known no leader for %s: it is cut off from the majority, or there is none.",
@@ -197,3 +198,6 @@ func (w *leaderWatch) wait(ctx context.Context, changed <-chan struct{}) *failur
 	}
 	return nil
 }
+
+// AloneAfter is how long a node must have known no leader to say that it is cut off.
+const AloneAfter = 10 * time.Second
