@@ -15,7 +15,7 @@ import (
 
 // Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
 func (n *Node) Anchor() string {
-	return fsm.AnchorName(n.options.Site, n.options.ID, n.identity.Admission())
+	return fsm.AnchorName(n.core.Options.Site, n.core.Options.ID, n.core.Identity.Admission())
 }
 
 // isAnchor reports whether a name stands for this node. Its site may have been renamed since.
@@ -29,7 +29,7 @@ func (n *Node) isAnchor(name string) bool {
 // returns nil if the node may not extend the lease. The outcome has no index, because no entry
 // decided it. Extend is safe for concurrent use.
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
-	if n.unfit() != nil || n.stopping.Load() || n.broken.Load() || n.removed.Load() {
+	if n.unfit() != nil || n.core.Stopping.Load() || n.core.Broken.Load() || n.core.Removed.Load() {
 		return nil
 	}
 	n.applyKnown()
@@ -39,9 +39,9 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 		return nil
 	}
 	if o.GetLease() != nil {
-		n.metrics.Extensions.Inc()
+		n.core.Metrics.Extensions.Inc()
 		if first {
-			n.log.Warn("renewals can't be committed, so this node extends the leases that are anchored here")
+			n.core.Log.Warn("renewals can't be committed, so this node extends the leases that are anchored here")
 		}
 	}
 	return o
@@ -50,8 +50,8 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 // openAnchor reads what the node has promised. Raft applies nothing after a restart until there is a
 // leader, so the node applies by itself what it knew to be committed.
 func (n *Node) openAnchor() (err error) {
-	n.anchor, err = anchor.Open(n.options.DataDir, anchor.Node{
-		Now: n.clock.Now, Applied: n.replica.LastApplied, Skew: func() time.Duration { return n.clock.Compared().Limit },
+	n.anchor, err = anchor.Open(n.core.Options.DataDir, anchor.Node{
+		Now: n.core.Clock.Now, Applied: n.core.Replica.LastApplied, Skew: func() time.Duration { return n.core.Clock.Compared().Limit },
 	})
 	if err == nil {
 		n.applyKnown()
@@ -61,14 +61,14 @@ func (n *Node) openAnchor() (err error) {
 
 func (n *Node) applyKnown() {
 	for _, e := range n.anchor.Committed() {
-		n.replica.ApplyAhead(n.logs, e.Term, e.Index)
+		n.core.Replica.ApplyAhead(n.core.Logs, e.Term, e.Index)
 	}
 }
 
 // watchAnchor saves what the node needs to go on extending leases after a restart.
 func (n *Node) watchAnchor() {
-	for pace.Beat(n.ctx, contactEvery) {
-		if n.leader.Address() == "" {
+	for pace.Beat(n.core.Ctx, contactEvery) {
+		if n.core.Leader.Address() == "" {
 			n.applyKnown()
 		}
 		n.anchorFailed(n.anchor.Save(false))
@@ -78,8 +78,8 @@ func (n *Node) watchAnchor() {
 
 // anchorFailed stops the node if its promises can't be written.
 func (n *Node) anchorFailed(err error) bool {
-	if err != nil && n.ctx.Err() == nil {
-		n.failToWrite(err)
+	if err != nil && n.core.Ctx.Err() == nil {
+		n.core.FailToWrite(err)
 	}
 	return err != nil
 }
@@ -95,10 +95,10 @@ func (n *Node) serveConfirm(ctx context.Context, request *clusterpb.ConfirmReque
 
 // confirmHere gives up as much of what the leader asks as this node's extensions allow (rule S3).
 func (n *Node) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	if !n.isAnchor(asked.GetNode()) || n.blank() {
-		return nil, fmt.Errorf("node %s is not the anchor %q", n.options.ID, asked.GetNode())
+	if !n.isAnchor(asked.GetNode()) || n.core.Blank() {
+		return nil, fmt.Errorf("node %s is not the anchor %q", n.core.Options.ID, asked.GetNode())
 	}
-	if _, err := n.replica.Wait(ctx, asked.Index); err != nil {
+	if _, err := n.core.Replica.Wait(ctx, asked.Index); err != nil {
 		return nil, err
 	}
 	confirmed, err := n.anchor.Confirm(asked)
@@ -109,14 +109,14 @@ func (n *Node) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsm
 // askAnchor asks the node behind an anchor's name to confirm.
 func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	_, id, _ := fsm.SplitAnchor(asked.Node)
-	if id == n.options.ID {
+	if id == n.core.Options.ID {
 		return n.confirmHere(ctx, asked)
 	}
-	member, ok := n.server(id)
+	member, ok := n.core.Server(id)
 	if !ok {
 		return nil, fmt.Errorf("node %s is not a member", id)
 	}
-	client, err := n.peers.At(string(member.Address))
+	client, err := n.core.Peers.At(string(member.Address))
 	if err != nil {
 		return nil, err
 	}
@@ -127,13 +127,13 @@ func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb
 // leaseNowMs returns the lease clock as it would be after an entry now. It uses the steady clock,
 // because a jump of the wall clock doesn't count against leases (rule D2).
 func (n *Node) leaseNowMs() int64 {
-	view, applied := n.replica.LastApplied()
-	return view.Clock().LeaseMs() + n.clock.Since(applied).Milliseconds()
+	view, applied := n.core.Replica.LastApplied()
+	return view.Clock().LeaseMs() + n.core.Clock.Since(applied).Milliseconds()
 }
 
 // alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.
 func (n *Node) alone() time.Duration {
-	if gone := n.leader.Outage(); gone >= leaderwatch.AloneAfter && n.formed() {
+	if gone := n.core.Leader.Outage(); gone >= leaderwatch.AloneAfter && n.core.Formed() {
 		return gone
 	}
 	return 0
@@ -142,17 +142,17 @@ func (n *Node) alone() time.Duration {
 // Riding returns the sites whose seats ride out a cut, as far as this node knows. here is true if
 // it is cut off itself; it then knows only its own seats. Riding is safe for concurrent use.
 func (n *Node) Riding() (sites []fsm.RidingSite, here bool) {
-	view := n.View()
+	view := n.core.View()
 	if n.alone() > 0 || n.anchor.Extending() {
 		return view.Riding(n.anchor.LeaseMs(), func(name string, _ bool) bool { return n.isAnchor(name) }), true
 	}
-	if n.leader.Address() == "" {
+	if n.core.Leader.Address() == "" {
 		return nil, false
 	}
-	answered := n.clock.Compared().Others
+	answered := n.core.Clock.Compared().Others
 	return view.Riding(n.leaseNowMs(), func(name string, overdue bool) bool {
 		_, id, _ := fsm.SplitAnchor(name)
 		_, answers := answered[id]
-		return overdue || answered != nil && !answers && id != n.options.ID
+		return overdue || answered != nil && !answers && id != n.core.Options.ID
 	}), false
 }

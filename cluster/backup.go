@@ -23,8 +23,8 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	if fault != nil {
 		return fault
 	}
-	return backup.Write(n.Pacer().Writer(w), v, signed.BackupHeader{
-		Node: n.options.ID, Version: n.options.Version, Created: n.clock.Wall().UTC().Truncate(time.Second),
+	return backup.Write(n.core.Pacer().Writer(w), v, signed.BackupHeader{
+		Node: n.core.Options.ID, Version: n.core.Options.Version, Created: n.core.Clock.Wall().UTC().Truncate(time.Second),
 	}, key, withKey)
 }
 
@@ -55,7 +55,7 @@ type Restored struct {
 // Errors are *Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
 func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
-	if err := n.mustLead(); err != nil {
+	if err := n.core.MustLead(); err != nil {
 		return nil, err
 	}
 	if !n.restoring.TryLock() {
@@ -69,7 +69,7 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 	if fault := n.gate().refuseAll(); fault != nil {
 		return nil, fault
 	}
-	present := n.View()
+	present := n.core.View()
 	if r.Into != present.ClusterID() {
 		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
 	}
@@ -126,17 +126,9 @@ func (n *Node) takeSigningKey(ctx context.Context, b *backup.Backup, present *fs
 	return public, fault
 }
 
-// mustLead returns a LeaderOnly error unless this node is the leader.
-func (n *Node) mustLead() *failure.Error {
-	if n.leadsTerm.Load() != 0 {
-		return nil
-	}
-	return failure.Errorf(failure.LeaderOnly, "Node %s does not lead; the leader is %q.", n.options.ID, n.leader.ID())
-}
-
 // replace stages a backup and then makes it the state.
 func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
-	term, present := n.leadsTerm.Load(), n.View()
+	term, present := n.core.LeadsTerm.Load(), n.core.View()
 	done, fault := n.restoredBefore(present, b, r)
 	if done != nil || fault != nil {
 		return done, failure.AsError(fault)
@@ -153,7 +145,7 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	if err != nil {
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
-	n.log.Warn("restoring a backup", "cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node, "actor", r.Actor, "request_id", r.RequestID)
+	n.core.Log.Warn("restoring a backup", "cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node, "actor", r.Actor, "request_id", r.RequestID)
 	complete, err := b.State.Cut(func(part *fsmpb.StageRestoration) error { return failure.AsError(n.stage(ctx, term, part)) })
 	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
@@ -167,7 +159,7 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	if fault != nil {
 		return nil, fault
 	}
-	n.log.Warn("backup restored", "index", now.Index(), "digest", now.Digest())
+	n.core.Log.Warn("backup restored", "index", now.Index(), "digest", now.Digest())
 	return &Restored{BackupHeader: b.BackupHeader, Now: now}, nil
 }
 
@@ -177,7 +169,7 @@ func (n *Node) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	o, err := present.DryRun(asked, n.clock.Wall().UnixMilli())
+	o, err := present.DryRun(asked, n.core.Clock.Wall().UnixMilli())
 	switch {
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)

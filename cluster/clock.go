@@ -16,28 +16,28 @@ func (n *Node) checkClock(answers map[string]peers.Probed) bool {
 	for _, a := range answers {
 		// Skip slow replies, because it is unclear when their clock was read.
 		if a.Replied.Sub(a.Asked) <= peers.ProbeTimeout {
-			differences[a.Reply.Node] = a.Difference(n.clock)
+			differences[a.Reply.Node] = a.Difference(n.core.Clock)
 		}
 	}
-	if len(differences) == 0 && len(n.members()) > 1 {
-		return n.clock.Suspect() == nil
+	if len(differences) == 0 && len(n.core.Members()) > 1 {
+		return n.core.Clock.Suspect() == nil
 	}
-	before := n.clock.Suspect()
-	disagree, fault := n.clock.Compare(differences)
+	before := n.core.Clock.Suspect()
+	disagree, fault := n.core.Clock.Compare(differences)
 	switch {
 	case fault == nil && before != nil:
-		n.log.Info("this node's clock is trusted again")
+		n.core.Log.Info("this node's clock is trusted again")
 		fallthrough
 	case fault == nil:
 		return true
 	case before == nil:
-		n.log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
+		n.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
 	}
-	if n.raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
-		if err := n.awaitTransfer(n.raft.LeadershipTransfer()); err != nil {
-			n.log.Warn("leadership could not be handed over", "reason", err)
+	if n.core.Raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
+		if err := n.awaitTransfer(n.core.Raft.LeadershipTransfer()); err != nil {
+			n.core.Log.Warn("leadership could not be handed over", "reason", err)
 		} else {
-			n.noteHandover("", handover{nodeItself(n.options.ID), "its clock is not believed"})
+			n.noteHandover("", handover{nodeItself(n.core.Options.ID), "its clock is not believed"})
 		}
 	}
 	return false
@@ -46,5 +46,5 @@ func (n *Node) checkClock(answers map[string]peers.Probed) bool {
 // nowMs returns the state's wall clock as it would be after an entry stamped now. It never goes
 // back.
 func (n *Node) nowMs(v *fsm.View) int64 {
-	return max(n.clock.Next(), v.Clock().WallMs)
+	return max(n.core.Clock.Next(), v.Clock().WallMs)
 }

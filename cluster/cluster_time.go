@@ -20,17 +20,17 @@ const (
 // clusterTime returns the current view, and the state's wall clock advanced by the steady time
 // since its last entry.
 func (n *Node) clusterTime() time.Time {
-	view, applied := n.replica.LastApplied()
+	view, applied := n.core.Replica.LastApplied()
 	if view.Clock().WallMs == 0 {
-		return n.clock.Wall()
+		return n.core.Clock.Wall()
 	}
-	passed := n.clock.Since(applied)
+	passed := n.core.Clock.Since(applied)
 	return view.Clock().Wall().Add(passed - passed/clock.Slew)
 }
 
 // endsContract reports whether a jump of the cluster's time is large and would end a contract.
 func (n *Node) endsContract(from, to time.Time) bool {
-	return to.Sub(from) >= leastDoubted && n.View().EndsContract(from.UnixMilli(), to.UnixMilli())
+	return to.Sub(from) >= leastDoubted && n.core.View().EndsContract(from.UnixMilli(), to.UnixMilli())
 }
 
 // doubts reports whether the cluster should hold a jump back and keep its own time (rule D3).
@@ -42,13 +42,13 @@ func (n *Node) doubts(from, to time.Time) bool {
 // contract.
 func (n *Node) insistsOnJump() bool {
 	now := n.clusterTime()
-	return n.endsContract(now, n.clock.Wall()) && n.clock.Suspect() == nil
+	return n.endsContract(now, n.core.Clock.Wall()) && n.core.Clock.Suspect() == nil
 }
 
 // Wall returns the time that the node uses for dates. This is its wall clock, or the cluster's time
 // while a jump is held back. It is safe for concurrent use.
 func (n *Node) Wall() time.Time {
-	wall := n.clock.Wall()
+	wall := n.core.Clock.Wall()
 	if now := n.clusterTime(); n.doubts(now, wall) {
 		return now
 	}
@@ -60,7 +60,7 @@ func (n *Node) Wall() time.Time {
 // wrong.
 func (n *Node) timeAhead() time.Duration {
 	now := n.clusterTime()
-	wall, compared := n.clock.Wall(), n.clock.Compared()
+	wall, compared := n.core.Clock.Wall(), n.core.Clock.Compared()
 	ahead := now.Sub(wall)
 	if compared.Fault == nil && (ahead > fsm.ClockTolerance+compared.Limit || n.doubts(now, wall)) {
 		return ahead
@@ -78,7 +78,7 @@ func (n *Node) dryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error) 
 		return view.DryRun(c, n.Wall().UnixMilli())
 	}
 	now := n.clusterTime()
-	return view.At(clock.Later(now, n.Wall()).UnixMilli()).DryRun(c, n.clock.Wall().UnixMilli())
+	return view.At(clock.Later(now, n.Wall()).UnixMilli()).DryRun(c, n.core.Clock.Wall().UnixMilli())
 }
 
 // setClock commits a SetClock in its own entry, stamped with the wall clock (rule D5).
@@ -97,10 +97,10 @@ func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
 	n.stamping.Lock()
 	defer n.stamping.Unlock()
 	entry := &fsmpb.Entry{Term: term, Commands: []*fsmpb.Command{c}}
-	if entry.WallMs, entry.PauseMs, fault = n.clock.Stamp(); fault != nil {
+	if entry.WallMs, entry.PauseMs, fault = n.core.Clock.Stamp(); fault != nil {
 		return answer{err: fault}
 	}
-	if jump := n.clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
+	if jump := n.core.Clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
 		entry.WallMs, entry.PauseMs = entry.WallMs+jump, entry.PauseMs+max(0, jump)
 	}
 	future, fault := n.apply(entry)
@@ -111,10 +111,10 @@ func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
 	if fault != nil {
 		return answer{err: fault}
 	}
-	n.clock.Begin(done.View.Clock().WallMs)
+	n.core.Clock.Begin(done.View.Clock().WallMs)
 	o := done.Outcomes[0]
 	if x := o.GetClockSet(); x.GetFromMs() != x.GetToMs() && !o.Repeated {
-		n.log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
+		n.core.Log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
 	}
 	return answer{outcome: o}
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 )
 
@@ -29,7 +30,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(n.leader.Context(), cancel)
+	stop := context.AfterFunc(n.core.Leader.Context(), cancel)
 	defer stop()
 	answers := make(chan termReply, len(places))
 	ask := func(places []raft.ServerAddress) {
@@ -41,7 +42,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 	// or fail.
 	first := min(missing, len(places))
 	askOthers := sync.OnceFunc(func() { ask(places[first:]) })
-	defer time.AfterFunc(patience, askOthers).Stop()
+	defer time.AfterFunc(core.Patience, askOthers).Stop()
 	ask(places[:first])
 	fault := failure.Errorf(failure.NotLeader, "The voters can't be asked whether this node still leads.")
 	for range places {
@@ -49,7 +50,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 		switch {
 		case status.Code(a.err) == codes.Unimplemented:
 			// The voter runs an older version without Vouch, so fall back to Raft's check.
-			if err := n.raft.VerifyLeader().Error(); err != nil {
+			if err := n.core.Raft.VerifyLeader().Error(); err != nil {
 				return failure.Errorf(failure.NotLeader, "This node does not lead any more: %v.", err)
 			}
 			return nil
@@ -74,11 +75,11 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 // confirmation if it is in the leader's term.
 func (n *Node) votersToAsk(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
 	voters, sure := 0, 0
-	for _, m := range n.latest() {
+	for _, m := range n.core.Latest() {
 		switch id := string(m.ID); {
 		case m.Suffrage != raft.Voter:
 			continue
-		case id == n.options.ID || id == asking && agrees:
+		case id == n.core.Options.ID || id == asking && agrees:
 			sure++
 		default:
 			places = append(places, m.Address)
@@ -101,8 +102,8 @@ type termReply struct {
 }
 
 func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
-	address, admission := splitAdmission(place)
-	client, err := n.peers.At(address)
+	address, admission := core.SplitAdmission(place)
+	client, err := n.core.Peers.At(address)
 	if err != nil {
 		return termReply{err: err}
 	}
@@ -114,8 +115,8 @@ func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply 
 // refuses, because it has forgotten in which terms it voted. A node with another admission number
 // also refuses.
 func (n *Node) serveVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	if n.blank() || request.Admission != n.identity.Admission() {
-		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", n.options.ID)
+	if n.core.Blank() || request.Admission != n.core.Identity.Admission() {
+		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", n.core.Options.ID)
 	}
-	return &clusterpb.VouchReply{Term: n.raft.CurrentTerm()}, nil
+	return &clusterpb.VouchReply{Term: n.core.Raft.CurrentTerm()}, nil
 }

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"errors"
-	"io/fs"
 	"path/filepath"
 	"time"
 
@@ -24,40 +22,24 @@ const (
 // ever.
 func (n *Node) watchSpace() {
 	low, gave := false, false
-	for pace.Beat(n.ctx, spaceEvery) {
-		free, err := n.options.FreeSpace(n.options.DataDir)
+	for pace.Beat(n.core.Ctx, spaceEvery) {
+		free, err := n.core.Options.FreeSpace(n.core.Options.DataDir)
 		switch {
 		case err != nil:
-			n.log.Debug("the free space is not known", "reason", err)
+			n.core.Log.Debug("the free space is not known", "reason", err)
 			continue
 		case free < minSpace && !low:
-			n.log.Error("the disk is almost full: make room, or the node will end", "free_bytes", free, "directory", filepath.Clean(n.options.DataDir))
+			n.core.Log.Error("the disk is almost full: make room, or the node will end", "free_bytes", free, "directory", filepath.Clean(n.core.Options.DataDir))
 		case free >= minSpace && low:
-			n.log.Info("there is room on the disk again", "free_bytes", free)
+			n.core.Log.Info("there is room on the disk again", "free_bytes", free)
 		}
 		low = free < minSpace
-		if gave = gave && low; gave || !low || n.raft.State() != raft.Leader {
+		if gave = gave && low; gave || !low || n.core.Raft.State() != raft.Leader {
 			continue
 		}
 		gave = true
-		if err := n.transferHere("", handover{nodeItself(n.options.ID), "its disk is almost full"}); err != nil {
-			n.log.Warn("leadership could not be given away", "reason", err)
+		if err := n.transferHere("", handover{nodeItself(n.core.Options.ID), "its disk is almost full"}); err != nil {
+			n.core.Log.Warn("leadership could not be given away", "reason", err)
 		}
-	}
-}
-
-// Disk is the size and free space of a file system, in bytes. Free is the space available to an
-// unprivileged process.
-type Disk struct{ Free, Size uint64 }
-
-// DiskOf returns the space on the file system that holds dir. The directory need not exist yet.
-func DiskOf(dir string) (Disk, error) {
-	for {
-		disk, err := statfs(dir)
-		parent := filepath.Dir(dir)
-		if !errors.Is(err, fs.ErrNotExist) || parent == dir {
-			return disk, err
-		}
-		dir = parent
 	}
 }

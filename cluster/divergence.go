@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
@@ -41,17 +42,17 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 	if r.EarlierDigest != "" {
 		index, theirs = r.EarlierIndex, r.EarlierDigest
 	}
-	own := n.replica.Digests.At(index)
-	if own == "" || r.Node == n.options.ID {
+	own := n.core.Replica.Digests.At(index)
+	if own == "" || r.Node == n.core.Options.ID {
 		return
 	}
 	c := &n.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	servers, next := n.latest(), map[string]comparison{}
+	servers, next := n.core.Latest(), map[string]comparison{}
 	for _, m := range servers {
 		id := string(m.ID)
-		_, admission := splitAdmission(m.Address)
+		_, admission := core.SplitAdmission(m.Address)
 		if id == r.Node && admission == r.Admission {
 			next[id] = comparison{admission, index, own != theirs, !r.Differs}
 		} else if last, ok := c.with[id]; ok && last.admission == admission {
@@ -62,9 +63,9 @@ func (n *Node) compareWith(r *clusterpb.ProbeReply) {
 	fault := n.oddness(servers, next)
 	switch before := c.fault.Swap(fault); {
 	case fault != nil && before == nil:
-		n.log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.Advice)
+		n.core.Log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.Advice)
 	case fault == nil && before != nil:
-		n.log.Info("this node's state agrees with the cluster's, so it serves again")
+		n.core.Log.Info("this node's state agrees with the cluster's, so it serves again")
 	}
 }
 
@@ -80,19 +81,19 @@ func (n *Node) oddness(servers []raft.Server, with map[string]comparison) *failu
 		switch c, known := with[string(m.ID)]; {
 		case c.differs:
 			differ, other = differ+1, string(m.ID)
-		case known || string(m.ID) == n.options.ID:
+		case known || string(m.ID) == n.core.Options.ID:
 			agree++
 		}
 	}
-	_, leader := n.raft.LeaderWithID()
+	_, leader := n.core.Raft.LeaderWithID()
 	switch {
 	case with[string(leader)].differs && agree <= voters/2:
 		other = string(leader)
 	case differ <= voters/2:
 		return nil
 	}
-	fault := failure.Errorf(failure.NotReady, "Node %s has another state than node %s at index %d.", n.options.ID, other, with[other].index)
-	if fault.Advice = replaceOdd(n.options.ID); n.View().Rules() == fsm.RulesOfYears {
+	fault := failure.Errorf(failure.NotReady, "Node %s has another state than node %s at index %d.", n.core.Options.ID, other, with[other].index)
+	if fault.Advice = replaceOdd(n.core.Options.ID); n.core.View().Rules() == fsm.RulesOfYears {
 		// A replaced node would replay the log as this one did, and differ again.
 		fault.Advice = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.Advice
 	}
@@ -105,7 +106,7 @@ func replaceOdd(id string) string {
 
 // differs reports whether a probe reply shows that the member's data differs from the cluster's.
 func (n *Node) differs(r *clusterpb.ProbeReply) bool {
-	own, _ := n.identity.Cluster()
+	own, _ := n.core.Identity.Cluster()
 	c := &n.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -125,7 +126,7 @@ func (n *Node) dispute() (disputed bool, successor string) {
 	c.mu.Lock()
 	for id, last := range c.with {
 		disputed = disputed || last.differs
-		if _, notVoter := n.voter(id); last.differs && last.serves && notVoter == nil {
+		if _, notVoter := n.core.Voter(id); last.differs && last.serves && notVoter == nil {
 			successor = id
 		}
 	}
@@ -137,13 +138,13 @@ func (n *Node) dispute() (disputed bool, successor string) {
 // that is this leader, it hands over to a voter that still serves.
 func (n *Node) settleDifference() {
 	disputed, successor := n.dispute()
-	if n.isOdd() && successor != "" && n.raft.State() == raft.Leader {
-		if err := n.transferHere(successor, handover{nodeItself(n.options.ID), "its state differs"}); err != nil {
-			n.log.Warn("leadership could not be handed over", "reason", err)
+	if n.isOdd() && successor != "" && n.core.Raft.State() == raft.Leader {
+		if err := n.transferHere(successor, handover{nodeItself(n.core.Options.ID), "its state differs"}); err != nil {
+			n.core.Log.Warn("leadership could not be handed over", "reason", err)
 		}
 	}
 	if disputed {
-		n.probeMembers(n.ctx, 0)
+		n.core.ProbeMembers(n.core.Ctx, 0)
 	}
 }
 
@@ -152,7 +153,7 @@ func (n *Node) settleDifference() {
 func (n *Node) compareWithLeader(reign context.Context) {
 	ctx, cancel := context.WithTimeout(reign, peers.ProbeTimeout)
 	defer cancel()
-	if address := n.leader.Address(); address != n.options.Advertise {
-		n.peers.Probe(ctx, []string{address}, n.probeRequest())
+	if address := n.core.Leader.Address(); address != n.core.Options.Advertise {
+		n.core.Peers.Probe(ctx, []string{address}, n.core.ProbeRequest())
 	}
 }

@@ -7,13 +7,15 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/cluster/internal/core"
 )
 
 // An unreachable member or a missing leader is logged once when it happens, and once when it is
 // over.
 func TestEventsAreToldOnce(t *testing.T) {
 	var out bytes.Buffer
-	n := &Node{log: hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true})}
+	n := &Node{core: &core.Core{Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true})}}
 	lyon, back := []Peer{{ID: "lyon"}, {ID: "paris", Reachable: true}}, []Peer{{ID: "lyon", Reachable: true}, {ID: "paris", Reachable: true}}
 	var before []Peer
 	for _, seen := range [][]Peer{back, back, lyon, lyon, lyon, back, back} {
@@ -21,7 +23,7 @@ func TestEventsAreToldOnce(t *testing.T) {
 		before = seen
 	}
 	for _, id := range []string{"lyon", "", "paris"} {
-		n.tellLeader(id, 1500*time.Millisecond)
+		n.core.TellLeader(id, 1500*time.Millisecond)
 	}
 	want := []string{
 		"[WARN]  a member is out of reach: member=lyon", "[INFO]  a member answers again: member=lyon",

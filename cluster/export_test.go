@@ -19,26 +19,26 @@ import (
 )
 
 // Raft exposes the Raft instance, so that tests can write entries that no node would.
-func (n *Node) Raft() *raft.Raft { return n.raft }
+func (n *Node) Raft() *raft.Raft { return n.core.Raft }
 
 // Entry returns an entry from the node's log.
 func (n *Node) Entry(index uint64) (*raft.Log, error) {
 	l := new(raft.Log)
-	return l, n.store.GetLog(index, l)
+	return l, n.core.Store.GetLog(index, l)
 }
 
 // Belongs returns the id of the cluster that the node is bound to.
 func (n *Node) Belongs() string {
-	cluster, _ := n.identity.Cluster()
+	cluster, _ := n.core.Identity.Cluster()
 	return cluster
 }
 
 // FirstIndex returns the first index in the node's log.
-func (n *Node) FirstIndex() (uint64, error) { return n.store.FirstIndex() }
+func (n *Node) FirstIndex() (uint64, error) { return n.core.Store.FirstIndex() }
 
 // Hold blocks the apply loop until release is called. The node stays leader, but completes no
 // writes.
-func (n *Node) Hold() (release func()) { return n.replica.Hold() }
+func (n *Node) Hold() (release func()) { return n.core.Replica.Hold() }
 
 // Move sends this node the request of a member that has moved to a new address.
 func (n *Node) Move(id, address, cluster string) error {
@@ -56,7 +56,7 @@ func (n *Node) Successor() string {
 }
 
 // GossipSees returns the sorted ids of the nodes that gossip knows to be alive.
-func (n *Node) GossipSees() []string { return n.gossip.Alive() }
+func (n *Node) GossipSees() []string { return n.core.Gossip.Alive() }
 
 // GossipKey returns the key that the node encrypts gossip with.
 func (n *Node) GossipKey() []byte { return n.keyring.Current().Primary }
@@ -72,11 +72,11 @@ func (n *Node) RotateGossipKeyAlone() error {
 }
 
 // CloseStore closes Raft's database, so that every later operation on it fails.
-func (n *Node) CloseStore() error { return n.store.Close() }
+func (n *Node) CloseStore() error { return n.core.Store.Close() }
 
 // RemoveSilent asks the leader to remove a member, as autopilot does for one that seems dead.
 func (n *Node) RemoveSilent(id string) {
-	m, _ := n.server(id)
+	m, _ := n.core.Server(id)
 	n.pilot.RemoveFailedServer(&autopilot.Server{ID: m.ID, Address: m.Address})
 }
 
@@ -104,11 +104,11 @@ func olderBuild(without []int32, snapshot uint32) feature.Announcement {
 
 // AdoptRulesIfDue immediately runs the check that the leader does every second.
 func (n *Node) AdoptRulesIfDue() error {
-	term := n.leadsTerm.Load()
+	term := n.core.LeadsTerm.Load()
 	if term == 0 {
 		return failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
-	n.adoptRules(term, n.rulesKnownFor(n.probeMembers(n.ctx, 0)))
+	n.adoptRules(term, n.rulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (n *Node) Hear(id string, without []int32) {
 }
 
 // Seen returns the highest applied index that this node has seen from another.
-func (n *Node) Seen(id string) uint64 { return n.progress.of(id, n.admissionOf(id)).index }
+func (n *Node) Seen(id string) uint64 { return n.progress.of(id, n.core.AdmissionOf(id)).index }
 
 // ConfirmationsNeeded returns how many voters this leader must ask before it gives a node a read
 // index. agrees says whether that node is in the leader's term.
@@ -173,25 +173,25 @@ func (n *Node) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey) erro
 }
 
 // SigningKeys returns the ids of the node's private keys.
-func (n *Node) SigningKeys() []string { return n.identity.SigningKeys().IDs() }
+func (n *Node) SigningKeys() []string { return n.core.Identity.SigningKeys().IDs() }
 
 // KnowsAll reports whether every voter has announced all of this build's features to the node.
 func (n *Node) KnowsAll() bool { return n.gate() == nil }
 
 // Bars reports whether this node knows that another was removed.
-func (n *Node) Bars(node string) bool { return n.identity.Barred(node) }
+func (n *Node) Bars(node string) bool { return n.core.Identity.Barred(node) }
 
 // Diverge changes an idle node's state, as a bug or faulty memory would.
-func (n *Node) Diverge() { n.replica.Diverge() }
+func (n *Node) Diverge() { n.core.Replica.Diverge() }
 
 // AwaitsRules reports whether the node knows that all members support newer rules.
-func (n *Node) AwaitsRules() bool { return n.awaitsRules(n.View()) }
+func (n *Node) AwaitsRules() bool { return n.awaitsRules(n.core.View()) }
 
 // StartFromOwnSnapshot replaces the state of a quiet node by one that is restored from it.
 func (n *Node) StartFromOwnSnapshot() error {
 	var snapshot bytes.Buffer
-	if err := n.View().Snapshot(&snapshot); err != nil {
+	if err := n.core.View().Snapshot(&snapshot); err != nil {
 		return err
 	}
-	return n.replica.Restore(io.NopCloser(&snapshot))
+	return n.core.Replica.Restore(io.NopCloser(&snapshot))
 }

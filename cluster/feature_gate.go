@@ -32,7 +32,7 @@ func unsupported(err error) *failure.Error {
 // gate returns the gate for the current voters.
 func (n *Node) gate() gate {
 	var voters []string
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		if m.Suffrage == raft.Voter {
 			voters = append(voters, string(m.ID))
 		}
@@ -59,14 +59,14 @@ func (n *Node) dropUnreadable(batch []*proposal) []*proposal {
 
 // hear records what a member reports in its answer to a probe.
 func (n *Node) hear(r *clusterpb.ProbeReply) {
-	list, members := n.members(), map[string]bool{}
+	list, members := n.core.Members(), map[string]bool{}
 	for _, m := range list {
 		members[string(m.ID)] = true
 	}
 	// A node without members is still founding or joining. It keeps what its peers know, so that a
 	// new cluster starts with the newest rules even if its first leader misses a probe.
 	counts := func(id string) bool { return members[id] || len(members) == 0 }
-	if !counts(r.Node) || r.Node == n.options.ID {
+	if !counts(r.Node) || r.Node == n.core.Options.ID {
 		return
 	}
 	if members[r.Node] {
@@ -74,14 +74,14 @@ func (n *Node) hear(r *clusterpb.ProbeReply) {
 		n.progress.note(r.Node, reached{r.Admission, r.LastTerm, r.AppliedIndex}, list)
 	}
 	if err := n.features.Hear(r.Node, feature.AnnouncementOf(r), counts); err != nil {
-		n.failToWrite(err)
+		n.core.FailToWrite(err)
 	}
 }
 
 // snapshotReadable returns an error while a member could not read a snapshot of this build.
 func (n *Node) snapshotReadable() error {
 	var members []string
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		members = append(members, string(m.ID))
 	}
 	return n.features.ReadableByAll(members)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -26,7 +27,7 @@ type wayBack struct {
 
 // watchRollback searches the log in the background, so that applying an entry pays nothing for it.
 func (n *Node) watchRollback() {
-	for pace.Beat(n.ctx, rollbackEvery) {
+	for pace.Beat(n.core.Ctx, rollbackEvery) {
 		if n.rollback().GetClosedBy() != "" {
 			return
 		}
@@ -43,9 +44,9 @@ func (n *Node) rollback() *clusterpb.Rollback {
 	}
 	if f.ClosedBy == "" {
 		if by, wallMs := n.closedWayBack(f); by != "" {
-			n.log.Warn("the upgrade can't be rolled back any more", "former_version", f.Version, "reason", by)
+			n.core.Log.Warn("the upgrade can't be rolled back any more", "former_version", f.Version, "reason", by)
 			if err := n.features.CloseWayBack(by, wallMs); err != nil {
-				n.log.Warn("that could not be saved", "reason", err)
+				n.core.Log.Warn("that could not be saved", "reason", err)
 			}
 			f = n.features.Former()
 		}
@@ -55,12 +56,12 @@ func (n *Node) rollback() *clusterpb.Rollback {
 
 // closedWayBack returns the first thing that keeps the former version from running, or "".
 func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
-	v := n.View()
-	first, _ := n.store.FirstIndex() // without it, the missing entries are skipped below
+	v := n.core.View()
+	first, _ := n.core.Store.FirstIndex() // without it, the missing entries are skipped below
 	for index := max(first, n.wayBack.searched+1); index <= v.Index(); index++ {
 		var log raft.Log
 		var entry fsmpb.Entry
-		if n.store.GetLog(index, &log) != nil || log.Type != raft.LogCommand || entry.UnmarshalVT(log.Data) != nil {
+		if n.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand || entry.UnmarshalVT(log.Data) != nil {
 			continue
 		}
 		for _, c := range entry.Commands {
@@ -70,12 +71,12 @@ func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
 		}
 	}
 	n.wayBack.searched = v.Index()
-	admitted := func(m raft.Server) bool { return n.admissionOf(string(m.ID)) != 0 }
+	admitted := func(m raft.Server) bool { return n.core.AdmissionOf(string(m.ID)) != 0 }
 	switch {
 	case f.LacksRules(v.Rules()): // it came with a snapshot
 		return adopted(v.Rules()), v.Clock().WallMs
-	case !f.Admissions && slices.ContainsFunc(n.members(), admitted):
-		return "a node joined or was replaced", n.clock.Wall().UnixMilli()
+	case !f.Admissions && slices.ContainsFunc(n.core.Members(), admitted):
+		return "a node joined or was replaced", n.core.Clock.Wall().UnixMilli()
 	}
 	return "", 0
 }
@@ -91,7 +92,7 @@ func unreadableBy(f *feature.Former, c *fsmpb.Command) string {
 	case body.GetAdoptRules() != nil:
 		return adopted(body.GetAdoptRules().Rules)
 	default:
-		return fmt.Sprintf("a command %s used %s, which that version does not know", kindOf(body), name)
+		return fmt.Sprintf("a command %s used %s, which that version does not know", core.KindOf(body), name)
 	}
 }
 

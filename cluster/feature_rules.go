@@ -18,7 +18,7 @@ func (n *Node) awaitsRules(v *fsm.View) bool {
 		return false
 	}
 	var members []string
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		members = append(members, string(m.ID))
 	}
 	return n.features.Gate(members) == nil
@@ -38,12 +38,12 @@ func (n *Node) rulesKnownFor(answers map[string]peers.Probed) time.Duration {
 
 // adoptRules proposes the newest rules once all members have supported them for adoptAfter.
 func (n *Node) adoptRules(term uint64, known time.Duration) {
-	if known < adoptAfter || !n.awaitsRules(n.View()) {
+	if known < adoptAfter || !n.awaitsRules(n.core.View()) {
 		return
 	}
 	if _, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: fsm.Rules}}}); err != nil {
-		n.log.Warn("the newest rules could not be adopted yet", "reason", err)
+		n.core.Log.Warn("the newest rules could not be adopted yet", "reason", err)
 		return
 	}
-	n.log.Info("newest rules adopted: no older version can join from here on", "rules", fsm.Rules)
+	n.core.Log.Info("newest rules adopted: no older version can join from here on", "rules", fsm.Rules)
 }

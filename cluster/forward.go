@@ -17,7 +17,7 @@ import (
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return n.ProposeFor(ctx, n.self(), c)
+	return n.ProposeFor(ctx, n.core.Self(), c)
 }
 
 // ProposeFor sends a principal's command to the leader and returns its outcome. The leader checks
@@ -35,21 +35,21 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 	if fault != nil {
 		return nil, fault
 	}
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.core.Bounded(ctx)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	patient = patient && n.canWait(body, deadline)
 	began := time.Now()
 	var wall, steady time.Time
 	if c.Anchor != "" {
-		wall, steady = n.clock.Now()
+		wall, steady = n.core.Clock.Now()
 	}
 	outcome, fault := n.attempts(ctx, p, c, patient)
 	if c.Anchor != "" {
 		n.anchor.Answered(outcome, wall, steady)
 	}
 	if !patient {
-		n.metrics.Propose.Observe(time.Since(began).Seconds())
+		n.core.Metrics.Propose.Observe(time.Since(began).Seconds())
 	}
 	n.count(body, outcome, fault)
 	if fault != nil {
@@ -63,7 +63,7 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
 	unknown := (*failure.Error)(nil)
 	for ; ; patient = false {
-		changed := n.leader.Changed()
+		changed := n.core.Leader.Changed()
 		a := n.attempt(ctx, who, c, patient)
 		switch {
 		case a.err == nil && fsm.Code(a.outcome.Refusal.GetCode()) != fsm.Superseded:
@@ -73,7 +73,7 @@ func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command
 		case a.err != nil && a.err.Kind != failure.NotLeader:
 			return nil, firstError(unknown, a.err)
 		}
-		if err := n.leader.Wait(ctx, changed); err != nil {
+		if err := n.core.Leader.Wait(ctx, changed); err != nil {
 			return nil, firstError(unknown, err)
 		}
 	}
@@ -90,8 +90,8 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 
 // attempt sends the command once, to the current leader.
 func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) answer {
-	if n.stopping.Load() {
-		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.options.ID)}
+	if n.core.Stopping.Load() {
+		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.core.Options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
@@ -99,13 +99,13 @@ func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command,
 	if err := n.unfit(); err != nil {
 		return answer{err: err}
 	}
-	if n.raft.State() == raft.Leader {
+	if n.core.Raft.State() == raft.Leader {
 		if err := n.queue(p); err != nil {
 			return answer{err: err}
 		}
 		return n.await(ctx, p)
 	}
-	if address := n.leader.Address(); address == "" || address == n.options.Advertise {
+	if address := n.core.Leader.Address(); address == "" || address == n.core.Options.Advertise {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
@@ -122,7 +122,7 @@ func (n *Node) sendToLeader(ctx context.Context, p *proposal) answer {
 	// The leader would hold the whole frame back.
 	p.patient = false
 	if !n.forwards.Offer(p) {
-		return answer{err: failure.Errorf(failure.Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", n.options.Queue)}
+		return answer{err: failure.Errorf(failure.Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", n.core.Options.Queue)}
 	}
 	return n.await(ctx, p)
 }
@@ -140,11 +140,11 @@ func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	// Unknown fields in a forwarded command would end up in the log entry, and every replica would
 	// stop there.
 	if unknown := c.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", n.options.ID, n.options.Version, len(unknown))
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", n.core.Options.ID, n.core.Options.Version, len(unknown))
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
-		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.", n.options.ID, n.options.Version, err)
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.", n.core.Options.ID, n.core.Options.Version, err)
 	}
 	// A restore can carry rows that replicas can't read. Only Restore may propose one, because it
 	// has read the backup on the leader.
@@ -157,7 +157,7 @@ func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 // forward is the batcher's flush function on a follower. It sends one batch to the leader as a
 // frame, which is a single Forward call.
 func (n *Node) forward(batch []*proposal) {
-	if batch = n.begin(batch, n.metrics.Frame); len(batch) == 0 {
+	if batch = n.begin(batch, n.core.Metrics.Frame); len(batch) == 0 {
 		return
 	}
 	request := &clusterpb.ForwardRequest{Commands: make([]*clusterpb.Forwarded, len(batch))}
@@ -171,7 +171,7 @@ func (n *Node) forward(batch []*proposal) {
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).
-	ctx, cancel := context.WithDeadline(n.leader.Context(), last)
+	ctx, cancel := context.WithDeadline(n.core.Leader.Context(), last)
 	defer cancel()
 	reply, err := n.sendForward(ctx, request)
 	if err != nil {
@@ -185,11 +185,11 @@ func (n *Node) forward(batch []*proposal) {
 }
 
 func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
-	address := n.leader.Address()
+	address := n.core.Leader.Address()
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.peers.At(address)
+	client, err := n.core.Peers.At(address)
 	if err != nil {
 		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
@@ -198,7 +198,7 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 	reply, err := client.Forward(ctx, request)
 	// gofail: var afterForward struct{}
 	if !request.Commands[0].MayWait {
-		n.metrics.Forward.Observe(time.Since(began).Seconds())
+		n.core.Metrics.Forward.Observe(time.Since(began).Seconds())
 	}
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
@@ -212,8 +212,8 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 // serveForward answers another node's call. It adds another node's commands to this leader's
 // batches, and never forwards them again.
 func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
-	if len(request.Commands) > n.options.Queue {
-		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), n.options.Queue)
+	if len(request.Commands) > n.core.Options.Queue {
+		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), n.core.Options.Queue)
 	}
 	// gofail: var forwardReceived struct{}
 	now := time.Now()

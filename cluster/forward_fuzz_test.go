@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -117,11 +118,11 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 // must not stop a replica.
 func FuzzForward(f *testing.F) {
 	view := tokenState(f)
-	n := &Node{
-		options: Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, clock: clock.New(stopped{}, time.Second), replica: replica.New(time.Now, nil),
-	}
+	n := &Node{core: &core.Core{
+		Options: core.Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, Clock: clock.New(stopped{}, time.Second), Replica: replica.New(time.Now, nil),
+	}}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.Snapshot(&snapshot), n.replica.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.Snapshot(&snapshot), n.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
 		f.Fatal(err)
 	}
 	for _, seed := range forwardSeeds(f) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,10 +11,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
@@ -38,18 +37,18 @@ const formEvery = 250 * time.Millisecond
 // for them to call (see outsiders.go).
 func (n *Node) form(ctx context.Context) {
 	var complete time.Time // when all expected nodes were first present
-	for said := ""; !n.formed(); {
+	for said := ""; !n.core.Formed(); {
 		founders, state := n.formOnce(ctx)
 		switch {
 		case state != "" || founders == nil:
 			complete = time.Time{}
-		case complete.IsZero() && n.options.FoundAfter > 0:
-			complete, state = n.clock.Steady(), "all expected nodes are there and have no data; listening for an existing cluster"
-		case n.clock.Since(complete) >= n.options.FoundAfter:
+		case complete.IsZero() && n.core.Options.FoundAfter > 0:
+			complete, state = n.core.Clock.Steady(), "all expected nodes are there and have no data; listening for an existing cluster"
+		case n.core.Clock.Since(complete) >= n.core.Options.FoundAfter:
 			state = n.foundIfLowest(ctx, founders)
 		}
 		if state != said && state != "" {
-			n.log.Info("forming", "state", state)
+			n.core.Log.Info("forming", "state", state)
 			said = state
 		}
 		if !pace.Sleep(ctx, formEvery) {
@@ -61,12 +60,12 @@ func (n *Node) form(ctx context.Context) {
 // formOnce makes one attempt to join a cluster, and returns a status for the log. If there is no
 // cluster and one may be founded, it returns the other empty nodes instead, as a non-nil slice.
 func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
-	if n.gossip != nil {
-		n.gossip.Join()
+	if n.core.Gossip != nil {
+		n.core.Gossip.Join()
 	}
 	addresses := n.known()
 	probing, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	answers := n.peers.Probe(probing, addresses, n.probeRequest())
+	answers := n.core.Peers.Probe(probing, addresses, n.core.ProbeRequest())
 	cancel()
 	quiet := silent(addresses, answers)
 	n.dismissStrangers(answers)
@@ -78,17 +77,17 @@ func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, 
 		return nil, n.join(ctx, *formed)
 	case n.calledByCluster() != "":
 		return nil, n.calledByCluster()
-	case n.options.Expect == 0:
+	case n.core.Options.Expect == 0:
 		return nil, "waiting for a cluster to join; with cluster.expect 0 this node founds none"
-	case n.options.Nonvoter:
+	case n.core.Options.Nonvoter:
 		return nil, "waiting for a cluster to join; a node that never votes can't found one"
 	}
 	if len(quiet) > 0 {
 		// A silent peer may already belong to a cluster, so don't found one.
 		return nil, fmt.Sprintf("%d of %d peers answer; waiting for %s", len(addresses)-len(quiet), len(addresses), strings.Join(quiet, ", "))
 	}
-	if len(fresh)+1 < n.options.Expect {
-		return nil, fmt.Sprintf("%d of %d expected nodes are there", len(fresh)+1, n.options.Expect)
+	if len(fresh)+1 < n.core.Options.Expect {
+		return nil, fmt.Sprintf("%d of %d expected nodes are there", len(fresh)+1, n.core.Options.Expect)
 	}
 	return append([]*clusterpb.ProbeReply{}, fresh...), ""
 }
@@ -114,7 +113,7 @@ func (n *Node) calledByCluster() string {
 		return ""
 	}
 	return fmt.Sprintf("node %s founds no cluster, because an existing one called it (%s). To join that one, name its nodes in cluster.peers. "+
-		"To found a new one, turn them off and restart this node", n.options.ID, strings.Join(callers, ", "))
+		"To found a new one, turn them off and restart this node", n.core.Options.ID, strings.Join(callers, ", "))
 }
 
 // classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster.
@@ -123,19 +122,19 @@ func (n *Node) classifyPeers(answers map[string]peers.Probed) (fresh []*clusterp
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		a := answers[address]
 		switch r := a.Reply; {
-		case r.Node == n.options.ID && r.Address == n.options.Advertise:
+		case r.Node == n.core.Options.ID && r.Address == n.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
-		case r.Node == n.options.ID:
+		case r.Node == n.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; ids must differ", r.Node, address)
 		case r.Formed && formed != nil && formed.Reply.Cluster != r.Cluster:
 			return nil, nil, fmt.Sprintf("%s belongs to cluster %s and %s to %s; name peers of one cluster only",
 				formed.Reply.Node, formed.Reply.Cluster, r.Node, r.Cluster)
 		case r.Formed:
 			formed = recoveredLast(formed, &a)
-		case r.Nonvoter || r.Expect == 0 || n.options.Expect == 0:
+		case r.Nonvoter || r.Expect == 0 || n.core.Options.Expect == 0:
 			// Such a node waits for a cluster and takes no part in founding it.
-		case int(r.Expect) != n.options.Expect:
-			conflict = fmt.Sprintf("%s expects %d nodes, this one %d; they must agree", r.Node, r.Expect, n.options.Expect)
+		case int(r.Expect) != n.core.Options.Expect:
+			conflict = fmt.Sprintf("%s expects %d nodes, this one %d; they must agree", r.Node, r.Expect, n.core.Options.Expect)
 		default:
 			fresh = append(fresh, r)
 		}
@@ -157,12 +156,12 @@ func recoveredLast(a, b *peers.Probed) *peers.Probed {
 // known returns all known node addresses: from the configuration, from gossip, from callers, and of
 // members that a recovery left behind.
 func (n *Node) known() []string {
-	list := slices.Concat(n.options.Peers, n.outsiders.addresses(), n.identity.DroppedAddresses())
-	if n.gossip != nil {
-		list = append(list, n.gossip.Addresses()...)
+	list := slices.Concat(n.core.Options.Peers, n.outsiders.addresses(), n.core.Identity.DroppedAddresses())
+	if n.core.Gossip != nil {
+		list = append(list, n.core.Gossip.Addresses()...)
 	}
 	slices.Sort(list)
-	return slices.DeleteFunc(slices.Compact(list), func(a string) bool { return a == n.options.Advertise })
+	return slices.DeleteFunc(slices.Compact(list), func(a string) bool { return a == n.core.Options.Advertise })
 }
 
 // silent returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
@@ -174,8 +173,8 @@ func silent(addresses []string, answers map[string]peers.Probed) []string {
 // foundIfLowest founds the cluster if this node has the lowest id among the founding nodes.
 func (n *Node) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeReply) string {
 	slices.SortFunc(fresh, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
-	others := fresh[:n.options.Expect-1]
-	if len(others) > 0 && others[0].Node < n.options.ID {
+	others := fresh[:n.core.Options.Expect-1]
+	if len(others) > 0 && others[0].Node < n.core.Options.ID {
 		return "waiting for " + others[0].Node + " to found the cluster"
 	}
 	if err := n.found(ctx, others); err != nil {
@@ -189,17 +188,17 @@ func (n *Node) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeReply)
 func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error {
 	n.forming.Lock()
 	defer n.forming.Unlock()
-	cluster, founder := n.identity.Cluster()
-	signing := n.identity.SigningKeys()
+	cluster, founder := n.core.Identity.Cluster()
+	signing := n.core.Identity.SigningKeys()
 	switch {
-	case founder != "" && founder != n.options.ID:
+	case founder != "" && founder != n.core.Options.ID:
 		return fmt.Errorf("this node is promised to %s", founder)
 	case founder == "" || signing.Private == nil:
 		var err error
 		if cluster, signing, err = newCluster(signing); err != nil {
 			return err
 		}
-		if err := n.identity.Bind(cluster, n.options.ID, 0, signing); err != nil {
+		if err := n.core.Identity.Bind(cluster, n.core.Options.ID, 0, signing); err != nil {
 			return err
 		}
 	}
@@ -209,14 +208,14 @@ func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error 
 			return err
 		}
 	}
-	id, address := raftServer(n.options.ID, n.options.Advertise, 0)
+	id, address := core.RaftServer(n.core.Options.ID, n.core.Options.Advertise, 0)
 	servers := []raft.Server{{ID: id, Address: address}}
 	for _, other := range others {
-		id, address := raftServer(other.Node, other.Address, 0)
+		id, address := core.RaftServer(other.Node, other.Address, 0)
 		servers = append(servers, raft.Server{ID: id, Address: address})
 	}
-	n.log.Info("founding", "cluster", cluster, "nodes", len(servers))
-	return n.raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
+	n.core.Log.Info("founding", "cluster", cluster, "nodes", len(servers))
+	return n.core.Raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
 }
 
 // resumeFounding cleans up after a founder that died in the middle of Raft's bootstrap, between
@@ -224,42 +223,27 @@ func (n *Node) found(ctx context.Context, others []*clusterpb.ProbeReply) error 
 // bootstrap. Only the founder can have started term 1, and a stored vote would show that the
 // bootstrap finished.
 func (n *Node) resumeFounding() error {
-	if _, founder := n.identity.Cluster(); founder != n.options.ID {
+	if _, founder := n.core.Identity.Cluster(); founder != n.core.Options.ID {
 		return nil
 	}
-	voted, err := n.storedTerm(lastVoteTerm)
+	voted, err := n.core.StoredTerm(core.LastVoteTerm)
 	if err != nil {
 		return err
 	}
-	last, err := n.store.LastIndex()
+	last, err := n.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
-	list, err := n.snapshots.List()
+	list, err := n.core.Snapshots.List()
 	if err != nil {
 		return err
 	}
-	term, err := n.storedTerm(currentTerm)
+	term, err := n.core.StoredTerm(core.CurrentTerm)
 	if err != nil || term != 1 || voted != 0 || last != 0 || len(list) != 0 {
 		return err
 	}
-	n.log.Info("founding was interrupted and begins again")
-	return n.store.SetUint64([]byte(currentTerm), 0)
-}
-
-// currentTerm and lastVoteTerm are the keys under which Raft stores its terms.
-const (
-	currentTerm  = "CurrentTerm"
-	lastVoteTerm = "LastVoteTerm"
-)
-
-// storedTerm reads a term from Raft's store. It returns 0 if there is none.
-func (n *Node) storedTerm(key string) (uint64, error) {
-	term, err := n.store.GetUint64([]byte(key))
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return 0, nil
-	}
-	return term, err
+	n.core.Log.Info("founding was interrupted and begins again")
+	return n.core.Store.SetUint64([]byte(core.CurrentTerm), 0)
 }
 
 // newCluster creates a cluster id and a signing key. It reuses a key that an operator has put into
@@ -283,13 +267,13 @@ func (n *Node) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster 
 	if err != nil {
 		return err
 	}
-	client, err := n.peers.At(other.Address)
+	client, err := n.core.Peers.At(other.Address)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
-	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.options.ID, SigningKey: key})
+	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.core.Options.ID, SigningKey: key})
 	if err != nil {
 		return fmt.Errorf("node %s did not promise itself: %w", other.Node, err)
 	}
@@ -302,18 +286,18 @@ func (n *Node) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster 
 // release withdraws the promises after a failed attempt to found a cluster. If a node can't be
 // reached, its promise stays for this founder's next attempt.
 func (n *Node) release(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
-	if err := n.identity.Release(cluster); err != nil {
-		n.log.Error("the promise could not be taken back", "reason", err)
+	if err := n.core.Identity.Release(cluster); err != nil {
+		n.core.Log.Error("the promise could not be taken back", "reason", err)
 		return
 	}
 	for _, other := range others {
-		client, err := n.peers.At(other.Address)
+		client, err := n.core.Peers.At(other.Address)
 		if err != nil {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-		if _, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.options.ID, Release: true}); err != nil {
-			n.log.Debug("a promise was not taken back", "node", other.Node, "reason", err)
+		if _, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: n.core.Options.ID, Release: true}); err != nil {
+			n.core.Log.Debug("a promise was not taken back", "node", other.Node, "reason", err)
 		}
 		cancel()
 	}
@@ -325,14 +309,14 @@ func (n *Node) join(ctx context.Context, a peers.Probed) string {
 		return bound
 	}
 	if a.Reply.Member && a.Reply.LeaderAddress == "" {
-		_ = n.noteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.options.ID), "Start the other nodes, then bring it back")
+		_ = n.noteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.core.Options.ID), "Start the other nodes, then bring it back")
 	}
 	if a.Reply.LeaderAddress == "" {
 		return fmt.Sprintf("cluster %s has no leader now", a.Reply.Cluster)
 	}
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
 	defer cancel()
-	client, err := n.peers.At(a.Reply.LeaderAddress)
+	client, err := n.core.Peers.At(a.Reply.LeaderAddress)
 	if err != nil {
 		return err.Error()
 	}
@@ -356,11 +340,11 @@ func (n *Node) join(ctx context.Context, a peers.Probed) string {
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err = n.identity.Adopt(identity.RecoveryOf(reply.Recovery)); err == nil {
-		err = n.identity.Bind(reply.Cluster, "", reply.Admission, keys)
+	if err = n.core.Identity.Adopt(identity.RecoveryOf(reply.Recovery)); err == nil {
+		err = n.core.Identity.Bind(reply.Cluster, "", reply.Admission, keys)
 	}
 	if err != nil {
-		n.failToWrite(err)
+		n.core.FailToWrite(err)
 		return ""
 	}
 	return "joined cluster " + reply.Cluster
@@ -369,13 +353,13 @@ func (n *Node) join(ctx context.Context, a peers.Probed) string {
 // boundTo explains why a node that already belongs or is promised to a cluster must not ask to
 // join. It returns "" if the node is free.
 func (n *Node) boundTo(a peers.Probed) string {
-	switch cluster, founder := n.identity.Cluster(); {
+	switch cluster, founder := n.core.Identity.Cluster(); {
 	case cluster == "":
 		return ""
 	case cluster != a.Reply.Cluster:
 		return fmt.Sprintf("this node is promised to cluster %s, but %s belongs to %s; wipe its data directory to join that one", cluster, a.Reply.Node, a.Reply.Cluster)
-	case founder == n.options.ID:
-		return fmt.Sprintf("cluster %s has gone on without this founder's data; %s", cluster, n.comeBack())
+	case founder == n.core.Options.ID:
+		return fmt.Sprintf("cluster %s has gone on without this founder's data; %s", cluster, n.core.ComeBack())
 	default:
 		return "waiting for the log of cluster " + cluster
 	}
@@ -394,13 +378,13 @@ func keysGiven(reply *clusterpb.JoinReply) (signingkey.Set, error) {
 // asks again.
 func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
 	ask := func() (*clusterpb.JoinReply, error) {
-		return leader.Join(ctx, &clusterpb.JoinRequest{Node: n.options.ID, Address: n.options.Advertise, Token: n.options.JoinToken, Admission: n.identity.Offered(), Admissions: true})
+		return leader.Join(ctx, &clusterpb.JoinRequest{Node: n.core.Options.ID, Address: n.core.Options.Advertise, Token: n.core.Options.JoinToken, Admission: n.core.Identity.Offered(), Admissions: true})
 	}
 	reply, err := ask()
 	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
 		return reply, err
 	}
-	if err := n.identity.Offer(reply.Admission); err != nil {
+	if err := n.core.Identity.Offer(reply.Admission); err != nil {
 		return nil, err
 	}
 	return ask()
@@ -410,7 +394,7 @@ func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clu
 // fail with this error and the advice in next.
 func (n *Node) noteLost(fault *failure.Error, next string) *failure.Error {
 	said := failure.Errorf(failure.NotReady, "%s", fault.Detail)
-	said.Advice = next + ": `licet cluster replace " + n.options.ID + "`."
+	said.Advice = next + ": `licet cluster replace " + n.core.Options.ID + "`."
 	n.lost.Store(said)
 	return said
 }

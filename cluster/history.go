@@ -14,25 +14,24 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/internal/report"
 )
 
 // openHistory opens the audit trail, and starts to write it.
 func (n *Node) openHistory() (err error) {
-	o := n.options
+	o := n.core.Options
 	n.keeper, err = history.Start(audit.Options{
 		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
 		Key: n.heldSigningKey, Removed: func(upTo uint64) {
-			n.log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
+			n.core.Log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
-	}, n.log.Named("trail"), n.fail, n.signTrail)
+	}, n.core.Log.Named("trail"), n.core.Fail, n.signTrail)
 	return err
 }
 
 // keepHistory runs the upkeep of the audit trail until the node stops.
 func (n *Node) keepHistory() {
-	n.keeper.Maintain(n.ctx, history.Node{Log: n.log, View: n.View, Pacer: n.Pacer(), EraseLog: n.eraseLog, Stopping: n.stopping.Load})
+	n.keeper.Maintain(n.core.Ctx, history.Node{Log: n.core.Log, View: n.core.View, Pacer: n.core.Pacer(), EraseLog: n.eraseLog, Stopping: n.core.Stopping.Load})
 }
 
 // Trail returns up to limit audit rows that follow row number after.
@@ -64,15 +63,12 @@ func (n *Node) reach() *Reach {
 	if measured == nil {
 		return nil
 	}
-	days := n.View().Settings().RetentionDays
+	days := n.core.View().Settings().RetentionDays
 	if days == 0 || days == fsm.ForEver {
 		days = 365
 	}
 	return &Reach{*measured, time.Duration(days) * 24 * time.Hour}
 }
-
-// Pacer returns the pacer that makes long jobs yield to this node's writes.
-func (n *Node) Pacer() *pace.Pacer { return &n.replica.Pacer }
 
 // Erased returns the index of the last erasure completed on this node's disk, or 0.
 func (n *Node) Erased() uint64 { return n.keeper.Erased() }
@@ -80,13 +76,13 @@ func (n *Node) Erased() uint64 { return n.keeper.Erased() }
 // signTrail signs a checkpoint of the audit trail. It returns "" if the node has no signing key
 // yet.
 func (n *Node) signTrail(end history.End) (string, error) {
-	cluster, _ := n.identity.Cluster()
-	key := n.heldSigningKey(n.View())
+	cluster, _ := n.core.Identity.Cluster()
+	key := n.heldSigningKey(n.core.View())
 	if cluster == "" || key == nil {
 		return "", nil
 	}
 	c := &signed.Checkpoint{
-		Cluster: cluster, Node: n.options.ID, Issued: n.clock.Wall().UTC().Truncate(time.Second),
+		Cluster: cluster, Node: n.core.Options.ID, Issued: n.core.Clock.Wall().UTC().Truncate(time.Second),
 		Index: end.Index, Row: end.Row, Chain: hex.EncodeToString(end.Chain[:]), Cut: end.Cut, Kept: hex.EncodeToString(end.Kept),
 	}
 	return c.Sign(key)
@@ -94,24 +90,24 @@ func (n *Node) signTrail(end history.End) (string, error) {
 
 // eraseLog replaces all log entries and snapshots before index with a new snapshot.
 func (n *Node) eraseLog(index uint64) error {
-	list, err := n.snapshots.List()
+	list, err := n.core.Snapshots.List()
 	if err == nil && (len(list) == 0 || list[0].Index < index) {
-		err = n.raft.Snapshot().Error()
+		err = n.core.Raft.Snapshot().Error()
 	}
 	if err != nil {
 		return err
 	}
 	for _, x := range list {
 		if x.Index < index {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(n.options.DataDir, raftstore.SnapshotDir, x.ID)))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(n.core.Options.DataDir, raftstore.SnapshotDir, x.ID)))
 		}
 	}
-	first, unread := n.logs.FirstIndex()
+	first, unread := n.core.Logs.FirstIndex()
 	if err = cmp.Or(err, unread); err == nil && first != 0 && first < index {
-		err = n.logs.DeleteRange(first, index-1)
+		err = n.core.Logs.DeleteRange(first, index-1)
 	}
 	if err != nil {
 		return err
 	}
-	return n.store.Rewrite()
+	return n.core.Store.Rewrite()
 }

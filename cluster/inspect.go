@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/replica"
@@ -55,7 +56,7 @@ type Inspection struct {
 
 func (i *Inspection) setMembers(c raft.Configuration) {
 	i.servers, i.Members = c.Servers, nil
-	for _, m := range withoutAdmissions(c.Servers) {
+	for _, m := range core.WithoutAdmissions(c.Servers) {
 		i.Members = append(i.Members, identity.Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
 	}
 }
@@ -76,11 +77,11 @@ type InspectedCommand struct{ Kind, Actor, RequestID string }
 // Inspect reads the data directory of a stopped node without changing it. entries says how many of
 // the last log entries to list.
 func Inspect(dir string, entries int) (*Inspection, error) {
-	return inspect(Options{DataDir: dir}, entries)
+	return inspect(core.Options{DataDir: dir}, entries)
 }
 
 // inspect implements Inspect. It uses only the options DataDir and OpenStore.
-func inspect(o Options, entries int) (i *Inspection, err error) {
+func inspect(o core.Options, entries int) (i *Inspection, err error) {
 	dir := o.DataDir
 	defer func() {
 		if p := recover(); p != nil {
@@ -105,7 +106,7 @@ func inspect(o Options, entries int) (i *Inspection, err error) {
 	}
 	open := o.OpenStore
 	if open == nil {
-		open = func() (Store, error) { return raftstore.OpenReadOnly(dir) }
+		open = func() (core.Store, error) { return raftstore.OpenReadOnly(dir) }
 	}
 	s, err := open()
 	if err != nil {
@@ -137,8 +138,8 @@ func (i *Inspection) readVotes(s raft.StableStore) error {
 	}
 	var errs [3]error
 	var candidate []byte
-	i.Term, errs[0] = s.GetUint64([]byte(currentTerm))
-	i.VotedTerm, errs[1] = s.GetUint64([]byte(lastVoteTerm))
+	i.Term, errs[0] = s.GetUint64([]byte(core.CurrentTerm))
+	i.VotedTerm, errs[1] = s.GetUint64([]byte(core.LastVoteTerm))
 	candidate, errs[2] = s.Get([]byte("LastVoteCand"))
 	i.VotedFor = string(candidate)
 	return errors.Join(known(errs[0]), known(errs[1]), known(errs[2]))

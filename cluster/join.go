@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -71,7 +72,7 @@ func (n *Node) forgetReplacements() { n.replacing.begin() }
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
 func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *failure.Error { return n.replaceFor(who, id) },
+	return n.core.OnLeader(ctx, func() *failure.Error { return n.replaceFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: principalProto(who)})
 			return reply.GetFault(), err
@@ -82,24 +83,24 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 	if err := n.mayAdminister(who); err != nil {
 		return err
 	}
-	if n.leadsTerm.Load() == 0 {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+	if n.core.LeadsTerm.Load() == 0 {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
-	m, member := n.server(id)
+	m, member := n.core.Server(id)
 	switch {
-	case id == n.options.ID:
+	case id == n.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused, "Node %s leads, so it has its data.", id)
-	case !member && !n.identity.Barred(id):
-		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.options.ID)
+	case !member && !n.core.Identity.Barred(id):
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.core.Options.ID)
 	}
 	if err := n.checkAdmissions(id); err != nil {
 		return err
 	}
-	if member && n.differs(n.ask(string(m.Address))) {
+	if member && n.differs(n.core.Ask(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		n.replacing.want(id, replacement{by: who.Actor(), until: n.clock.Steady().Add(replaceTime)})
+		n.replacing.want(id, replacement{by: who.Actor(), until: n.core.Clock.Steady().Add(replaceTime)})
 	}
 	return nil
 }
@@ -116,7 +117,7 @@ func (n *Node) checkAdmissions(id string) *failure.Error {
 // votersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It
 // skips the one named by but.
 func (n *Node) votersWithoutAdmissions(but string) (behind []string) {
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		if a := n.features.Of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
 			behind = append(behind, string(m.ID)+" (version "+a.Version+")")
 		}
@@ -128,10 +129,10 @@ func (n *Node) votersWithoutAdmissions(but string) (behind []string) {
 // operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
 // token.
 func (n *Node) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
-	if by := n.replacing.wanted(request.Node, n.clock.Steady()); by != "" {
+	if by := n.replacing.wanted(request.Node, n.core.Clock.Steady()); by != "" {
 		return by, true
 	}
-	if p := n.policy.Load(); p.Rejoin && !p.RequireJoinToken {
+	if p := n.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
 		return nodeItself(request.Node), true
 	}
 	return nodeItself(request.Node), request.Token != "" && n.verifyJoinToken(request) == nil
@@ -143,16 +144,16 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
 	}
-	if n.raft.State() != raft.Leader {
-		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID))
+	if n.core.Raft.State() != raft.Leader {
+		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID))
 	}
 	if request.Cluster != "" {
 		return refuse(n.move(request))
 	}
-	if m, member := n.server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
+	if m, member := n.core.Server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
 		return refuse(failure.Errorf(failure.MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
-	v := n.View()
+	v := n.core.View()
 	signing, fault := n.signingKey(v)
 	if fault != nil {
 		return refuse(fault)
@@ -170,22 +171,22 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	if fault != nil {
 		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
 	}
-	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.identity.SigningKeys().Derivation(), Admission: number, Recovery: n.identity.Recovery().Proto()}, nil
+	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.core.Identity.SigningKeys().Derivation(), Admission: number, Recovery: n.core.Identity.Recovery().Proto()}, nil
 }
 
 // takeIn admits a node and returns its admission number. With NumberOffered, it returns the number
 // to ask again with. The caller holds n.changing, so this leader's own membership changes are
 // applied. Earlier leaders' changes are applied once the term is open.
 func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
-	term := n.leadsTerm.Load()
+	term := n.core.LeadsTerm.Load()
 	if term == 0 {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
-	servers := n.latest()
+	servers := n.core.Latest()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
 	var address string
 	if i >= 0 {
-		address, number = splitAdmission(servers[i].Address)
+		address, number = core.SplitAdmission(servers[i].Address)
 	}
 	again := i >= 0 && servers[i].Suffrage != raft.Voter && address == request.Address
 	if again && number != 0 && number == request.Admission {
@@ -203,8 +204,8 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *fai
 			return 0, fault
 		}
 	}
-	if n.leadsTerm.Load() != term {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", n.options.ID)
+	if n.core.LeadsTerm.Load() != term {
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", n.core.Options.ID)
 	}
 	if fault := n.addMember(request, number, by); fault != nil {
 		return 0, fault
@@ -220,21 +221,21 @@ func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Er
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	if last := n.raft.LastIndex(); request.Admission < n.changedAt() || request.Admission > last {
+	if last := n.core.Raft.LastIndex(); request.Admission < n.changedAt() || request.Admission > last {
 		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil
 }
 
 func (n *Node) addMember(request *clusterpb.JoinRequest, number uint64, by string) *failure.Error {
-	id, place := raftServer(request.Node, request.Address, number)
+	id, place := core.RaftServer(request.Node, request.Address, number)
 	// gofail: var beforeAdmission struct{}
-	if err := n.raft.AddNonvoter(id, place, 0, memberTimeout).Error(); err != nil {
+	if err := n.core.Raft.AddNonvoter(id, place, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
 	n.replacing.forget(request.Node)
-	n.log.Info("node admitted as non-voter", "node", request.Node, "address", request.Address, "by", by)
+	n.core.Log.Info("node admitted as non-voter", "node", request.Node, "address", request.Address, "by", by)
 	return nil
 }
 
@@ -246,13 +247,13 @@ func (n *Node) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by s
 		fault = n.checkAddress(request)
 	}
 	if fault != nil && fault.Kind == failure.JoinRefused {
-		n.log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
+		n.core.Log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
 	}
 	return by, fault
 }
 
 func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	former := n.identity.Barred(request.Node)
+	former := n.core.Identity.Barred(request.Node)
 	switch {
 	case again:
 		return nodeItself(request.Node), nil

@@ -17,8 +17,8 @@ import (
 // rotator returns the interface to this node that key rotations use. The caller holds n.rotating.
 func (n *Node) rotator() rotation.Leader {
 	return rotation.Leader{
-		ID: n.options.ID, Log: n.log, Repeats: n.refusals.News, Members: n.members, Client: n.peers.At,
-		Keyring: n.keyring, SigningKeys: n.identity.SigningKeys, KeepSigningKey: n.identity.KeepSigningKey,
+		ID: n.core.Options.ID, Log: n.core.Log, Repeats: n.core.Refusals.News, Members: n.core.Members, Client: n.core.Peers.At,
+		Keyring: n.keyring, SigningKeys: n.core.Identity.SigningKeys, KeepSigningKey: n.core.Identity.KeepSigningKey,
 	}
 }
 
@@ -40,21 +40,21 @@ func (n *Node) spreadKeys(ctx context.Context, answers map[string]peers.Probed) 
 		replies[address] = a.Reply
 	}
 	n.rotator().SpreadGossipKey(ctx, replies)
-	n.rotator().SpreadSigningKey(ctx, replies, n.View())
+	n.rotator().SpreadSigningKey(ctx, replies, n.core.View())
 }
 
 // memberFault refuses callers that are not members. A certificate is not enough to get keys,
 // because a removed node still has one.
 func (n *Node) memberFault(ctx context.Context) *failure.Error {
 	caller, ok := transport.PeerNode(ctx)
-	if !ok || !slices.ContainsFunc(n.members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
-		return failure.Errorf(failure.MemberRefused, "Node %s is not a member that node %s knows.", caller, n.options.ID)
+	if !ok || !slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
+		return failure.Errorf(failure.MemberRefused, "Node %s is not a member that node %s knows.", caller, n.core.Options.ID)
 	}
 	return nil
 }
 
 // shareSigningKey stores a private key on all reachable members. The caller holds n.rotating.
 func (n *Node) shareSigningKey(ctx context.Context, key ed25519.PrivateKey) (reached []string, missed []*clusterpb.MissedNode, _ *failure.Error) {
-	reached, missed, fault := n.rotator().ShareSigningKey(ctx, key, n.View())
+	reached, missed, fault := n.rotator().ShareSigningKey(ctx, key, n.core.View())
 	return reached, missed, rotationFault(fault)
 }

@@ -28,19 +28,19 @@ type GossipKey struct {
 // GossipKeys asks all members which gossip keys they have. Errors are *Error. It is safe for
 // concurrent use.
 func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
-	if !n.formed() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+	if !n.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	}
 	own := n.keyringState()
-	answers := n.probeMembers(ctx, 0)
+	answers := n.core.ProbeMembers(ctx, 0)
 	var list []MemberKeys
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		keys, a := MemberKeys{ID: string(m.ID)}, answers[string(m.Address)]
 		state := a.Reply.GetKeyring()
-		if string(m.ID) == n.options.ID {
+		if string(m.ID) == n.core.Options.ID {
 			state = own
 		}
-		keys.Answered = string(m.ID) == n.options.ID || a.Reply != nil
+		keys.Answered = string(m.ID) == n.core.Options.ID || a.Reply != nil
 		keys.Generation, keys.Key, keys.Other = state.GetGeneration(), state.GetPrimary(), state.GetOther()
 		list = append(list, keys)
 	}
@@ -67,7 +67,7 @@ type MemberKeys struct {
 // keeps working then, and a retry is safe. RotateGossipKey is safe for concurrent use.
 func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
 	var reply *clusterpb.RotateKeyringReply
-	err := n.onLeader(ctx,
+	err := n.core.OnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
 			reply, fault = n.rotateFor(ctx, who)
@@ -90,14 +90,14 @@ func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKe
 
 // openKeyring reads the gossip keys, if gossip is encrypted.
 func (n *Node) openKeyring() error {
-	o := n.options
+	o := n.core.Options
 	if first := o.Gossip.Key; first != nil {
 		keys, superseded, err := gossip.OpenKeyring(o.DataDir, first)
 		if err != nil {
 			return raftstore.Advise(err)
 		}
 		if superseded {
-			n.log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
+			n.core.Log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
 		}
 		n.keyring = keys
 	}
@@ -118,12 +118,12 @@ func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.Rot
 		return nil, err
 	}
 	if n.keyring == nil {
-		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", n.options.ID)
+		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", n.core.Options.ID)
 	}
 	n.rotating.Lock()
 	defer n.rotating.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
-	if err := n.raft.VerifyLeader().Error(); err != nil {
+	if err := n.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	reply, fault := n.rotator().RotateGossipKey(ctx, who.Actor())
@@ -144,14 +144,14 @@ func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyrin
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
 		before := n.keyringState()
-		done, err := n.keyring.Replace(request.Keyring, caller == n.leader.ID())
+		done, err := n.keyring.Replace(request.Keyring, caller == n.core.Leader.ID())
 		switch {
 		case err != nil:
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
 		case !done:
-			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", n.options.ID, before.Generation)
+			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", n.core.Options.ID, before.Generation)
 		case before.Primary != gossip.KeyID(request.Keyring.Primary):
-			n.log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
+			n.core.Log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
 		}
 	}
 	return &clusterpb.PutKeyringReply{Fault: fault.Proto()}, nil
@@ -162,7 +162,7 @@ func (n *Node) keyringFault(ctx context.Context) *failure.Error {
 		return fault
 	}
 	if n.keyring == nil {
-		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", n.options.ID)
+		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", n.core.Options.ID)
 	}
 	return nil
 }

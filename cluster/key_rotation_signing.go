@@ -37,7 +37,7 @@ type SigningKeyRotation struct {
 // a retry is safe. RotateSigningKey is safe for concurrent use.
 func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID string) (SigningKeyRotation, error) {
 	var reply *clusterpb.RotateSigningKeyReply
-	err := n.onLeader(ctx,
+	err := n.core.OnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
 			reply, fault = n.rotateSigningHere(ctx, p, requestID)
@@ -70,18 +70,18 @@ type SigningKeyHolder struct {
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
 // id. Errors are *Error. It is safe for concurrent use.
 func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
-	if !n.formed() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+	if !n.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	}
-	answers := n.probeMembers(ctx, 0)
+	answers := n.core.ProbeMembers(ctx, 0)
 	var list []SigningKeyHolder
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
 		if a, ok := answers[string(m.Address)]; ok {
 			holder.Answered, holder.Keys = true, a.Reply.SigningKeys
 		}
-		if holder.ID == n.options.ID {
-			holder.Answered, holder.Keys = true, n.identity.SigningKeys().IDs()
+		if holder.ID == n.core.Options.ID {
+			holder.Answered, holder.Keys = true, n.core.Identity.SigningKeys().IDs()
 		}
 		list = append(list, holder)
 	}
@@ -95,12 +95,12 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, requestID string) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
 	n.rotating.Lock()
 	defer n.rotating.Unlock()
-	term := n.leadsTerm.Load()
+	term := n.core.LeadsTerm.Load()
 	if term == 0 {
-		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
-	if err := n.raft.VerifyLeader().Error(); err != nil {
+	if err := n.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
@@ -113,7 +113,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 	}
 	reached, missed, fault := n.shareSigningKey(ctx, key)
 	if fault != nil {
-		n.log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
+		n.core.Log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
 		return nil, fault
 	}
 	done, fault := n.commit(term, []*fsmpb.Command{command}, nil)
@@ -124,7 +124,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 		return nil, refusedHere(r)
 	}
 	reply := &clusterpb.RotateSigningKeyReply{Key: signed.KeyID(signingkey.PublicOf(key)), Reached: reached, Missed: missed}
-	n.log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", who.Actor())
+	n.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", who.Actor())
 	return reply, nil
 }
 
@@ -133,7 +133,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
-	if current := n.heldSigningKey(n.View()); current != nil {
+	if current := n.heldSigningKey(n.core.View()); current != nil {
 		var err error
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
@@ -154,7 +154,7 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 	if fault := n.judge(who, command); fault != nil {
 		return nil, fault
 	}
-	o, err := n.View().DryRun(command, n.clock.Wall().UnixMilli())
+	o, err := n.core.View().DryRun(command, n.core.Clock.Wall().UnixMilli())
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
@@ -177,14 +177,14 @@ const forgetEvery = time.Second
 
 // watchSigningKeys deletes the private keys that the cluster no longer signs with.
 func (n *Node) watchSigningKeys() {
-	for pace.Beat(n.ctx, forgetEvery) {
-		forgotten, err := n.identity.ForgetFormerKeys(n.View())
+	for pace.Beat(n.core.Ctx, forgetEvery) {
+		forgotten, err := n.core.Identity.ForgetFormerKeys(n.core.View())
 		if err != nil {
-			n.failToWrite(err)
+			n.core.FailToWrite(err)
 			return
 		}
 		if len(forgotten) > 0 {
-			n.log.Info("former signing keys forgotten", "keys", forgotten)
+			n.core.Log.Info("former signing keys forgotten", "keys", forgotten)
 		}
 	}
 }
@@ -194,13 +194,13 @@ func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSig
 	if fault := n.memberFault(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
-	for _, key := range n.identity.SigningKeys().Private {
+	for _, key := range n.core.Identity.SigningKeys().Private {
 		if signed.KeyID(signingkey.PublicOf(key)) == request.Key {
 			text, err := signed.EncodePrivateKey(key)
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
 		}
 	}
-	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", n.options.ID, request.Key)
+	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", n.core.Options.ID, request.Key)
 	return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 }
 
@@ -210,7 +210,7 @@ func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSig
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {
-			err = n.identity.KeepSigningKey(key, n.View())
+			err = n.core.Identity.KeepSigningKey(key, n.core.View())
 		}
 		if err != nil {
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)

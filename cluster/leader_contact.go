@@ -51,25 +51,25 @@ func (c *contact) lastBefore(term uint64) time.Time {
 
 // watchContact records contact with the leader (rule D2), and advances the stopwatches.
 func (n *Node) watchContact() {
-	for pace.Beat(n.ctx, contactEvery) {
-		term := n.raft.CurrentTerm()
-		at, heard := n.clock.Steady(), time.Now()
-		if n.raft.State() != raft.Leader {
-			heard = n.raft.LastContact()
+	for pace.Beat(n.core.Ctx, contactEvery) {
+		term := n.core.Raft.CurrentTerm()
+		at, heard := n.core.Clock.Steady(), time.Now()
+		if n.core.Raft.State() != raft.Leader {
+			heard = n.core.Raft.LastContact()
 			at = at.Add(-time.Since(heard))
 		}
-		if leader, _ := n.raft.LeaderWithID(); leader == "" || heard.IsZero() || n.raft.CurrentTerm() != term {
+		if leader, _ := n.core.Raft.LeaderWithID(); leader == "" || heard.IsZero() || n.core.Raft.CurrentTerm() != term {
 			continue
 		}
-		view, applied := n.replica.LastApplied()
+		view, applied := n.core.Replica.LastApplied()
 		if view.Term() != term {
 			// The lease clock stands still until the leader has opened its term.
 			continue
 		}
 		n.contact.observe(term, at)
 		n.stopwatches.noteLeader(entryOf(view), at.Sub(applied))
-		if err := n.stopwatches.run(n.clock.Steady(), n.awaitsRules(view), n.insistsOnJump()); err != nil {
-			n.failToWrite(err)
+		if err := n.stopwatches.run(n.core.Clock.Steady(), n.awaitsRules(view), n.insistsOnJump()); err != nil {
+			n.core.FailToWrite(err)
 		}
 	}
 }
@@ -82,6 +82,6 @@ func (n *Node) describeTime(reply *clusterpb.ProbeReply, view *fsm.View, before 
 		before = 1<<64 - 1
 	}
 	if heard := n.contact.lastBefore(before); !heard.IsZero() {
-		reply.ContactMs = max(0, n.clock.Since(heard).Milliseconds())
+		reply.ContactMs = max(0, n.core.Clock.Since(heard).Milliseconds())
 	}
 }

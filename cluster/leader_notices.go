@@ -16,13 +16,13 @@ const lostAfter = 5 * time.Minute
 
 // deliverNotices delivers notices until ctx ends. It returns at once if Options.Deliver is nil.
 func (n *Node) deliverNotices(ctx context.Context, term uint64) {
-	if n.options.Deliver == nil {
+	if n.core.Options.Deliver == nil {
 		return
 	}
 	duty.DeliverNotices(ctx, n.asLeader(term), duty.Post{
 		LostOrBack: n.lostOrBack, Certificates: n.endingCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *fsm.Letter) fsm.Attempt {
-			return n.options.Deliver(ctx, l, n.heldSigningKey(v))
+			return n.core.Options.Deliver(ctx, l, n.heldSigningKey(v))
 		},
 	})
 }
@@ -35,14 +35,14 @@ func (n *Node) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 	for _, id := range view.ToldNodes(fsm.NodeLost) {
 		told[id] = true
 	}
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		id := string(m.ID)
-		if id == n.options.ID {
+		if id == n.core.Options.ID {
 			continue
 		}
 		heard, silent := n.pilot.Said(m.ID)
 		switch known := told[id]; {
-		case silent >= lostAfter && !known && !n.answersAs(string(m.Address), id):
+		case silent >= lostAfter && !known && !n.core.AnswersAs(string(m.Address), id):
 			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: n.nowMs(view) - silent.Milliseconds()})
 		case silent < lostAfter && known && heard != nil:
 			continue
@@ -66,12 +66,12 @@ func (n *Node) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubj
 	for _, id := range view.ToldNodes(fsm.CertificateExpires) {
 		ends[id] = 0 // stays 0 for a former member
 	}
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		heard, _ := n.pilot.Said(m.ID)
 		switch id := string(m.ID); {
-		case id == n.options.ID:
-			ends[id] = n.certificateEndsMs()
-		case heard != nil && n.clock.Wall().Sub(time.UnixMilli(heard.WallMs)) < lostAfter:
+		case id == n.core.Options.ID:
+			ends[id] = n.core.CertificateEndsMs()
+		case heard != nil && n.core.Clock.Wall().Sub(time.UnixMilli(heard.WallMs)) < lostAfter:
 			// An older answer says nothing: a node may renew its certificate when it starts.
 			ends[id] = heard.CertificateEndsMs
 		default:

@@ -10,19 +10,19 @@ import (
 
 // watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
 func (n *Node) watchCounts() {
-	n.replica.Counts.Watch(n.ctx, func() *fsm.View {
+	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
 		if n.Ready() != nil {
 			return nil
 		}
-		return n.View()
+		return n.core.View()
 	})
 }
 
 // mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
 // older version would stop at that command, so it waits until no member runs one.
 func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
-	v := n.View()
-	found := &fsmpb.Recount{Node: n.options.ID, Wrong: n.replica.Counts.Wrong(v)}
+	v := n.core.View()
+	found := &fsmpb.Recount{Node: n.core.Options.ID, Wrong: n.core.Replica.Counts.Wrong(v)}
 	for _, a := range answers {
 		// A member that is behind the last Recount still reports what that has mended.
 		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
@@ -34,19 +34,19 @@ func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
 	}
 	switch o, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
 	case err != nil:
-		n.log.Warn("the cluster could not count anew yet", "reason", err)
+		n.core.Log.Warn("the cluster could not count anew yet", "reason", err)
 	case o.Refusal != nil:
-		n.log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
+		n.core.Log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
 	default:
-		n.log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
+		n.core.Log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
 	}
 }
 
 // adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command
 // of the batch, and all members know better.
 func (n *Node) adoptBeforeMiscount(batch []*proposal) {
-	v := n.View()
+	v := n.core.View()
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		n.adoptRules(n.leadsTerm.Load(), adoptAfter)
+		n.adoptRules(n.core.LeadsTerm.Load(), adoptAfter)
 	}
 }

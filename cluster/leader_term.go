@@ -18,20 +18,20 @@ import (
 
 // duties starts the leader's work each time this node is elected, and stops it when the node loses
 // leadership.
-func (n *Node) duties() { duty.WhileLeading(n.ctx, n.raft.LeaderCh(), n.lead) }
+func (n *Node) duties() { duty.WhileLeading(n.core.Ctx, n.core.Raft.LeaderCh(), n.lead) }
 
 // lead opens the term, then does the leader's work until ctx ends.
 func (n *Node) lead(ctx context.Context) {
-	term := n.raft.CurrentTerm()
-	defer n.leadsTerm.Store(0)
+	term := n.core.Raft.CurrentTerm()
+	defer n.core.LeadsTerm.Store(0)
 	defer n.seen.Store(nil)
 	n.forgetReplacements()
 	for !n.openTerm(ctx, term) {
-		if !pace.Sleep(ctx, duty.Retry) || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
+		if !pace.Sleep(ctx, duty.Retry) || n.core.Raft.State() != raft.Leader || n.core.Raft.CurrentTerm() != term {
 			return
 		}
 	}
-	n.log.Info("leading", "term", term)
+	n.core.Log.Info("leading", "term", term)
 	select {
 	case <-n.probeRounds(): // drop answers from an earlier term
 	default:
@@ -54,44 +54,44 @@ func (n *Node) lead(ctx context.Context) {
 func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	// The last entry's stamp is only known once it is applied, and a node that has just started has
 	// applied nothing.
-	if err := n.raft.Barrier(n.options.RequestTimeout).Error(); err != nil {
-		n.log.Warn("the term could not be opened yet", "term", term, "reason", err)
+	if err := n.core.Raft.Barrier(n.core.Options.RequestTimeout).Error(); err != nil {
+		n.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
 		return false
 	}
-	answers := n.probeMembers(ctx, term)
+	answers := n.core.ProbeMembers(ctx, term)
 	if !n.checkClock(answers) {
 		return false
 	}
-	n.clock.Begin(n.lastLedMs(answers))
+	n.core.Clock.Begin(n.lastLedMs(answers))
 	// gofail: var beforeTermOpens struct{}
 	_, err := n.commit(term, nil, nil)
 	if err == nil {
 		err = n.initialise(term)
 	}
 	if err != nil {
-		n.log.Warn("the term could not be opened yet", "term", term, "reason", err)
+		n.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
 		return false
 	}
-	if v := n.View(); v.Rules() < fsm.RulesOfCounts && n.awaitsRules(v) {
+	if v := n.core.View(); v.Rules() < fsm.RulesOfCounts && n.awaitsRules(v) {
 		// The log of an older version can have brought wrong counts. Mend them before the first request.
-		n.replica.Counts.CheckIfDue(ctx, v)
+		n.core.Replica.Counts.CheckIfDue(ctx, v)
 		n.mendCounts(term, answers)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first
 	// entry.
 	// gofail: var afterTermOpens struct{}
-	n.leadsTerm.Store(term)
-	n.leader.Wake()
+	n.core.LeadsTerm.Store(term)
+	n.core.Leader.Wake()
 	return true
 }
 
 // initialise gives a new cluster its id, signing key and vendor keys (rule C2).
 func (n *Node) initialise(term uint64) *failure.Error {
-	if n.View().ClusterID() != "" {
+	if n.core.View().ClusterID() != "" {
 		return nil
 	}
-	cluster, _ := n.identity.Cluster()
-	signing := n.identity.SigningKeys().Private
+	cluster, _ := n.core.Identity.Cluster()
+	signing := n.core.Identity.SigningKeys().Private
 	if cluster == "" || len(signing) == 0 {
 		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
 	}
@@ -101,7 +101,7 @@ func (n *Node) initialise(term uint64) *failure.Error {
 		// the newest rules.
 		body.Rules = fsm.Rules
 	}
-	for _, key := range n.options.VendorKeys {
+	for _, key := range n.core.Options.VendorKeys {
 		body.VendorKeys = append(body.VendorKeys, key)
 	}
 	outcome, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
@@ -111,7 +111,7 @@ func (n *Node) initialise(term uint64) *failure.Error {
 	if r := outcome.Refusal; r != nil && fsm.Code(r.Code) != fsm.AlreadyInitialised {
 		return failure.Errorf(failure.NotReady, "The cluster could not be initialised: %s", fsm.Detail(r))
 	}
-	n.log.Info("cluster initialised", "cluster", cluster, "vendor_keys", len(body.VendorKeys), "signing_key", signed.KeyID(body.SigningKey))
+	n.core.Log.Info("cluster initialised", "cluster", cluster, "vendor_keys", len(body.VendorKeys), "signing_key", signed.KeyID(body.SigningKey))
 	return nil
 }
 
@@ -124,7 +124,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	view := n.View()
+	view := n.core.View()
 	if fault := n.trials.try(term, view, c, n.nowMs(view)); fault != nil {
 		return nil, fault
 	}
@@ -138,7 +138,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 // lastLedMs returns the cluster's time when it last had a leader, according to the members that
 // answered. It uses only steady clocks, so a wrong wall clock can't shorten leases (rule D2).
 func (n *Node) lastLedMs(answers map[string]peers.Probed) int64 {
-	view := n.View()
+	view := n.core.View()
 	if view.Clock().WallMs == 0 {
 		return 0
 	}
@@ -171,7 +171,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 
 // asLeader returns the interface to this node that the duties use during a term.
 func (n *Node) asLeader(term uint64) duty.Leader {
-	return duty.Leader{Log: n.log, View: n.View, NowMs: n.nowMs, Propose: func(body *fsmpb.Body) error {
+	return duty.Leader{Log: n.core.Log, View: n.core.View, NowMs: n.nowMs, Propose: func(body *fsmpb.Body) error {
 		if _, fault := n.proposeOwn(term, body); fault != nil {
 			return fault
 		}

@@ -10,20 +10,20 @@ import (
 // wasLeftBehind returns an error if a probe reply shows that this node's cluster was recovered
 // without it.
 func (n *Node) wasLeftBehind(r *clusterpb.ProbeReply) error {
-	own, theirs := n.identity.Recovery(), identity.RecoveryOf(r.Recovery)
+	own, theirs := n.core.Identity.Recovery(), identity.RecoveryOf(r.Recovery)
 	switch {
 	case theirs.AtMs < own.AtMs && r.Removed && r.Leads:
-		return n.identity.Yield(fmt.Errorf("node %s was recovered after the cluster had removed it, says its leader %s; to come back, %s: %w",
-			n.options.ID, r.Node, n.comeBack(), identity.ErrNotMember))
+		return n.core.Identity.Yield(fmt.Errorf("node %s was recovered after the cluster had removed it, says its leader %s; to come back, %s: %w",
+			n.core.Options.ID, r.Node, n.core.ComeBack(), identity.ErrNotMember))
 	case theirs.AtMs <= own.AtMs:
 		return nil
-	case n.identity.Removed(r.Node):
+	case n.core.Identity.Removed(r.Node):
 		// A removed member's certificate must not be enough to stop the cluster.
 		return nil
-	case r.Member && r.CallerAdmission == n.identity.Admission():
+	case r.Member && r.CallerAdmission == n.core.Identity.Admission():
 		// An older version admitted this node, and couldn't tell it about the recovery.
-		return n.identity.Adopt(theirs)
+		return n.core.Identity.Adopt(theirs)
 	}
-	return n.identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, says node %s, and seats could be lent twice. "+
-		"Keep a copy of its data, which may have writes that the cluster lacks. Then %s: %w", n.options.ID, r.Node, n.comeBack(), identity.ErrNotMember))
+	return n.core.Identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, says node %s, and seats could be lent twice. "+
+		"Keep a copy of its data, which may have writes that the cluster lacks. Then %s: %w", n.core.Options.ID, r.Node, n.core.ComeBack(), identity.ErrNotMember))
 }

@@ -9,14 +9,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
-
-// memberTimeout limits how long a change of members or leadership may take.
-const memberTimeout = 10 * time.Second
 
 // Member describes one node of the cluster, as this node sees it.
 type Member struct {
@@ -44,27 +42,27 @@ type Member struct {
 	ClockDifference time.Duration
 	// CertificateEnds, Safeguards and Rollback are unset if the member doesn't report them.
 	CertificateEnds time.Time
-	Safeguards      *Safeguards
+	Safeguards      *core.Safeguards
 	Rollback        *Rollback
 }
 
 // Members lists the members, and probes each for its status. Errors are *Error. It is safe for
 // concurrent use.
 func (n *Node) Members(ctx context.Context) ([]Member, error) {
-	if !n.formed() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
+	if !n.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	}
-	servers := n.members()
+	servers := n.core.Members()
 	addresses := make([]string, len(servers))
 	for i, m := range servers {
 		addresses[i] = string(m.Address)
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	defer cancel()
-	request := n.probeRequest()
+	request := n.core.ProbeRequest()
 	request.Thorough = true
-	answers := n.peers.Probe(ctx, addresses, request)
-	leader := n.leader.ID()
+	answers := n.core.Peers.Probe(ctx, addresses, request)
+	leader := n.core.Leader.ID()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
@@ -73,7 +71,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version
 			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.Reply.LastIndex, a.Reply.AppliedIndex, a.Reply.Digest
 			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
-			list[i].ClockDifference = a.Difference(n.clock)
+			list[i].ClockDifference = a.Difference(n.core.Clock)
 			list[i].Miscounted = a.Reply.Miscounted
 			list[i].takeUpkeep(a.Reply)
 		}
@@ -85,7 +83,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 // would not be a majority. It checks the caller's rights and logs who asked. Errors are *Error.
 // Remove is safe for concurrent use.
 func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *failure.Error { return n.removeFor(who, id) },
+	return n.core.OnLeader(ctx, func() *failure.Error { return n.removeFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
 			return reply.GetFault(), err
@@ -96,7 +94,7 @@ func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
 // most preferred site (see Policy). The leader checks the caller's rights and logs who asked.
 // Errors are *Error. Transfer is safe for concurrent use.
 func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error {
-	return n.onLeader(ctx, func() *failure.Error { return n.transferFor(who, id) },
+	return n.core.OnLeader(ctx, func() *failure.Error { return n.transferFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Transfer(ctx, &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
 			return reply.GetFault(), err
@@ -107,10 +105,10 @@ func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error
 // mistake. The caller then stops the node. The leader checks the caller's rights and logs who
 // asked. Errors are *Error.
 func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
-	if len(n.members()) < 2 {
-		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", n.options.ID)
+	if len(n.core.Members()) < 2 {
+		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", n.core.Options.ID)
 	}
-	if n.raft.State() == raft.Leader {
+	if n.core.Raft.State() == raft.Leader {
 		if err := n.mayAdminister(who); err != nil {
 			return err
 		}
@@ -118,41 +116,14 @@ func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 			return err
 		}
 	}
-	if err := n.Remove(ctx, n.options.ID, who); err != nil {
+	if err := n.Remove(ctx, n.core.Options.ID, who); err != nil {
 		return err
 	}
-	n.removed.Store(true)
-	if err := n.identity.Leave(); err != nil {
-		return fmt.Errorf("node %s left, but its data directory could not be marked: %w", n.options.ID, err)
+	n.core.Removed.Store(true)
+	if err := n.core.Identity.Leave(); err != nil {
+		return fmt.Errorf("node %s left, but its data directory could not be marked: %w", n.core.Options.ID, err)
 	}
 	return nil
-}
-
-// onLeader runs an operation on the leader. It calls here if this node leads, and there otherwise.
-// It retries if the leader changes.
-func (n *Node) onLeader(ctx context.Context, here func() *failure.Error,
-	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
-) error {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
-	defer cancel()
-	for {
-		changed := n.leader.Changed()
-		fault := failure.Errorf(failure.NotLeader, "No leader is known.")
-		if n.raft.State() == raft.Leader {
-			fault = here()
-		} else if address := n.leader.Address(); address != "" {
-			fault = peers.Call(ctx, n.peers, n.locate(address), there)
-		}
-		if fault == nil {
-			return nil
-		}
-		if fault.Kind != failure.NotLeader {
-			return fault
-		}
-		if err := n.leader.Wait(ctx, changed); err != nil {
-			return err
-		}
-	}
 }
 
 // removeFor checks the principal's rights and calls removeHere.
@@ -166,17 +137,17 @@ func (n *Node) removeFor(who fsm.Principal, id string) *failure.Error {
 // removeHere removes a member, on the leader. The leader refuses to remove itself. It must hand
 // over leadership first, so that there is a leader to answer.
 func (n *Node) removeHere(id, by string) *failure.Error {
-	if n.raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+	if n.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	servers := n.latest()
+	servers := n.core.Latest()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == id })
 	switch {
 	case i < 0:
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
-	case id == n.options.ID:
+	case id == n.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused, "Node %s leads; `licet cluster transfer` first, or let it leave.", id)
 	}
 	return n.removeMember(servers[i], by)
@@ -189,10 +160,10 @@ func (n *Node) removeMember(m raft.Server, by string) *failure.Error {
 			return err
 		}
 	}
-	if err := n.raft.RemoveServer(m.ID, 0, memberTimeout).Error(); err != nil {
+	if err := n.core.Raft.RemoveServer(m.ID, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
-	n.log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", by)
+	n.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", by)
 	return nil
 }
 
@@ -207,7 +178,7 @@ func (n *Node) checkQuorumWithout(id string) *failure.Error {
 		if well >= need {
 			return nil
 		}
-		if look == looks || !pace.Sleep(n.ctx, n.options.HeartbeatTimeout/looks) {
+		if look == looks || !pace.Sleep(n.core.Ctx, n.core.Options.HeartbeatTimeout/looks) {
 			return failure.Errorf(failure.MemberRefused, "Without %s there are %d voters, of which %d are healthy and %d are needed; bring another one up first.", id, voters, well, need)
 		}
 	}
@@ -215,14 +186,14 @@ func (n *Node) checkQuorumWithout(id string) *failure.Error {
 
 // votersBut counts the voters other than id, and how many of those follow this leader.
 func (n *Node) votersBut(id string) (voters, well int) {
-	answers := n.probeMembers(n.ctx, 0)
-	for _, m := range n.members() {
+	answers := n.core.ProbeMembers(n.core.Ctx, 0)
+	for _, m := range n.core.Members() {
 		if m.Suffrage != raft.Voter || string(m.ID) == id {
 			continue
 		}
 		voters++
 		a, ok := answers[string(m.Address)]
-		if string(m.ID) == n.options.ID || ok && a.Reply.LeaderAddress == n.options.Advertise {
+		if string(m.ID) == n.core.Options.ID || ok && a.Reply.LeaderAddress == n.core.Options.Advertise {
 			well++
 		}
 	}
@@ -241,15 +212,15 @@ func (n *Node) transferFor(who fsm.Principal, id string) *failure.Error {
 }
 
 func (n *Node) transferHere(id string, why handover) *failure.Error {
-	if n.raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+	if n.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
-	if id == n.options.ID {
+	if id == n.core.Options.ID {
 		return nil
 	}
 	to := id
 	var err error
-	target, fault := n.voter(id)
+	target, fault := n.core.Voter(id)
 	switch {
 	case id != "" && fault != nil:
 		return fault
@@ -270,7 +241,7 @@ func (n *Node) noteHandover(to string, why handover) {
 	if to == "" {
 		to = "whoever has most of the log"
 	}
-	n.log.Info("leadership handed over", "to", to, "by", why.by, "reason", why.reason)
+	n.core.Log.Info("leadership handed over", "to", to, "by", why.by, "reason", why.reason)
 }
 
 // nodeItself returns the actor name for something that a node does on its own initiative.
@@ -285,33 +256,22 @@ func (n *Node) handToBest() (to string, err error) {
 			return string(s.ID), nil
 		}
 	}
-	return "", n.awaitTransfer(n.raft.LeadershipTransfer())
+	return "", n.awaitTransfer(n.core.Raft.LeadershipTransfer())
 }
 
 // awaitTransfer waits for a leadership transfer, or until the node stops. Raft v1.7.3 may never
 // resolve the future if it is shutting down.
 func (n *Node) awaitTransfer(change raft.Future) error {
-	mayRest := n.transport.StayAwake()
+	mayRest := n.core.Transport.StayAwake()
 	defer mayRest()
 	done := make(chan error, 1)
 	go func() { done <- change.Error() }()
 	select {
 	case err := <-done:
 		return err
-	case <-n.ctx.Done():
+	case <-n.core.Ctx.Done():
 		return raft.ErrRaftShutdown
 	}
-}
-
-func (n *Node) voter(id string) (raft.Server, *failure.Error) {
-	m, member := n.server(id)
-	switch {
-	case !member:
-		return m, failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
-	case m.Suffrage != raft.Voter:
-		return m, failure.Errorf(failure.MemberRefused, "Node %s is not a voter.", id)
-	}
-	return m, nil
 }
 
 // knownFuture is a Raft future whose result is already known.

@@ -13,11 +13,11 @@ import (
 func (n *Node) connectPilot() {
 	n.rounds = make(chan map[string]peers.Probed, 1)
 	n.pilot = pilot.New(pilot.Node{
-		ID: n.options.ID, Site: n.options.Site, HeartbeatTimeout: n.options.HeartbeatTimeout,
-		Raft: n.raft, Log: n.log, Changing: &n.changing, Members: n.members,
-		Steady: n.clock.Steady, ClockAgrees: n.clock.Agrees, Probe: n.probeRound, AnswersAs: n.answersAs,
+		ID: n.core.Options.ID, Site: n.core.Options.Site, HeartbeatTimeout: n.core.Options.HeartbeatTimeout,
+		Raft: n.core.Raft, Log: n.core.Log, Changing: &n.changing, Members: n.core.Members,
+		Steady: n.core.Clock.Steady, ClockAgrees: n.core.Clock.Agrees, Probe: n.probeRound, AnswersAs: n.core.AnswersAs,
 		Policy: func() pilot.Policy {
-			p := n.policy.Load()
+			p := n.core.Policy.Load()
 			return pilot.Policy{
 				PreferredSites: p.PreferredSites, PreferredAfter: p.PreferredAfter,
 				Stabilisation: p.Stabilisation, RemoveDeadAfter: p.RemoveDeadAfter, MinVoters: p.MinVoters,
@@ -30,7 +30,7 @@ func (n *Node) connectPilot() {
 			return nil
 		},
 		HandOver: func(id raft.ServerID, address raft.ServerAddress) error {
-			err := n.awaitTransfer(n.raft.LeadershipTransferToServer(id, address))
+			err := n.awaitTransfer(n.core.Raft.LeadershipTransferToServer(id, address))
 			if err == nil {
 				n.noteHandover(string(id), handover{pilot.Actor, "its site is preferred"})
 			}
@@ -41,7 +41,7 @@ func (n *Node) connectPilot() {
 
 // probeRound probes the members for the pilot, and passes the answers to guardMembers too.
 func (n *Node) probeRound(ctx context.Context) (list []pilot.Answer) {
-	answers := n.probeMembers(ctx, 0)
+	answers := n.core.ProbeMembers(ctx, 0)
 	select {
 	case n.rounds <- answers:
 	default: // guardMembers is still busy with the previous round

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/pace"
 )
@@ -83,15 +83,15 @@ const progressEvery = 5 * time.Second
 // understates the progress.
 func (n *Node) watchProgress() {
 	said := ""
-	for pace.Beat(n.ctx, progressEvery) {
-		term := n.raft.CurrentTerm()
-		now := fmt.Sprintf("%d %d\n", term, n.View().Index())
+	for pace.Beat(n.core.Ctx, progressEvery) {
+		term := n.core.Raft.CurrentTerm()
+		now := fmt.Sprintf("%d %d\n", term, n.core.View().Index())
 		// Term 1 is that of the founding, which may have to begin again.
 		if now == said || term <= 1 {
 			continue
 		}
-		if err := os.WriteFile(filepath.Join(n.options.DataDir, progressFile), []byte(now), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			n.failToWrite(err)
+		if err := os.WriteFile(filepath.Join(n.core.Options.DataDir, progressFile), []byte(now), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			n.core.FailToWrite(err)
 		}
 		said = now
 	}
@@ -100,12 +100,12 @@ func (n *Node) watchProgress() {
 // savedProgress returns the highest term and index that this directory is known to have reached. It
 // ignores an unreadable progress file.
 func (n *Node) savedProgress() (term, index uint64) {
-	if text, err := os.ReadFile(filepath.Join(n.options.DataDir, progressFile)); err == nil {
+	if text, err := os.ReadFile(filepath.Join(n.core.Options.DataDir, progressFile)); err == nil {
 		if count, err := fmt.Sscanf(string(text), "%d %d\n", &term, &index); err != nil || count != 2 {
 			term, index = 0, 0
 		}
 	}
-	if members := n.identity.MembersIndex(); members > 0 {
+	if members := n.core.Identity.MembersIndex(); members > 0 {
 		term, index = max(term, 1), max(index, members)
 	}
 	return term, index
@@ -115,22 +115,22 @@ func (n *Node) savedProgress() (term, index uint64) {
 // term and log with the node's saved progress, and with what the other nodes have seen. If the node
 // had got further, the error wraps errRolledBack. Nodes that don't answer in time are ignored.
 func (n *Node) refuseOlderData() error {
-	last, err := n.store.LastIndex()
+	last, err := n.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
-	addresses := slices.Clone(n.options.Peers)
-	list, err := n.snapshots.List()
+	addresses := slices.Clone(n.core.Options.Peers)
+	list, err := n.core.Snapshots.List()
 	if err != nil {
 		return err
 	}
 	if len(list) > 0 {
 		last = max(last, list[0].Index)
-		for _, m := range withoutAdmissions(list[0].Configuration.Servers) {
+		for _, m := range core.WithoutAdmissions(list[0].Configuration.Servers) {
 			addresses = append(addresses, string(m.Address))
 		}
 	}
-	term, err := n.storedTerm(currentTerm)
+	term, err := n.core.StoredTerm(core.CurrentTerm)
 	if err != nil {
 		return err
 	}
@@ -140,24 +140,24 @@ func (n *Node) refuseOlderData() error {
 	}
 	if last < known || term < knownTerm {
 		return fmt.Errorf("%w: %s ends with entry %d of term %d, and this node had come to entry %d and term %d. Raft's files were lost, or older ones put in their place; %s",
-			errRolledBack, n.options.DataDir, last, term, known, knownTerm, n.comeBack())
+			errRolledBack, n.core.Options.DataDir, last, term, known, knownTerm, n.core.ComeBack())
 	}
 	if last == 0 {
 		return nil
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.core.Options.Advertise })
+	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
-	for _, a := range n.peers.Probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: n.identity.Admission()}) {
+	for _, a := range n.core.Peers.Probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.core.Options.ID, Admission: n.core.Identity.Admission()}) {
 		if err := n.mustYield(a.Reply); err != nil {
 			return err
 		}
-		if n.identity.Dropped(a.Reply.Node) {
+		if n.core.Identity.Dropped(a.Reply.Node) {
 			continue // that node is on another fork of the history
 		}
 		if err := n.wasReplaced(a.Reply); err != nil {
-			return errors.Join(err, n.identity.Leave())
+			return errors.Join(err, n.core.Identity.Leave())
 		}
 		if err := n.checkProgress(a.Reply, last, term); err != nil {
 			return err
@@ -169,22 +169,9 @@ func (n *Node) refuseOlderData() error {
 // checkProgress returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
 func (n *Node) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error {
-	if cluster, _ := n.identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
+	if cluster, _ := n.core.Identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
 		return nil
 	}
 	return fmt.Errorf("%w: %s ends with entry %d and term %d, and node %s saw this node at entry %d and term %d. An older copy was put in its place, or its disk lost what it had "+
-		"called written; %s", errRolledBack, n.options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, n.comeBack())
-}
-
-// ComeBack returns instructions for bringing back a node with unusable data.
-func (n *Node) comeBack() string { return identity.ComeBack(n.options.ID, n.options.DataDir) }
-
-// probeRequest returns a probe request that also reports this node's own progress.
-func (n *Node) probeRequest() *clusterpb.ProbeRequest {
-	request := &clusterpb.ProbeRequest{Node: n.options.ID, AppliedIndex: n.View().Index(), Admission: n.identity.Admission(), Term: n.raft.CurrentTerm()}
-	if n.formed() {
-		request.Cluster, _ = n.identity.Cluster()
-		request.Address, request.RecoveredMs = n.options.Advertise, n.identity.Recovery().AtMs
-	}
-	return request
+		"called written; %s", errRolledBack, n.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, n.core.ComeBack())
 }

@@ -25,12 +25,12 @@ func (n *Node) noteMembers(index uint64, servers []raft.Server) {
 	for i, m := range servers {
 		members[i] = string(m.ID)
 	}
-	gone, err := n.identity.Follow(index, members)
+	gone, err := n.core.Identity.Follow(index, members)
 	if err != nil {
-		n.failToWrite(err)
+		n.core.FailToWrite(err)
 	}
 	if len(gone) > 0 {
-		n.stream.Drop(n.identity.Barred)
+		n.core.Stream.Drop(n.core.Identity.Barred)
 	}
 }
 
@@ -39,11 +39,11 @@ func (n *Node) refuseBarred(node string) {
 	if _, said := n.refused.LoadOrStore(node, true); said {
 		return
 	}
-	if n.identity.Dropped(node) {
-		n.log.Error("a member that the recovery left behind runs again; wipe its data directory, start it and run `licet cluster replace`", "node", node)
+	if n.core.Identity.Dropped(node) {
+		n.core.Log.Error("a member that the recovery left behind runs again; wipe its data directory, start it and run `licet cluster replace`", "node", node)
 		return
 	}
-	n.log.Warn("a node that was removed from the cluster, or replaced, is ignored; if it does not stop by itself, its certificate may be stolen", "node", node)
+	n.core.Log.Warn("a node that was removed from the cluster, or replaced, is ignored; if it does not stop by itself, its certificate may be stolen", "node", node)
 }
 
 // admitCalls is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
@@ -51,13 +51,13 @@ func (n *Node) refuseBarred(node string) {
 func (n *Node) admitCalls(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
 	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
-	if !open && n.identity.Barred(caller) {
+	if !open && n.core.Identity.Barred(caller) {
 		n.refuseBarred(caller)
-		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, n.options.ID, caller)
+		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, n.core.Options.ID, caller)
 	}
-	own, _ := n.identity.Cluster()
+	own, _ := n.core.Identity.Cluster()
 	if theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
-		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], n.options.ID, own)
+		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], n.core.Options.ID, own)
 	}
 	return handle(ctx, request)
 }

@@ -25,25 +25,25 @@ func (n *Node) watchMembership() {
 	var compared time.Time
 	var outside map[string]peers.Probed
 	warned := false
-	for pace.Beat(n.ctx, time.Second) {
-		if n.gossip != nil {
-			n.gossip.Join()
+	for pace.Beat(n.core.Ctx, time.Second) {
+		if n.core.Gossip != nil {
+			n.core.Gossip.Join()
 		}
-		wanted := n.memberPeers()
+		wanted := n.core.MemberPeers()
 		for address := range outside {
 			// Keep only the connections that answered. The others are dialled afresh, which avoids
 			// gRPC's backoff.
 			wanted[peers.Anybody(address)] = true
 		}
-		if err := n.peers.Keep(wanted); err != nil {
-			n.log.Debug("closing connections", "reason", err)
+		if err := n.core.Peers.Keep(wanted); err != nil {
+			n.core.Log.Debug("closing connections", "reason", err)
 		}
 		n.findLeaderAPI()
-		if n.removed.Load() {
+		if n.core.Removed.Load() {
 			continue
 		}
 		switch {
-		case n.leader.Address() != "":
+		case n.core.Leader.Address() != "":
 			n.reached.Store(nil)
 			n.endWaiting()
 			n.joinAgain()
@@ -55,13 +55,13 @@ func (n *Node) watchMembership() {
 			n.joinAgain()
 		}
 		n.followAddress()
-		if own, _ := n.server(n.options.ID); n.options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
-			n.log.Warn("this node is a voter and stays one; to make it a replica, let it leave, wipe its data directory, start it and run `licet cluster replace`")
+		if own, _ := n.core.Server(n.core.Options.ID); n.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
+			n.core.Log.Warn("this node is a voter and stays one; to make it a replica, let it leave, wipe its data directory, start it and run `licet cluster replace`")
 			warned = true
 		}
-		if n.leadsTerm.Load() == 0 && n.clock.Since(compared) >= compareClocksEvery {
-			n.checkClock(n.probeMembers(n.ctx, 0))
-			compared = n.clock.Steady()
+		if n.core.LeadsTerm.Load() == 0 && n.core.Clock.Since(compared) >= compareClocksEvery {
+			n.checkClock(n.core.ProbeMembers(n.core.Ctx, 0))
+			compared = n.core.Clock.Steady()
 		}
 	}
 }
@@ -70,14 +70,14 @@ func (n *Node) watchMembership() {
 // leader died while admitting it. If the admission was not committed, the node would wait for a
 // leader for ever. If it was, the node is a member without the cluster's id and signing key.
 func (n *Node) joinAgain() {
-	if cluster, _ := n.identity.Cluster(); cluster != "" {
+	if cluster, _ := n.core.Identity.Cluster(); cluster != "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
-	answers := n.peers.Probe(ctx, n.known(), n.probeRequest())
+	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
+	answers := n.core.Peers.Probe(ctx, n.known(), n.core.ProbeRequest())
 	cancel()
 	if _, formed, conflict := n.classifyPeers(answers); formed != nil && conflict == "" {
-		n.log.Info("joining again, as the leader that took this node in has not answered", "state", n.join(n.ctx, *formed))
+		n.core.Log.Info("joining again, as the leader that took this node in has not answered", "state", n.join(n.core.Ctx, *formed))
 	}
 }
 
@@ -88,12 +88,12 @@ func (n *Node) wasRemoved() bool {
 	replies := n.probeLeader()
 	n.noteReach(replies)
 	for _, r := range replies {
-		if r.Leads && !r.Member && r.LastTerm >= n.raft.CurrentTerm() {
-			if err := n.identity.Leave(); err != nil {
-				n.log.Error("the data directory could not be marked", "reason", err)
+		if r.Leads && !r.Member && r.LastTerm >= n.core.Raft.CurrentTerm() {
+			if err := n.core.Identity.Leave(); err != nil {
+				n.core.Log.Error("the data directory could not be marked", "reason", err)
 			}
-			n.fail(fmt.Errorf("node %s was removed from the cluster, says its leader %s; to come back, %s: %w",
-				n.options.ID, r.Node, n.comeBack(), identity.ErrNotMember))
+			n.core.Fail(fmt.Errorf("node %s was removed from the cluster, says its leader %s; to come back, %s: %w",
+				n.core.Options.ID, r.Node, n.core.ComeBack(), identity.ErrNotMember))
 			return true
 		}
 	}
@@ -107,13 +107,13 @@ type reach struct{ voters, reached int }
 
 func (n *Node) noteReach(replies []*clusterpb.ProbeReply) {
 	now := new(reach)
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		if m.Suffrage != raft.Voter {
 			continue
 		}
 		now.voters++
 		answers := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
-		if string(m.ID) == n.options.ID || slices.ContainsFunc(replies, answers) {
+		if string(m.ID) == n.core.Options.ID || slices.ContainsFunc(replies, answers) {
 			now.reached++
 		}
 	}
@@ -124,30 +124,30 @@ func (n *Node) noteReach(replies []*clusterpb.ProbeReply) {
 func (n *Node) leaderless() *failure.Error {
 	r := n.reached.Load()
 	if r == nil {
-		return failure.Errorf(failure.NoLeader, "Node %s knows no leader.", n.options.ID)
+		return failure.Errorf(failure.NoLeader, "Node %s knows no leader.", n.core.Options.ID)
 	}
-	return failure.Errorf(failure.NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", n.options.ID, r.reached, r.voters, r.voters/2+1)
+	return failure.Errorf(failure.NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", n.core.Options.ID, r.reached, r.voters, r.voters/2+1)
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns
 // the replies from this cluster.
 func (n *Node) probeLeader() []*clusterpb.ProbeReply {
-	cluster, _ := n.identity.Cluster()
+	cluster, _ := n.core.Identity.Cluster()
 	asked := append(n.known(), n.takeCallers()...)
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		asked = append(asked, string(m.Address))
 	}
 	var replies []*clusterpb.ProbeReply
 	var ours []peers.Probed
 	for range 2 {
 		slices.Sort(asked)
-		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == n.options.Advertise })
-		ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == n.core.Options.Advertise })
+		ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 		answers := n.probeWhoever(ctx, asked)
 		cancel()
 		var further []string
 		for _, a := range answers {
-			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == n.options.ID {
+			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == n.core.Options.ID {
 				continue
 			}
 			replies, ours = append(replies, a.Reply), append(ours, a)
@@ -157,40 +157,12 @@ func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 		}
 		asked = further
 	}
-	n.updateOverrides(ours)
+	n.core.UpdateOverrides(ours)
 	return replies
 }
 
-// answersAs reports whether the node with this id answers at the address.
-func (n *Node) answersAs(address, id string) bool { return n.ask(address).GetNode() == id }
-
 // hasTwin reports whether a second process with the requester's id answers at the address.
 func (n *Node) hasTwin(address string, request *clusterpb.JoinRequest) bool {
-	r := n.ask(address)
+	r := n.core.Ask(address)
 	return r.GetNode() == request.Node && r.GetAddress() != request.Address
-}
-
-// ask probes one address. It returns nil if there is no answer in time.
-func (n *Node) ask(address string) *clusterpb.ProbeReply {
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
-	defer cancel()
-	return n.peers.Probe(ctx, []string{address}, n.probeRequest())[address].Reply
-}
-
-// server looks up a member by id.
-func (n *Node) server(id string) (raft.Server, bool) {
-	for _, m := range n.members() {
-		if string(m.ID) == id {
-			return m, true
-		}
-	}
-	return raft.Server{}, false
-}
-
-func (n *Node) memberPeers() map[peers.Peer]bool {
-	peers := map[peers.Peer]bool{}
-	for _, m := range n.members() {
-		peers[n.locate(string(m.Address))] = true
-	}
-	return peers
 }

@@ -1,18 +1,16 @@
 package cluster
 
 import (
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm/fsmpb"
 )
-
-// kinds describes the oneof that holds a command's kind.
-var kinds = (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
 
 // count updates the metrics with the outcome of a command that was submitted to this node.
 func (n *Node) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
-		n.metrics.GaveUp(string(err.Kind))
+		n.core.Metrics.GaveUp(string(err.Kind))
 		return
 	case o.GetRepeated():
 		return
@@ -35,13 +33,5 @@ func (n *Node) decided(body *fsmpb.Body, o *fsmpb.Outcome) {
 	case body.GetCheckout() != nil && o.GetTicket() != nil:
 		outcome = "queued"
 	}
-	n.metrics.Decided(kindOf(body), outcome)
-}
-
-// kindOf returns the name of a command's kind, or "".
-func kindOf(body *fsmpb.Body) string {
-	if f := body.ProtoReflect().WhichOneof(kinds); f != nil {
-		return string(f.Name())
-	}
-	return ""
+	n.core.Metrics.Decided(core.KindOf(body), outcome)
 }

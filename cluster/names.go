@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
@@ -66,3 +67,30 @@ type Refusals = peers.Refusals
 
 // NewRefusals returns a Refusals that writes to log.
 func NewRefusals(log hclog.Logger) *Refusals { return peers.NewRefusals(log) }
+
+// Disk is the size and free space of a file system, in bytes.
+type Disk = core.Disk
+
+// DiskOf returns the space on the file system that holds dir.
+func DiskOf(dir string) (Disk, error) { return core.DiskOf(dir) }
+
+// Store is a database for Raft's log and votes.
+type Store = core.Store
+
+// Gossip holds a node's gossip addresses, seeds and key.
+type Gossip = core.Gossip
+
+// DefaultFoundAfter is longer than the interval at which a cluster calls a missing node.
+const DefaultFoundAfter = core.DefaultFoundAfter
+
+// Options configure a node.
+type Options = core.Options
+
+// Policy controls how members join, lead and are removed.
+type Policy = core.Policy
+
+// Safeguards says what a node keeps for a disaster.
+type Safeguards = core.Safeguards
+
+// SnapshotOnDisk describes the newest snapshot.
+type SnapshotOnDisk = core.SnapshotOnDisk

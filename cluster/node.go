@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/batcher"
-	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
@@ -32,7 +32,6 @@ import (
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/transport"
 )
 
@@ -40,47 +39,26 @@ import (
 // would have to grow its stack. Further calls still get their own.
 const callWorkers = 4
 
-// patience is a little longer than a batch takes on a fast network, where overlapping batches
-// would only halve their size. If all batches take longer, the nodes are far apart, and a
-// request shouldn't wait for another's round trip.
-const patience = 5 * time.Millisecond
-
 // Node is a running node. Its methods are safe for concurrent use.
 type Node struct {
-	options Options
-	log     hclog.Logger
-	metrics *metrics.Metrics
+	core *core.Core
+
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
-	identity *identity.Identity
-	contact  contact
-	clock    *clock.Clock
+	contact contact
 	// stopwatches measure durations across leader changes and restarts.
 	stopwatches *stopwatches
 	// anchor extends leases while the node is cut off.
 	anchor *anchor.Anchor
 	// features records which commands and formats the members can read.
-	features  *feature.Members
-	store     raftstore.Store
-	replica   *replica.Replica
-	keeper    *history.Keeper
-	raft      *raft.Raft
-	logs      raft.LogStore
-	snapshots *raftstore.Snapshots
-	stream    *transport.RaftLayer[raft.ServerAddress]
-	transport raftnet.Transport
-	rpc       *grpc.Server
-	peers     *peers.Pool
-	refusals  *peers.Refusals
-	progress  progress
-	overrides addressOverrides
-	gossip    *gossip.Gossip
+	features *feature.Members
+	keeper   *history.Keeper
+	rpc      *grpc.Server
+	progress progress
 	// keyring is nil if gossip is not encrypted.
 	keyring *gossip.Keyring
-	leader  *leaderwatch.Watch
 
-	policy    atomic.Pointer[Policy]
 	pilot     *pilot.Pilot
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
@@ -88,27 +66,18 @@ type Node struct {
 	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
 	gathered, gatheredForwards *batcher.Batcher[*proposal]
 
-	// runningRaft is the same as raft, but safe to read from goroutines that Raft starts before
-	// raft is set.
-	runningRaft atomic.Pointer[raft.Raft]
-	// leadsTerm is the term that this node leads and has opened, or 0.
-	leadsTerm atomic.Uint64
-	stopping  atomic.Bool
-	removed   atomic.Bool
 	// lastVouched is the voter whose answer completed the last check of leadership.
 	lastVouched atomic.Pointer[raft.ServerAddress]
-	// broken is set after a fatal error.
-	broken atomic.Bool
 	// rounds passes each round of probe replies to guardMembers.
 	rounds chan map[string]peers.Probed
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
 	// stamping is held while the leader stamps an entry and hands it to Raft.
-	stamping chanMutex
+	stamping core.ChanMutex
 	// forming is held while the node makes a promise or founds a cluster.
-	forming chanMutex
+	forming core.ChanMutex
 	// changing is held while the leader changes Raft's configuration.
-	changing chanMutex
+	changing core.ChanMutex
 	// replacing holds the nodes that operators have allowed to rejoin.
 	replacing replacements
 	// committedServers is the last Raft configuration known to be committed, or nil.
@@ -125,13 +94,7 @@ type Node struct {
 	// refused holds the barred nodes that have already been logged.
 	refused sync.Map
 
-	// ctx ends when the node stops; stopped is its Done channel.
-	ctx     context.Context
-	cancel  context.CancelFunc
-	stopped <-chan struct{}
-	failed  chan error
 	running sync.WaitGroup
-	started time.Time
 	// outsiders tracks nodes outside the cluster.
 	outsiders outsiders
 	// comparisons tracks whether the members' states match.
@@ -146,15 +109,15 @@ type Node struct {
 
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
 // cluster. See Ready.
-func Start(o Options) (*Node, error) {
+func Start(o core.Options) (*Node, error) {
 	n := newNode(o)
-	n.clock.Doubts = n.doubts
+	n.core.Clock.Doubts = n.doubts
 	err := raftstore.Advise(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
 	}
 	if err != nil {
-		n.cancel()
+		n.core.Cancel()
 		return nil, errors.Join(err, n.close())
 	}
 	n.run()
@@ -162,44 +125,22 @@ func Start(o Options) (*Node, error) {
 }
 
 // newNode connects the parts of a node. It opens and starts nothing.
-func newNode(o Options) *Node {
+func newNode(o core.Options) *Node {
 	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
-	n.configure(o)
+	n.core = core.New(o)
 	return n
-}
-
-func (n *Node) configure(o Options) {
-	if o.Clock == nil {
-		o.Clock = clock.System{}
-	}
-	if o.FreeSpace == nil {
-		o.FreeSpace = func(dir string) (uint64, error) {
-			disk, err := DiskOf(dir)
-			return disk.Free, err
-		}
-	}
-	if o.Metrics == nil {
-		o.Metrics = metrics.New()
-	}
-	n.options, n.log, n.metrics = o, o.Log.Named("cluster"), o.Metrics
-	n.failed, n.started = make(chan error, 1), time.Now()
-	n.refusals = peers.NewRefusals(n.log)
-	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.stopped = n.ctx.Done()
-	n.clock = clock.New(o.Clock, o.MaxClockSkew)
-	n.SetPolicy(o.Policy)
 }
 
 // open opens the data directory and starts Raft.
 func (n *Node) open() error {
-	o := n.options
+	o := n.core.Options
 	if o.Policy.Rejoin {
 		if err := n.rejoin(); err != nil {
 			return err
 		}
 	}
 	var err error
-	if n.identity, err = identity.Open(o.DataDir, o.ID); err != nil {
+	if n.core.Identity, err = identity.Open(o.DataDir, o.ID); err != nil {
 		return err
 	}
 	if err := o.Certificates.Bind(o.ID, o.Site); err != nil {
@@ -209,50 +150,39 @@ func (n *Node) open() error {
 	if n.features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
-	if n.store, err = openStore(o, n.fail); err != nil {
+	if n.core.Store, err = core.OpenStore(o, n.core.Fail); err != nil {
 		return err
 	}
-	n.replica = replica.New(n.clock.Steady, n.fail)
+	n.core.Replica = replica.New(n.core.Clock.Steady, n.core.Fail)
 	if err := n.openHistory(); err != nil {
 		return err
 	}
-	n.replica.Trail, n.replica.SnapshotDir, n.replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.metrics
-	n.replica.Readable, n.replica.Members = n.snapshotReadable, n.noteMembers
-	n.replica.Counts = &recount.Checker{Log: n.log, Pacer: n.Pacer(), Found: n.metrics.Miscounts.Inc}
-	n.peers = peers.New(o.Certificates, n.refusals, n.locate, n.clock.Steady)
-	n.peers.Heard, n.peers.Dial, n.peers.Identity = n.meet, o.Dial, n.identity
+	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
+	n.core.Replica.Readable, n.core.Replica.Members = n.snapshotReadable, n.noteMembers
+	n.core.Replica.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
+	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
+	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.meet, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
 	return n.openAnchor()
 }
 
-func openStore(o Options, fail func(error)) (raftstore.Store, error) {
-	if o.OpenStore == nil {
-		return raftstore.Open(o.DataDir, fail)
-	}
-	db, err := o.OpenStore()
-	if err != nil {
-		return raftstore.Store{}, fmt.Errorf("open Raft's store: %w; %s", err, raftstore.Remedy(err))
-	}
-	return raftstore.New(db, fail), nil
-}
-
 func (n *Node) openGossip() error {
-	o := n.options
+	o := n.core.Options
 	err := n.openKeyring()
 	if err != nil {
 		return err
 	}
-	n.gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keyring, n.libraries[1])
+	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keyring, n.libraries[1])
 	return err
 }
 
 func (n *Node) openRaft() error {
-	o := n.options
+	o := n.core.Options
 	log := raftnet.NewLogger(n.libraries[0])
 	var err error
-	if n.snapshots, err = raftstore.OpenSnapshots(o.DataDir, log, n.fail); err != nil {
+	if n.core.Snapshots, err = raftstore.OpenSnapshots(o.DataDir, log, n.core.Fail); err != nil {
 		return err
 	}
 	if err := n.resumeFounding(); err != nil {
@@ -261,20 +191,20 @@ func (n *Node) openRaft() error {
 	if err := n.refuseOlderData(); err != nil {
 		return err
 	}
-	storage, err := raftstore.Prepare(n.store, n.snapshots)
+	storage, err := raftstore.Prepare(n.core.Store, n.core.Snapshots)
 	if err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
-	n.logs = storage.Logs
-	n.replica.StartedFrom = n.newestSnapshot().Index
-	n.stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise, Greet: n.greet, Refused: n.refusals.AddOutgoing, Dial: o.Dial,
-		Detour: func(address string) string { return n.locate(address).Address },
+	n.core.Logs = storage.Logs
+	n.core.Replica.StartedFrom = n.core.NewestSnapshot().Index
+	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
+		Advertise: o.Advertise, Greet: n.greet, Refused: n.core.Refusals.AddOutgoing, Dial: o.Dial,
+		Detour: func(address string) string { return n.core.Locate(address).Address },
 	})
-	n.transport = raftnet.New(n.guardStream(), log, raftnet.Options{
-		Repeat: o.HeartbeatTimeout / 10, Stopped: n.stopped, Logs: n.logs, To: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
+	n.core.Transport = raftnet.New(n.guardStream(), log, raftnet.Options{
+		Repeat: o.HeartbeatTimeout / 10, Stopped: n.core.Stopped, Logs: n.core.Logs, To: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
-	storage.Logs = n.transport.Logs()
+	storage.Logs = n.core.Transport.Logs()
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(o.ID)
 	c.HeartbeatTimeout, c.ElectionTimeout = o.HeartbeatTimeout, o.ElectionTimeout
@@ -283,9 +213,9 @@ func (n *Node) openRaft() error {
 	c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = o.SnapshotThreshold, o.SnapshotInterval, o.TrailingLogs
 	c.Logger = log
 	c.NoLegacyTelemetry = true
-	if n.raft, err = storage.NewRaft(c, n.replica, n.transport); err != nil {
+	if n.core.Raft, err = storage.NewRaft(c, n.core.Replica, n.core.Transport); err != nil {
 		select {
-		case reason := <-n.failed:
+		case reason := <-n.core.Failed:
 			// Raft also panics on an unwritable disk. Report that cause, because nothing is damaged
 			// then.
 			return reason
@@ -293,27 +223,16 @@ func (n *Node) openRaft() error {
 		}
 		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.Remedy(err))
 	}
-	n.transport.Attach(n.raft)
-	n.runningRaft.Store(n.raft)
+	n.core.Transport.Attach(n.core.Raft)
+	n.core.RunningRaft.Store(n.core.Raft)
 	return nil
-}
-
-// nodeAt returns the id of the member at an address, or "". Connections check this id, so that no
-// other node is mistaken for the member.
-func (n *Node) nodeAt(address string) string {
-	for _, m := range n.members() {
-		if string(m.Address) == address {
-			return string(m.ID)
-		}
-	}
-	return ""
 }
 
 // run starts the node's background goroutines.
 func (n *Node) run() {
-	o := n.options
-	n.leader = leaderwatch.New(n.ctx, n.raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.tellLeader)
-	n.leader.Site = cmp.Or(o.Site, o.ID)
+	o := n.core.Options
+	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.TellLeader)
+	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.connectPilot()
 	n.startWriting()
 	n.startReading()
@@ -322,11 +241,11 @@ func (n *Node) run() {
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
 	n.start(func() {
-		if err := n.rpc.Serve(o.Port.RPC()); err != nil && n.ctx.Err() == nil {
-			n.fail(fmt.Errorf("the node port failed: %w", err))
+		if err := n.rpc.Serve(o.Port.RPC()); err != nil && n.core.Ctx.Err() == nil {
+			n.core.Fail(fmt.Errorf("the node port failed: %w", err))
 		}
 	})
-	n.start(func() { n.leader.Follow(n.ctx) })
+	n.start(func() { n.core.Leader.Follow(n.core.Ctx) })
 	n.start(n.duties)
 	n.start(n.watchContact)
 	n.start(n.watchAnchor)
@@ -338,7 +257,7 @@ func (n *Node) run() {
 	n.start(n.watchRollback)
 	n.start(n.watchCounts)
 	n.start(func() {
-		n.form(n.ctx)
+		n.form(n.core.Ctx)
 		n.watchMembership()
 	})
 }
@@ -351,27 +270,18 @@ func (n *Node) start(f func()) {
 	}()
 }
 
-// bounded limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
-// deadline.
-func (n *Node) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
-	if end, ends := ctx.Deadline(); ends && time.Until(end) <= n.options.RequestTimeout {
-		return ctx, func() {}
-	}
-	return context.WithTimeout(ctx, n.options.RequestTimeout)
-}
-
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
 	switch unfit := n.unfit(); {
-	case n.stopping.Load():
-		return failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.options.ID)
+	case n.core.Stopping.Load():
+		return failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.core.Options.ID)
 	case unfit != nil:
 		return unfit
-	case !n.formed():
-		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.options.ID)
-	case n.View().ClusterID() == "":
+	case !n.core.Formed():
+		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
+	case n.core.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
-	case n.leader.Address() == "":
+	case n.core.Leader.Address() == "":
 		return n.leaderless()
 	}
 	return n.behind()
@@ -383,7 +293,7 @@ func (n *Node) unfit() *failure.Error { return cmp.Or(n.lostData(), n.comparison
 
 // lostData returns an error if this node has a current or former member's id but no data.
 func (n *Node) lostData() *failure.Error {
-	if lost := n.lost.Load(); lost != nil && !n.formed() {
+	if lost := n.lost.Load(); lost != nil && !n.core.Formed() {
 		return lost
 	}
 	return nil
@@ -406,8 +316,8 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 }
 
 // ID returns the node's id.
-func (n *Node) ID() string { return n.options.ID }
+func (n *Node) ID() string { return n.core.Options.ID }
 
 // SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
 // safe for concurrent use.
-func (n *Node) SetMaxClockSkew(most time.Duration) { n.clock.SetLimit(most) }
+func (n *Node) SetMaxClockSkew(most time.Duration) { n.core.Clock.SetLimit(most) }

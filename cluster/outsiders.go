@@ -70,11 +70,11 @@ func (o *outsiders) isForeign(node string) bool {
 
 // noteCaller remembers the sender of a probe if this node may belong to the sender's cluster.
 func (n *Node) noteCaller(caller string, request *clusterpb.ProbeRequest) {
-	own, _ := n.identity.Cluster()
+	own, _ := n.core.Identity.Cluster()
 	switch {
 	case request.Cluster == "" && request.AppliedIndex == 0:
 		// The caller has no data.
-	case own == "", identity.OtherCluster(own, request.Cluster), request.RecoveredMs > n.identity.Recovery().AtMs:
+	case own == "", identity.OtherCluster(own, request.Cluster), request.RecoveredMs > n.core.Identity.Recovery().AtMs:
 		n.outsiders.called(caller, request.Address)
 	}
 }
@@ -82,12 +82,12 @@ func (n *Node) noteCaller(caller string, request *clusterpb.ProbeRequest) {
 // callOutsiders probes the known addresses that belong to no member, and returns the replies. Each
 // reply is also passed to meet.
 func (n *Node) callOutsiders() map[string]peers.Probed {
-	members := n.memberPeers()
-	addresses := slices.DeleteFunc(n.known(), func(a string) bool { return members[n.locate(a)] })
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+	members := n.core.MemberPeers()
+	addresses := slices.DeleteFunc(n.known(), func(a string) bool { return members[n.core.Locate(a)] })
+	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	// A caller may use a member's address, so always call it back.
-	return n.peers.ProbeBy(ctx, peers.Anybody, append(addresses, n.takeCallers()...), n.probeRequest())
+	return n.core.Peers.ProbeBy(ctx, peers.Anybody, append(addresses, n.takeCallers()...), n.core.ProbeRequest())
 }
 
 // takeCallers returns the callers' addresses and forgets them. That is safe, because a cluster
@@ -102,19 +102,19 @@ func (n *Node) takeCallers() []string {
 
 // meet handles every probe reply, and passes on those that come from this node's cluster.
 func (n *Node) meet(r *clusterpb.ProbeReply) {
-	if n.runningRaft.Load() == nil {
+	if n.core.RunningRaft.Load() == nil {
 		return // during start-up, refuseOlderData checks the replies
 	}
-	own, _ := n.identity.Cluster()
+	own, _ := n.core.Identity.Cluster()
 	foreign := identity.OtherCluster(own, r.Cluster)
-	if m, member := n.server(r.Node); member && string(m.Address) == r.Address {
+	if m, member := n.core.Server(r.Node); member && string(m.Address) == r.Address {
 		n.noteForeign(r, foreign)
 	}
 	if err := n.mustYield(r); err != nil {
-		n.fail(err)
+		n.core.Fail(err)
 		return
 	}
-	if foreign || n.identity.Dropped(r.Node) && r.Recovery.GetAtMs() < n.identity.Recovery().AtMs {
+	if foreign || n.core.Identity.Dropped(r.Node) && r.Recovery.GetAtMs() < n.core.Identity.Recovery().AtMs {
 		return
 	}
 	n.hear(r)
@@ -129,16 +129,16 @@ func (n *Node) noteForeign(r *clusterpb.ProbeReply, foreign bool) {
 		return
 	}
 	if _, known := n.outsiders.foreign.LoadOrStore(r.Node, true); !known {
-		n.log.Error("a node of another cluster answers in the place of a member, and is ignored", "node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
-		n.stream.Drop(n.outsiders.isForeign)
+		n.core.Log.Error("a node of another cluster answers in the place of a member, and is ignored", "node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
+		n.core.Stream.Drop(n.outsiders.isForeign)
 	}
 }
 
 // mustYield returns an error if a probe reply shows that the real cluster continues without this
 // node.
 func (n *Node) mustYield(r *clusterpb.ProbeReply) error {
-	switch own, _ := n.identity.Cluster(); {
-	case own == "" || r.Cluster == "" || !r.Formed || r.Node == n.options.ID:
+	switch own, _ := n.core.Identity.Cluster(); {
+	case own == "" || r.Cluster == "" || !r.Formed || r.Node == n.core.Options.ID:
 		return nil
 	case r.Cluster == own:
 		return n.wasLeftBehind(r)
@@ -157,12 +157,12 @@ func (n *Node) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 		return nil
 	}
 	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it from the older cluster %s. To return to that one, %s: %w",
-		n.options.ID, own, r.Node, r.Cluster, n.comeBack(), identity.ErrNotMember)
-	switch view := n.View(); {
+		n.core.Options.ID, own, r.Node, r.Cluster, n.core.ComeBack(), identity.ErrNotMember)
+	switch view := n.core.View(); {
 	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
-		return n.identity.Yield(err)
+		return n.core.Identity.Yield(err)
 	case r.Leads && !r.Removed:
-		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, n.options.ID)
+		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, n.core.Options.ID)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (n *Node) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 // describeMembership notes the caller of a probe, and adds to the reply what this node knows of the
 // members and of the caller. The reply must already name this node's cluster.
 func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
-	members, decided := n.latest(), false
+	members, decided := n.core.Latest(), false
 	if len(members) > 0 {
 		decided = n.isDecided(members)
 	}
@@ -181,11 +181,11 @@ func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeR
 		}
 	}
 	if decided {
-		reply.MembersIndex = n.identity.MembersIndex()
+		reply.MembersIndex = n.core.Identity.MembersIndex()
 	}
 	if caller, ok := transport.PeerNode(ctx); ok {
 		n.noteCaller(caller, request)
-		reply.Former, reply.Removed = n.identity.Barred(caller), n.identity.Removed(caller)
+		reply.Former, reply.Removed = n.core.Identity.Barred(caller), n.core.Identity.Removed(caller)
 		if !identity.OtherCluster(reply.Cluster, request.Cluster) {
 			n.progress.note(caller, reached{request.Admission, request.Term, request.AppliedIndex}, members)
 		}
@@ -193,11 +193,11 @@ func (n *Node) describeMembership(ctx context.Context, request *clusterpb.ProbeR
 		reply.SeenIndex, reply.SeenTerm = seen.index, seen.term
 		// This may come from an uncommitted configuration. That is safe, because the old member's
 		// removal is committed before a new admission starts.
-		reply.CallerAdmission = n.admissionOf(caller)
+		reply.CallerAdmission = n.core.AdmissionOf(caller)
 	}
-	reply.Recovery, reply.Differs = n.identity.Recovery().Proto(), n.comparisons.fault.Load() != nil
+	reply.Recovery, reply.Differs = n.core.Identity.Recovery().Proto(), n.comparisons.fault.Load() != nil
 	if request.AppliedIndex < view.Index() {
-		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.replica.Digests.At(request.AppliedIndex)
+		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, n.core.Replica.Digests.At(request.AppliedIndex)
 	}
-	reply.Leads = decided && n.leadsTerm.Load() != 0
+	reply.Leads = decided && n.core.LeadsTerm.Load() != 0
 }

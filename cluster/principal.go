@@ -16,11 +16,6 @@ import (
 // formerOperator is the only actor in old versions, which forward commands without a principal.
 const formerOperator = "operator"
 
-// self returns the node itself as a principal. Other nodes trust it because of its certificate.
-func (n *Node) self() fsm.Principal {
-	return fsm.Principal{Kind: fsm.ByProcess, ID: n.options.ID, Role: fsm.Root}
-}
-
 func principalProto(p fsm.Principal) *clusterpb.Principal {
 	return &clusterpb.Principal{Kind: string(p.Kind), Id: p.ID, Role: string(p.Role), Scope: p.Scope.Proto()}
 }
@@ -54,7 +49,7 @@ func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.Err
 			return who, forbiddenTo(who, "no token has that role")
 		}
 		id, err := strconv.ParseUint(who.ID, 10, 64)
-		token := n.View().Token(id)
+		token := n.core.View().Token(id)
 		if err != nil || token == nil || token.Expired(n.Wall().UnixMilli()) {
 			return who, forbiddenTo(who, "its token was revoked, or has ended")
 		}
@@ -73,16 +68,16 @@ func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.Err
 // mayAdminister authorises the operations that are not commands: changes of members, leadership and
 // gossip keys. It fails if this node is not the leader.
 func (n *Node) mayAdminister(who fsm.Principal) *failure.Error {
-	if n.raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+	if n.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
 	is, fault := n.verifiedPrincipal(who)
 	if fault == nil && !is.Role.Has(fsm.MayAdminister) {
 		fault = forbiddenTo(is, "it lacks the right "+string(fsm.MayAdminister))
 	}
-	if fault != nil && n.leadsTerm.Load() == 0 {
+	if fault != nil && n.core.LeadsTerm.Load() == 0 {
 		// A new leader may not have applied the caller's token yet, so let the caller retry.
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead yet.", n.options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead yet.", n.core.Options.ID)
 	}
 	return fault
 }
@@ -111,7 +106,7 @@ func (n *Node) judge(who fsm.Principal, command *fsmpb.Command) *failure.Error {
 	if who.Scope.User != "" {
 		who.Users = names.Spellings(who.Scope.User)
 	}
-	if verdict, reason := n.View().Judge(who, body); verdict != fsm.Granted {
+	if verdict, reason := n.core.View().Judge(who, body); verdict != fsm.Granted {
 		return forbiddenTo(who, reason)
 	}
 	return nil
@@ -123,10 +118,6 @@ func forbiddenTo(p fsm.Principal, reason string) *failure.Error {
 	}
 	return failure.Errorf(failure.Forbidden, "The role %s may not do this (%s).", p.Role, reason)
 }
-
-// View returns the state that this node has applied so far. It never blocks, and is safe for
-// concurrent use.
-func (n *Node) View() *fsm.View { return n.replica.View() }
 
 // Note proposes a command on the node's own behalf. Errors are *Error. It is safe for concurrent
 // use.
@@ -141,7 +132,7 @@ func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error {
 // TokenSecret derives the secret for the API token that a request creates. As with a lease's
 // handle, a retry through any node gets the same secret (rule E1), and it is never stored.
 func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
-	secret, ok := n.identity.SigningKeys().TokenSecret(actor, requestID)
+	secret, ok := n.core.Identity.SigningKeys().TokenSecret(actor, requestID)
 	if !ok {
 		return nil, n.keyless()
 	}

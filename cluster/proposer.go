@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm"
@@ -26,9 +27,9 @@ const (
 
 // startWriting opens the queues for writes.
 func (n *Node) startWriting() {
-	o := n.options
-	n.proposals = batcher.New(o.Queue, entriesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.propose)
-	n.forwards = batcher.New(o.Queue, framesUnderway, patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.forward)
+	o := n.core.Options
+	n.proposals = batcher.New(o.Queue, entriesUnderway, core.Patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.propose)
+	n.forwards = batcher.New(o.Queue, framesUnderway, core.Patience, o.BatchCommands, o.BatchBytes, (*proposal).size, n.forward)
 	n.gathered = batcher.NewLingering(o.Queue, gatherAtLeader, min(o.BatchCommands, gatherMost), o.BatchBytes, (*proposal).size, n.proposeGathered)
 	n.gatheredForwards = batcher.NewLingering(o.Queue, gatherAtFollower, min(o.BatchCommands, o.Queue, gatherMost), o.BatchBytes, (*proposal).size, n.forward)
 }
@@ -89,11 +90,11 @@ func failAll(batch []*proposal, err *failure.Error) {
 // and sends each caller its outcome.
 func (n *Node) propose(batch []*proposal) {
 	n.traceWait(batch)
-	batch = n.dropUnreadable(n.begin(batch, n.metrics.Entry))
+	batch = n.dropUnreadable(n.begin(batch, n.core.Metrics.Entry))
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
 		alone := setsClock(p.command)
 		if alone {
-			p.done <- n.setClock(n.leadsTerm.Load(), p.command)
+			p.done <- n.setClock(n.core.LeadsTerm.Load(), p.command)
 		}
 		return alone
 	})
@@ -106,7 +107,7 @@ func (n *Node) propose(batch []*proposal) {
 		commands[i] = p.command
 	}
 	told := n.traceEntry(batch)
-	done, err := n.commit(n.leadsTerm.Load(), commands, told)
+	done, err := n.commit(n.core.LeadsTerm.Load(), commands, told)
 	told.end(err)
 	if err != nil {
 		failAll(batch, err)
@@ -126,7 +127,7 @@ func (n *Node) begin(batch []*proposal, size interface{ Observe(float64) }) []*p
 	now := time.Now()
 	for _, p := range batch {
 		if !p.patient {
-			n.metrics.QueueWait.Observe(now.Sub(p.queued).Seconds())
+			n.core.Metrics.QueueWait.Observe(now.Sub(p.queued).Seconds())
 		}
 	}
 	size.Observe(float64(len(batch)))
@@ -165,7 +166,7 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 		// reach it.
 		n.stamping.Lock()
 		defer n.stamping.Unlock()
-		n.clock.KeepUp(n.View().Clock().WallMs)
+		n.core.Clock.KeepUp(n.core.View().Clock().WallMs)
 	}
 	return done, fault
 }
@@ -174,11 +175,11 @@ func (n *Node) commit(term uint64, commands []*fsmpb.Command, told *entryTrace) 
 func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*replica.Applied, *failure.Error) {
 	began := time.Now()
 	if err := future.Error(); err != nil {
-		n.clock.Retell(entry.PauseMs)
+		n.core.Clock.Retell(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
 	// gofail: var afterCommit struct{}
-	n.metrics.Commit.Observe(time.Since(began).Seconds())
+	n.core.Metrics.Commit.Observe(time.Since(began).Seconds())
 	done, err := replica.AppliedOf(future)
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while it applied the entry: %v", err)
@@ -186,7 +187,7 @@ func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *ent
 	told.applied(future.Index(), entry.Term, done)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
 	for _, ms := range done.Waits {
-		n.metrics.TicketWait.Observe(float64(ms) / 1000)
+		n.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
 	}
 	return done, nil
 }
@@ -198,7 +199,7 @@ func (n *Node) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *ent
 func (n *Node) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
 	n.stamping.Lock()
 	defer n.stamping.Unlock()
-	if entry.WallMs, entry.PauseMs, fault = n.clock.Stamp(); fault != nil {
+	if entry.WallMs, entry.PauseMs, fault = n.core.Clock.Stamp(); fault != nil {
 		return nil, fault
 	}
 	return n.apply(entry)
@@ -210,32 +211,32 @@ func (n *Node) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "The entry can't be encoded: %v", err)
 	}
-	n.metrics.EntryBytes.Observe(float64(len(data)))
+	n.core.Metrics.EntryBytes.Observe(float64(len(data)))
 	// gofail: var beforePropose struct{}
-	return n.raft.Apply(data, n.options.RequestTimeout), nil
+	return n.core.Raft.Apply(data, n.core.Options.RequestTimeout), nil
 }
 
 // queue hands a command to one of the leader's batchers. It never forwards.
 func (n *Node) queue(p *proposal) *failure.Error {
-	if p.patient && n.leadsTerm.Load() != 0 && n.gathered.Offer(p) {
+	if p.patient && n.core.LeadsTerm.Load() != 0 && n.gathered.Offer(p) {
 		return nil
 	}
 	if fault := n.mayCommit(p); fault != nil {
 		return fault
 	}
 	if !n.proposals.Offer(p) {
-		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", n.options.Queue)
+		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", n.core.Options.Queue)
 	}
 	return nil
 }
 
 // mayCommit checks that this node can commit a command, and that its principal has the right.
 func (n *Node) mayCommit(p *proposal) *failure.Error {
-	if fault := n.clock.Suspect(); fault != nil && n.raft.State() == raft.Leader {
+	if fault := n.core.Clock.Suspect(); fault != nil && n.core.Raft.State() == raft.Leader {
 		return fault
 	}
-	if n.leadsTerm.Load() == 0 || n.stopping.Load() {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.options.ID)
+	if n.core.LeadsTerm.Load() == 0 || n.core.Stopping.Load() {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
 	}
 	return n.judge(p.principal, p.command)
 }
@@ -248,7 +249,7 @@ func (n *Node) await(ctx context.Context, p *proposal) answer {
 		return a
 	case <-ctx.Done():
 		return answer{err: failure.Errorf(failure.OutcomeUnknown, "No outcome came in time.")}
-	case <-n.stopped:
-		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", n.options.ID)}
+	case <-n.core.Stopped:
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", n.core.Options.ID)}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
@@ -20,8 +21,8 @@ const proofsUnderway = 2
 
 // startReading opens the queue for reads.
 func (n *Node) startReading() {
-	o := n.options
-	n.readers = batcher.New(o.Queue, proofsUnderway, patience, o.Queue, o.Queue, func(*waitingRead) int { return 1 }, n.prove)
+	o := n.core.Options
+	n.readers = batcher.New(o.Queue, proofsUnderway, core.Patience, o.Queue, o.Queue, func(*waitingRead) int { return 1 }, n.prove)
 }
 
 // stopReading closes the queue, if it was opened.
@@ -52,7 +53,7 @@ type Read struct {
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown. Read is
 // safe for concurrent use.
 func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
-	ctx, cancel := n.bounded(ctx)
+	ctx, cancel := n.core.Bounded(ctx)
 	defer cancel()
 	if err := n.unfit(); err != nil {
 		return nil, 0, err
@@ -65,7 +66,7 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 		// gofail: var beforeReadWaits struct{}
 		r.MinIndex = max(r.MinIndex, index)
 	}
-	view, err := n.replica.Wait(ctx, r.MinIndex)
+	view, err := n.core.Replica.Wait(ctx, r.MinIndex)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -77,16 +78,16 @@ func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, erro
 
 // age returns the time since the node last heard from a leader.
 func (n *Node) age(v *fsm.View) time.Duration {
-	if n.leadsTerm.Load() != 0 {
+	if n.core.LeadsTerm.Load() != 0 {
 		return 0
 	}
-	if heard := n.raft.LastContact(); !heard.IsZero() {
+	if heard := n.core.Raft.LastContact(); !heard.IsZero() {
 		return time.Since(heard)
 	}
 	if v.Clock().WallMs == 0 {
-		return time.Since(n.started)
+		return time.Since(n.core.Started)
 	}
-	return max(0, n.clock.Wall().Sub(v.Clock().Wall()))
+	return max(0, n.core.Clock.Wall().Sub(v.Clock().Wall()))
 }
 
 type waitingRead struct {
@@ -103,10 +104,10 @@ type readAnswer struct {
 // ctx ends.
 func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	for {
-		changed := n.leader.Changed()
+		changed := n.core.Leader.Changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !n.readers.Offer(r) {
-			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", n.options.Queue)
+			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", n.core.Options.Queue)
 		}
 		select {
 		case a := <-r.done:
@@ -118,10 +119,10 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 			}
 		case <-ctx.Done():
 			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm itself in time.")
-		case <-n.stopped:
-			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", n.options.ID)
+		case <-n.core.Stopped:
+			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", n.core.Options.ID)
 		}
-		if err := n.leader.Wait(ctx, changed); err != nil {
+		if err := n.core.Leader.Wait(ctx, changed); err != nil {
 			return 0, err
 		}
 	}
@@ -134,29 +135,29 @@ func (n *Node) prove(batch []*waitingRead) {
 		deadline, _ := r.ctx.Deadline()
 		last = clock.Later(last, deadline)
 	}
-	ctx, cancel := context.WithDeadline(n.leader.Context(), last)
+	ctx, cancel := context.WithDeadline(n.core.Leader.Context(), last)
 	defer cancel()
 	began := time.Now()
 	index, err := n.confirmedIndex(ctx)
-	n.metrics.ReadIndex.Observe(time.Since(began).Seconds())
+	n.core.Metrics.ReadIndex.Observe(time.Since(began).Seconds())
 	for _, r := range batch {
 		r.done <- readAnswer{index, err}
 	}
 }
 
 func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
-	if n.leadsTerm.Load() != 0 {
+	if n.core.LeadsTerm.Load() != 0 {
 		return n.leaderIndex(ctx, "", 0)
 	}
-	address := n.leader.Address()
-	if address == "" || address == n.options.Advertise {
+	address := n.core.Leader.Address()
+	if address == "" || address == n.core.Options.Advertise {
 		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.peers.At(address)
+	client, err := n.core.Peers.At(address)
 	if err != nil {
 		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
-	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.raft.CurrentTerm(), Admission: n.identity.Admission()})
+	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.core.Raft.CurrentTerm(), Admission: n.core.Identity.Admission()})
 	if err != nil {
 		// Reads are always safe to retry.
 		return 0, failure.Errorf(failure.NotLeader, "The leader did not answer: %s.", status.Convert(err).Message())
@@ -169,7 +170,7 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 // acknowledged, and earlier ones before the term was opened (see lead). asking and at are the id
 // and term of the node that wants the read, if any.
 func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
-	term := n.leadsTerm.Load()
+	term := n.core.LeadsTerm.Load()
 	index := n.committed()
 	// gofail: var beforeProof struct{}
 	if err := n.confirmLeadership(ctx, term, asking, at); err != nil {
@@ -179,7 +180,7 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 
 	// The confirmed term must be the opened one. A node that lost leadership and was re-elected may
 	// not have applied the writes in between.
-	if term == 0 || n.raft.CurrentTerm() != term || n.leadsTerm.Load() != term {
+	if term == 0 || n.core.Raft.CurrentTerm() != term || n.core.LeadsTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
 	return index, nil
@@ -190,10 +191,10 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 // later read must not see less. Raft's own entries are skipped, because the state never reaches
 // their index.
 func (n *Node) committed() uint64 {
-	applied := n.View().Index()
-	for index := n.raft.CommitIndex(); index > applied; index-- {
+	applied := n.core.View().Index()
+	for index := n.core.Raft.CommitIndex(); index > applied; index-- {
 		var entry raft.Log
-		if err := n.logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
+		if err := n.core.Logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
 			return index
 		}
 	}
@@ -203,7 +204,7 @@ func (n *Node) committed() uint64 {
 // serveReadIndex answers another node's call.
 func (n *Node) serveReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	asking, _ := transport.PeerNode(ctx)
-	if n.admissionOf(asking) != request.Admission {
+	if n.core.AdmissionOf(asking) != request.Admission {
 		asking = "" // the caller is not the current voter with this id
 	}
 	index, err := n.leaderIndex(ctx, asking, request.Term)

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/replica"
 )
@@ -15,11 +16,11 @@ import (
 // lost leadership and was re-elected may have missed the writes in between.
 func TestProofOfAnotherTerm(t *testing.T) {
 	r, _ := loneRaft(t)
-	n := &Node{options: Options{ID: loneID}, raft: r, logs: raft.NewInmemStore(), replica: replica.New(time.Now, func(error) {})}
-	n.runningRaft.Store(r)
+	n := &Node{core: &core.Core{Options: core.Options{ID: loneID}, Raft: r, Logs: raft.NewInmemStore(), Replica: replica.New(time.Now, func(error) {})}}
+	n.core.RunningRaft.Store(r)
 	term := r.CurrentTerm()
 	for opened, served := range map[uint64]bool{0: false, term - 1: false, term: true} {
-		n.leadsTerm.Store(opened)
+		n.core.LeadsTerm.Store(opened)
 		_, err := n.leaderIndex(t.Context(), "", 0)
 		if served != (err == nil) || err != nil && err.Kind != failure.NotLeader {
 			t.Errorf("with term %d opened and term %d proved: %v", opened, term, err)

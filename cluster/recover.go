@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -29,7 +30,7 @@ import (
 //
 // Recover uses only these options: ID, DataDir, Advertise, Clock, Log, OpenStore, TrailFileBytes
 // and TrailTotalBytes.
-func Recover(o Options) (dropped []string, err error) {
+func Recover(o core.Options) (dropped []string, err error) {
 	if o.Clock == nil {
 		o.Clock = clock.System{}
 	}
@@ -65,8 +66,8 @@ func Recover(o Options) (dropped []string, err error) {
 	return dropped, own.Claim()
 }
 
-func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
-	s, err := openStore(o, fail)
+func recoverAlone(o core.Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
+	s, err := core.OpenStore(o, fail)
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	r.Trail, r.SnapshotDir = rows, filepath.Join(o.DataDir, raftstore.SnapshotDir)
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(o.ID), log
-	id, address := raftServer(o.ID, o.Advertise, admission)
+	id, address := core.RaftServer(o.ID, o.Advertise, admission)
 	_, trans := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, trans.Close()) }()
 	skip := func(index uint64) bool {
@@ -108,7 +109,7 @@ type guardedStream struct {
 
 // guardStream returns the node's Raft connections, without the unwanted ones.
 func (n *Node) guardStream() raft.StreamLayer {
-	return guardedStream{n.stream, n.acceptsRaftFrom, n.outsiders.isForeign}
+	return guardedStream{n.core.Stream, n.acceptsRaftFrom, n.outsiders.isForeign}
 }
 
 // Dial implements raft.StreamLayer.

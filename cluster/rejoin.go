@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -29,7 +30,7 @@ const rejoinWithin = 15 * time.Second
 // remove the member that both claim to be, and only then does rejoin delete the log. The audit
 // trail stays. If most voters are copies, they keep their logs instead (see resume.go).
 func (n *Node) rejoin() (err error) {
-	o := n.options
+	o := n.core.Options
 	is, unread := identity.DirectoryOf(o.DataDir)
 	if unread != nil || !is.Copy && !is.Left {
 		return nil // Open reports any problem
@@ -49,11 +50,11 @@ func (n *Node) rejoin() (err error) {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
 	if resumed != nil {
-		n.log.Info("most voters were moved, and go on with their data", "longest_log", resumed.first)
+		n.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.first)
 		n.resume(resumed)
 		return own.Claim()
 	}
-	n.log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
+	n.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
 	err = own.Leave()
 	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, contactFile, anchor.File, identity.File} {
@@ -68,7 +69,7 @@ func (n *Node) rejoin() (err error) {
 var unreadable = identity.Position{Index: 1}
 
 // inspectCopy reads a copy's log. If that fails, the result has no members.
-func inspectCopy(o Options) *Inspection {
+func inspectCopy(o core.Options) *Inspection {
 	// A copy may lack the lock file, which an inspection needs and locking creates.
 	if own, err := identity.Lock(o.DataDir, o.ID); err == nil {
 		_ = own.Close() // the caller locks it again and reports any error
@@ -86,23 +87,23 @@ func inspectCopy(o Options) *Inspection {
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
 func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed *resumption, err error) {
-	others := peers.New(n.options.Certificates, n.refusals, peers.Anybody, n.clock.Steady)
-	others.Dial = n.options.Dial
+	others := peers.New(n.core.Options.Certificates, n.core.Refusals, peers.Anybody, n.core.Clock.Steady)
+	others.Dial = n.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
-	addresses := slices.Clone(n.options.Peers)
+	addresses := slices.Clone(n.core.Options.Peers)
 	for _, m := range log.Members {
 		addresses = append(addresses, m.Address)
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.options.Advertise })
-	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: n.options.Advertise} //nolint:gosec // G404: it is no secret
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.core.Options.Advertise })
+	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: n.core.Options.Advertise} //nolint:gosec // G404: it is no secret
 	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {
-		stop := waiting.serve(n.options.Port)
+		stop := waiting.serve(n.core.Options.Port)
 		defer stop()
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, rejoinWithin)
+	ctx, cancel := context.WithTimeout(n.core.Ctx, rejoinWithin)
 	defer cancel()
 	var missing []string
 	var refused error
@@ -112,7 +113,7 @@ func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed 
 			return nil, err
 		}
 		if mayResume {
-			asking, done := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+			asking, done := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 			resumed, missing = waiting.decide(waiting.ask(asking, others, addresses))
 			done()
 		}
@@ -144,14 +145,14 @@ func noLeaderFor(missing []string) error {
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
 // nodes report to addresses.
 func (n *Node) findLeader(others *peers.Pool, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	cluster, _ := own.Cluster()
 	latest := own.Recovery().AtMs
-	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.options.ID, Admission: own.Admission()}) {
+	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.core.Options.ID, Admission: own.Admission()}) {
 		switch r := a.Reply; {
 		case r.Cluster != cluster:
-		case r.Node == n.options.ID:
+		case r.Node == n.core.Options.ID:
 			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.Address)
 		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
@@ -172,14 +173,14 @@ func (n *Node) mayGiveUp(own *identity.Identity, end identity.Position, leader *
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
 	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:
-		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, n.comeBack(), identity.ErrNotMember)
+		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, n.core.ComeBack(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, n.comeBack(), identity.ErrNotMember)
+		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, n.core.ComeBack(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, n.comeBack())
+		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, n.core.ComeBack())
 	}
-	if n.options.Expect == 1 {
+	if n.core.Options.Expect == 1 {
 		return errors.New("with cluster.expect 1 it could found another cluster; expect 3, and name the others in cluster.peers")
 	}
 	return nil
@@ -195,7 +196,7 @@ func (n *Node) resignAt(ctx context.Context, others *peers.Pool, leader *cluster
 		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
 	}
 	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
-		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.options.ID, Actor: n.self().Actor(), Principal: principalProto(n.self())})
+		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.core.Options.ID, Actor: n.core.Self().Actor(), Principal: principalProto(n.core.Self())})
 		return reply.GetFault(), err
 	})
 	if fault != nil {

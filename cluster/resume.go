@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/transport"
@@ -34,14 +35,14 @@ type resumption struct {
 
 // resume makes this node wait for the one with the longest log, for up to firstFor.
 func (n *Node) resume(r *resumption) {
-	r.until = n.clock.Steady().Add(firstFor)
+	r.until = n.core.Clock.Steady().Add(firstFor)
 	n.resumed.Store(r)
 }
 
 // waitsFor returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
 // is older than its original, Raft alone could elect a shorter log and truncate the longer one.
 func (n *Node) waitsFor() string {
-	if r := n.resumed.Load(); r != nil && n.clock.Steady().Before(r.until) {
+	if r := n.resumed.Load(); r != nil && n.core.Clock.Steady().Before(r.until) {
 		return r.first
 	}
 	return ""
@@ -61,7 +62,7 @@ func describeLog(ctx context.Context, own *identity.Identity, servers []raft.Ser
 	return &clusterpb.CompareLogsReply{
 		Node: own.Node(), Cluster: cluster, RecoveredMs: own.Recovery().AtMs, Admission: own.Admission(), Term: end.Term, Index: end.Index,
 		Member: slices.ContainsFunc(servers, func(m raft.Server) bool {
-			_, admission := splitAdmission(m.Address)
+			_, admission := core.SplitAdmission(m.Address)
 			return string(m.ID) == caller && admission == request.Admission
 		}),
 	}
@@ -69,7 +70,7 @@ func describeLog(ctx context.Context, own *identity.Identity, servers []raft.Ser
 
 // serveCompareLogs answers another node's call.
 func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
-	snapshots, err := n.snapshots.List()
+	snapshots, err := n.core.Snapshots.List()
 	if err != nil {
 		return nil, err
 	}
@@ -77,11 +78,11 @@ func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareL
 	if len(snapshots) > 0 {
 		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
 	}
-	if last := new(raft.Log); n.logs.GetLog(n.raft.LastIndex(), last) == nil && last.Index > end.Index {
+	if last := new(raft.Log); n.core.Logs.GetLog(n.core.Raft.LastIndex(), last) == nil && last.Index > end.Index {
 		end = identity.Position{Term: last.Term, Index: last.Index}
 	}
-	reply := describeLog(ctx, n.identity, n.latest(), end, request)
-	reply.Led = n.leader.Address() != ""
+	reply := describeLog(ctx, n.core.Identity, n.core.Latest(), end, request)
+	reply.Led = n.core.Leader.Address() != ""
 	if r := n.resumed.Load(); r != nil {
 		reply.Resumed, reply.First = r.copies, r.first
 	}
@@ -177,7 +178,7 @@ func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (dec
 	voters, originals, longest := 0, 0, identity.Position{}
 	for _, m := range c.log.servers {
 		id := string(m.ID)
-		_, admission := splitAdmission(m.Address)
+		_, admission := core.SplitAdmission(m.Address)
 		r := answers[id]
 		present := r.GetMember() && r.Admission == admission
 		if present && r.Copy != 0 {

@@ -20,23 +20,23 @@ type server struct {
 // Probe implements clusterpb.NodeServer.
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
-	view := n.View()
-	cluster, _ := n.identity.Cluster()
-	own := n.features.Of(n.options.ID)
+	view := n.core.View()
+	cluster, _ := n.core.Identity.Cluster()
+	own := n.features.Of(n.core.Options.ID)
 	reply := &clusterpb.ProbeReply{
-		Node: n.options.ID, Site: n.options.Site, Address: n.options.Advertise, HttpAddress: n.options.HTTPAdvertise, Version: own.Version,
-		Cluster: cluster, Formed: n.formed(), Expect: uint32(n.options.Expect), //nolint:gosec // G115: it was held to its bounds when it was read
-		WallMs: n.clock.Wall().UnixMilli(), ContactMs: -1,
-		LastTerm: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), AppliedIndex: view.Index(), Digest: view.Digest().String(),
-		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.leader.Address(), Keyring: n.keyringState(),
-		SigningKeys: n.identity.SigningKeys().IDs(), Admission: n.identity.Admission(), Admissions: own.Admissions,
+		Node: n.core.Options.ID, Site: n.core.Options.Site, Address: n.core.Options.Advertise, HttpAddress: n.core.Options.HTTPAdvertise, Version: own.Version,
+		Cluster: cluster, Formed: n.core.Formed(), Expect: uint32(n.core.Options.Expect), //nolint:gosec // G115: it was held to its bounds when it was read
+		WallMs: n.core.Clock.Wall().UnixMilli(), ContactMs: -1,
+		LastTerm: n.core.Raft.CurrentTerm(), LastIndex: n.core.Raft.LastIndex(), AppliedIndex: view.Index(), Digest: view.Digest().String(),
+		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.core.Leader.Address(), Keyring: n.keyringState(),
+		SigningKeys: n.core.Identity.SigningKeys().IDs(), Admission: n.core.Identity.Admission(), Admissions: own.Admissions,
 	}
 	n.describeTime(reply, view, request.BeforeTerm)
 	n.describeMembership(ctx, request, reply, view)
-	reply.Nonvoter, reply.PreferredSites = n.options.Nonvoter, n.policy.Load().PreferredSites
-	reply.CertificateEndsMs, reply.Miscounted = n.certificateEndsMs(), n.replica.Counts.Wrong(view)
+	reply.Nonvoter, reply.PreferredSites = n.core.Options.Nonvoter, n.core.Policy.Load().PreferredSites
+	reply.CertificateEndsMs, reply.Miscounted = n.core.CertificateEndsMs(), n.core.Replica.Counts.Wrong(view)
 	if request.Thorough {
-		reply.Safeguards, reply.Rollback = n.safeguards(), n.rollback()
+		reply.Safeguards, reply.Rollback = n.core.Safeguards(), n.rollback()
 	}
 	return reply, nil
 }
@@ -49,16 +49,16 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
 		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s asks in the name of %s", caller, request.Founder)}, nil
 	}
-	cluster, founder := n.identity.Cluster()
+	cluster, founder := n.core.Identity.Cluster()
 	switch {
-	case n.formed():
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", n.options.ID, cluster)}, nil
-	case n.options.Expect == 0:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s only joins clusters", n.options.ID)}, nil
+	case n.core.Formed():
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", n.core.Options.ID, cluster)}, nil
+	case n.core.Options.Expect == 0:
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s only joins clusters", n.core.Options.ID)}, nil
 	case founder != "" && founder != request.Founder:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", n.options.ID, founder)}, nil
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", n.core.Options.ID, founder)}, nil
 	case request.Release:
-		return &clusterpb.PromiseReply{}, n.identity.Release(request.Cluster)
+		return &clusterpb.PromiseReply{}, n.core.Identity.Release(request.Cluster)
 	case n.calledByCluster() != "":
 		return &clusterpb.PromiseReply{Reason: n.calledByCluster()}, nil
 	}
@@ -70,8 +70,8 @@ func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseReque
 	if err != nil {
 		return nil, err
 	}
-	if err := n.identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
-		n.failToWrite(err)
+	if err := n.core.Identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
+		n.core.FailToWrite(err)
 		return nil, err
 	}
 	return &clusterpb.PromiseReply{Promised: true}, nil
@@ -168,6 +168,3 @@ func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSignin
 func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
 	return s.node.servePutSigningKey(ctx, request)
 }
-
-// formed reports whether the node has a log or a snapshot of a cluster.
-func (n *Node) formed() bool { return n.raft.LastIndex() > 0 }

@@ -11,7 +11,7 @@ import (
 // from the cluster's first signing key, and only members have it. A retry through any node
 // therefore gets the same handle (rule E1), and handles are never stored.
 func (n *Node) Handle(actor, requestID string, item int) (string, error) {
-	handle, ok := n.identity.SigningKeys().Handle(actor, requestID, item)
+	handle, ok := n.core.Identity.SigningKeys().Handle(actor, requestID, item)
 	if !ok {
 		return "", n.keyless()
 	}
@@ -30,7 +30,7 @@ func (n *Node) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (stri
 
 // SignBorrow signs a borrow token with the cluster's key, which every member has (rule K4).
 func (n *Node) SignBorrow(b *signed.Borrow) (string, error) {
-	key, fault := n.signingKey(n.View())
+	key, fault := n.signingKey(n.core.View())
 	if fault != nil {
 		return "", fault
 	}
@@ -39,7 +39,7 @@ func (n *Node) SignBorrow(b *signed.Borrow) (string, error) {
 
 // SignLicenseKey signs a license key with the cluster's key, which every member has.
 func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
-	key, fault := n.signingKey(n.View())
+	key, fault := n.signingKey(n.core.View())
 	if fault != nil {
 		return "", fault
 	}

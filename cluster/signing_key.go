@@ -13,7 +13,7 @@ func (n *Node) keyless() *failure.Error {
 	if err := n.lostData(); err != nil {
 		return err
 	}
-	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", n.options.ID)
+	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", n.core.Options.ID)
 }
 
 // signingKey returns the private key that is current in v. A node that missed a rotation returns an
@@ -31,5 +31,5 @@ func (n *Node) heldSigningKey(v *fsm.View) ed25519.PrivateKey {
 	if len(current) == 0 {
 		return nil
 	}
-	return n.identity.SigningKeys().Of(current[0])
+	return n.core.Identity.SigningKeys().Of(current[0])
 }

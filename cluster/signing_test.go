@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/replica"
@@ -29,7 +30,7 @@ func TestHandle(t *testing.T) {
 		if err := own.Bind("test", "", 0, keys); err != nil {
 			t.Fatal(err)
 		}
-		return &Node{identity: own}
+		return &Node{core: &core.Core{Identity: own}}
 	}
 	one, other, stranger := with(7), with(7), with(8)
 	handle := func(n *Node, actor, id string, item int) string {
@@ -58,7 +59,7 @@ func TestHandle(t *testing.T) {
 
 // A node without a key reports that it is not ready.
 func TestHandleWithoutKey(t *testing.T) {
-	n := &Node{identity: &identity.Identity{}, replica: replica.New(time.Now, nil)}
+	n := &Node{core: &core.Core{Identity: &identity.Identity{}, Replica: replica.New(time.Now, nil)}}
 	if _, err := n.Handle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}

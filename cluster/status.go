@@ -62,17 +62,17 @@ type Status struct {
 
 // Status returns the node's status without contacting other nodes. It is safe for concurrent use.
 func (n *Node) Status() Status {
-	o, view := n.options, n.View()
+	o, view := n.core.Options, n.core.View()
 	s := Status{
-		ID: o.ID, Site: o.Site, Version: o.Version, Address: o.Advertise, HTTPAddress: o.HTTPAdvertise, Started: n.started,
-		Role: roles[n.raft.State()], Leader: n.leader.ID(),
-		Term: n.raft.CurrentTerm(), LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), SnapshotIndex: n.newestSnapshot().Index,
+		ID: o.ID, Site: o.Site, Version: o.Version, Address: o.Advertise, HTTPAddress: o.HTTPAdvertise, Started: n.core.Started,
+		Role: roles[n.core.Raft.State()], Leader: n.core.Leader.ID(),
+		Term: n.core.Raft.CurrentTerm(), LastIndex: n.core.Raft.LastIndex(), CommitIndex: n.core.Raft.CommitIndex(), SnapshotIndex: n.core.NewestSnapshot().Index,
 		Age: n.age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
-		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.clock.Compared(), Lost: n.lostData() != nil,
+		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.lostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timeAhead(), n.alone()
 	s.LeaderHTTP = n.leaderURL(s.Leader)
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID
 	}
 	// Only the leader stamps entries, so a follower with a wrong clock can still serve.
@@ -87,13 +87,13 @@ type leaderAPI struct{ id, http string }
 
 // findLeaderAPI asks a new leader for the URL of its API.
 func (n *Node) findLeaderAPI() {
-	id, address := n.leader.ID(), n.leader.Address()
+	id, address := n.core.Leader.ID(), n.core.Leader.Address()
 	if known := n.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
 		return
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, peers.ProbeTimeout)
+	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
-	answers := n.peers.Probe(ctx, []string{address}, n.probeRequest())
+	answers := n.core.Peers.Probe(ctx, []string{address}, n.core.ProbeRequest())
 	for _, a := range answers {
 		n.leaderHTTP.Store(&leaderAPI{id: a.Reply.Node, http: a.Reply.HttpAddress})
 	}

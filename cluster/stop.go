@@ -11,30 +11,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/failure"
-	"github.com/licet/licet/cluster/internal/raftstore"
 )
 
 // stopTimeout limits how long a graceful stop may take.
 const stopTimeout = 10 * time.Second
 
-// fail reports a fatal error through Failed. Only the first one is kept.
-func (n *Node) fail(err error) {
-	n.broken.Store(true)
-	select {
-	case n.failed <- err:
-		n.log.Error("the node can't go on", "reason", err)
-	default:
-	}
-}
-
-// failToWrite stops the node because it can't write a file of its data directory.
-func (n *Node) failToWrite(err error) {
-	n.fail(fmt.Errorf("a file of the node can't be written: %w; %s", err, raftstore.Remedy(err)))
-}
-
 // Failed returns a channel that receives the node's first fatal error. The owner should then call
 // Stop and exit.
-func (n *Node) Failed() <-chan error { return n.failed }
+func (n *Node) Failed() <-chan error { return n.core.Failed }
 
 // HandOver transfers leadership if this node leads and there is another voter. The node keeps
 // running and forwards its requests. HandOver returns within half of stopTimeout, and is safe for
@@ -44,8 +28,8 @@ func (n *Node) HandOver() { n.handOver(context.Background()) }
 // Stop stops the node. A leader hands over leadership first. Stop returns within stopTimeout, or
 // sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
-	if n.stopping.Swap(true) {
-		<-n.stopped
+	if n.core.Stopping.Swap(true) {
+		<-n.core.Stopped
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
@@ -61,21 +45,21 @@ func (n *Node) Stop(ctx context.Context) error {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("node %s did not stop in time: %w", n.options.ID, ctx.Err())
+		return fmt.Errorf("node %s did not stop in time: %w", n.core.Options.ID, ctx.Err())
 	}
 }
 
 // handOver transfers leadership before a stop. It waits at most half of stopTimeout, because Raft
 // never answers if its disk hangs.
 func (n *Node) handOver(ctx context.Context) {
-	others := slices.ContainsFunc(n.members(), func(m raft.Server) bool {
-		return m.Suffrage == raft.Voter && string(m.ID) != n.options.ID
+	others := slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool {
+		return m.Suffrage == raft.Voter && string(m.ID) != n.core.Options.ID
 	})
-	if n.raft.State() != raft.Leader || !others || n.broken.Load() || ctx.Err() != nil {
+	if n.core.Raft.State() != raft.Leader || !others || n.core.Broken.Load() || ctx.Err() != nil {
 		return
 	}
 	done := make(chan *failure.Error, 1)
-	go func() { done <- n.transferHere("", handover{nodeItself(n.options.ID), "it stops"}) }()
+	go func() { done <- n.transferHere("", handover{nodeItself(n.core.Options.ID), "it stops"}) }()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()
 	reason := context.DeadlineExceeded
@@ -88,40 +72,40 @@ func (n *Node) handOver(ctx context.Context) {
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	n.log.Warn("stopping without having handed leadership over", "reason", reason)
+	n.core.Log.Warn("stopping without having handed leadership over", "reason", reason)
 }
 
 // close releases everything that open and run acquired, in reverse order.
 func (n *Node) close() error {
-	n.cancel()
+	n.core.Cancel()
 	var errs []error
 	if n.rpc != nil {
 		n.rpc.Stop()
 	}
 	defer n.stopWriting()
 	defer n.stopReading()
-	if n.raft != nil {
-		errs = append(errs, n.raft.Shutdown().Error())
-		n.replica.Stop()
+	if n.core.Raft != nil {
+		errs = append(errs, n.core.Raft.Shutdown().Error())
+		n.core.Replica.Stop()
 	}
 	if n.keeper != nil {
 		// Raft has stopped, so no more rows will arrive.
 		errs = append(errs, n.keeper.Close())
 	}
-	if n.transport.NetworkTransport != nil {
-		errs = append(errs, n.transport.Close())
+	if n.core.Transport.NetworkTransport != nil {
+		errs = append(errs, n.core.Transport.Close())
 	}
-	errs = append(errs, n.options.Port.Close())
+	errs = append(errs, n.core.Options.Port.Close())
 	n.running.Wait()
-	if n.gossip != nil {
-		errs = append(errs, n.gossip.Stop())
+	if n.core.Gossip != nil {
+		errs = append(errs, n.core.Gossip.Stop())
 	}
-	if n.peers != nil {
-		errs = append(errs, n.peers.Close())
+	if n.core.Peers != nil {
+		errs = append(errs, n.core.Peers.Close())
 	}
-	errs = append(errs, n.store.Close())
-	if n.identity != nil {
-		errs = append(errs, n.identity.Close())
+	errs = append(errs, n.core.Store.Close())
+	if n.core.Identity != nil {
+		errs = append(errs, n.core.Identity.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -69,7 +69,7 @@ func openStopwatches(dir string) *stopwatches {
 }
 
 // resumeStopwatches opens the stopwatches, once the data directory is locked.
-func (n *Node) resumeStopwatches() { n.stopwatches = openStopwatches(n.options.DataDir) }
+func (n *Node) resumeStopwatches() { n.stopwatches = openStopwatches(n.core.Options.DataDir) }
 
 // noteLeader records that there was still a leader some time after this process applied an entry.
 func (s *stopwatches) noteLeader(entry entryID, after time.Duration) {

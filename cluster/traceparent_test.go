@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -22,8 +23,8 @@ const someTraceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
 
 // A valid traceparent from another node is used. An invalid one is ignored without an error.
 func TestTraceparentOfAnotherNode(t *testing.T) {
-	n := &Node{}
-	n.options.Tracer = sdk.NewTracerProvider().Tracer("test")
+	n := &Node{core: &core.Core{}}
+	n.core.Options.Tracer = sdk.NewTracerProvider().Tracer("test")
 	if s := n.spanFrom(someTraceparent); s == nil || s.SpanContext().SpanID().String() != "00f067aa0ba902b7" || !s.SpanContext().IsRemote() {
 		t.Errorf("%s is read as %v", someTraceparent, s)
 	}
@@ -76,7 +77,7 @@ func TestTraceparentIsPassedBy(t *testing.T) {
 
 // Without a tracer, the tracing code allocates nothing, even if the client is tracing.
 func TestNoTracingAllocatesNothing(t *testing.T) {
-	n := &Node{}
+	n := &Node{core: &core.Core{}}
 	_, span := sdk.NewTracerProvider().Tracer("test").Start(context.Background(), "request")
 	ctx := trace.ContextWithSpan(context.Background(), span)
 	batch := []*proposal{newProposal(fsm.Principal{}, &fsmpb.Command{}, time.Time{}), newProposal(fsm.Principal{}, &fsmpb.Command{}, time.Time{})}

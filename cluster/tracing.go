@@ -34,7 +34,7 @@ const traceparent = "traceparent"
 
 // spanOf returns the caller's span, or nil if the request is not traced.
 func (n *Node) spanOf(ctx context.Context) trace.Span {
-	if n.options.Tracer == nil {
+	if n.core.Options.Tracer == nil {
 		return nil
 	}
 	if span := trace.SpanFromContext(ctx); span.SpanContext().IsSampled() {
@@ -46,7 +46,7 @@ func (n *Node) spanOf(ctx context.Context) trace.Span {
 // spanFrom returns the span for another node's traceparent, or nil if that is empty, invalid or not
 // sampled.
 func (n *Node) spanFrom(named string) trace.Span {
-	if n.options.Tracer == nil || named == "" {
+	if n.core.Options.Tracer == nil || named == "" {
 		return nil
 	}
 	return n.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: named}))
@@ -54,8 +54,8 @@ func (n *Node) spanFrom(named string) trace.Span {
 
 // traceForward wraps sendToLeader in a span.
 func (n *Node) traceForward(ctx context.Context, p *proposal) answer {
-	_, p.span = n.options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
-		trace.WithAttributes(attribute.String("licet.leader", n.leader.ID())))
+	_, p.span = n.core.Options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
+		trace.WithAttributes(attribute.String("licet.leader", n.core.Leader.ID())))
 	a := n.sendToLeader(ctx, p)
 	endSpan(p.span, a.err)
 	return a
@@ -81,12 +81,12 @@ func (p *proposal) context() context.Context {
 // traceWait records how long each command waited for its batch, including those that have timed
 // out.
 func (n *Node) traceWait(batch []*proposal) {
-	if n.options.Tracer == nil {
+	if n.core.Options.Tracer == nil {
 		return
 	}
 	for _, p := range batch {
 		if p.span != nil {
-			_, span := n.options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queued))
+			_, span := n.core.Options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queued))
 			span.End()
 		}
 	}
@@ -104,7 +104,7 @@ type entryTrace struct {
 
 // traceEntry starts a span for each traced command of an entry.
 func (n *Node) traceEntry(batch []*proposal) *entryTrace {
-	if n.options.Tracer == nil {
+	if n.core.Options.Tracer == nil {
 		return nil
 	}
 	var e *entryTrace
@@ -113,7 +113,7 @@ func (n *Node) traceEntry(batch []*proposal) *entryTrace {
 			continue
 		}
 		if e == nil {
-			e = &entryTrace{tracer: n.options.Tracer, began: time.Now()}
+			e = &entryTrace{tracer: n.core.Options.Tracer, began: time.Now()}
 		}
 		e.begin(p, len(batch))
 	}

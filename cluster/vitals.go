@@ -3,13 +3,12 @@ package cluster
 import (
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
 )
@@ -28,8 +27,8 @@ type Vitals struct {
 	ClockLimit time.Duration
 	// Proposals, Forwards and Reads are queue lengths. Each is at most Status.QueueLimit.
 	Proposals, Forwards, Reads int
-	Snapshot                   SnapshotOnDisk
-	Disk                       Disk
+	Snapshot                   core.SnapshotOnDisk
+	Disk                       core.Disk
 	// Store and StoreBytes are the statistics and size of raft.db.
 	Store      bbolt.Stats
 	StoreBytes int64
@@ -52,55 +51,33 @@ type Peer struct {
 	Offset time.Duration
 }
 
-// SnapshotOnDisk describes the newest snapshot. It is the zero value if there is none.
-type SnapshotOnDisk struct {
-	Index uint64
-	Taken time.Time
-	Bytes int64
-}
-
 // Vitals returns the node's vitals without contacting other nodes. Values that can't be read from
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
-		Leads: n.leadsTerm.Load() != 0, ClockLimit: n.options.MaxClockSkew,
+		Leads: n.core.LeadsTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
 		Proposals: n.waitingProposals(), Forwards: n.waitingForwards(), Reads: n.waitingReads(),
-		Snapshot: n.newestSnapshot(), Store: n.store.Stats(), TrailLast: n.keeper.Last(), Reach: n.reach(),
-		CertificateEnds: n.options.Certificates.NotAfter(),
+		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.keeper.Last(), Reach: n.reach(),
+		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 	}
 	v.Peers = n.seenPeers()
-	if fault := n.clock.Suspect(); fault != nil {
+	if fault := n.core.Clock.Suspect(); fault != nil {
 		v.ClockFault = fault
 	}
-	for _, m := range n.members() {
+	for _, m := range n.core.Members() {
 		if m.Suffrage == raft.Voter {
 			v.Voters++
 		} else {
 			v.Nonvoters++
 		}
 	}
-	if disk, err := DiskOf(n.options.DataDir); err == nil {
+	if disk, err := core.DiskOf(n.core.Options.DataDir); err == nil {
 		v.Disk = disk
 	}
-	if info, err := os.Stat(filepath.Join(n.options.DataDir, raftstore.File)); err == nil {
+	if info, err := os.Stat(filepath.Join(n.core.Options.DataDir, raftstore.File)); err == nil {
 		v.StoreBytes = info.Size()
 	}
 	return v
-}
-
-func (n *Node) newestSnapshot() SnapshotOnDisk {
-	list, err := n.snapshots.List()
-	if err != nil || len(list) == 0 {
-		return SnapshotOnDisk{}
-	}
-	newest := SnapshotOnDisk{Index: list[0].Index, Bytes: list[0].Size}
-	// Raft names a snapshot TERM-INDEX-MILLISECONDS, with the time at which it was started.
-	if i := strings.LastIndexByte(list[0].ID, '-'); i >= 0 {
-		if ms, err := strconv.ParseInt(list[0].ID[i+1:], 10, 64); err == nil {
-			newest.Taken = time.UnixMilli(ms)
-		}
-	}
-	return newest
 }
 
 // seenPeers returns the other members' status from the leader's last probe, or nil on a follower.
@@ -113,15 +90,15 @@ func (n *Node) seenPeers() []Peer {
 
 // noteSeen stores the other members' status from the leader's latest probe.
 func (n *Node) noteSeen(answers map[string]peers.Probed) {
-	own := n.raft.LastIndex()
+	own := n.core.Raft.LastIndex()
 	var seen []Peer
-	for _, m := range n.members() {
-		if string(m.ID) == n.options.ID {
+	for _, m := range n.core.Members() {
+		if string(m.ID) == n.core.Options.ID {
 			continue
 		}
 		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
 		if a, ok := answers[string(m.Address)]; ok {
-			p.Reachable, p.Offset = true, a.Difference(n.clock)
+			p.Reachable, p.Offset = true, a.Difference(n.core.Clock)
 			p.Lag = own - min(own, a.Reply.LastIndex)
 		}
 		seen = append(seen, p)
@@ -142,21 +119,9 @@ func (n *Node) tellPeers(before, now []Peer) {
 	for _, p := range now {
 		switch {
 		case !p.Reachable && !gone[p.ID]:
-			n.log.Warn("a member is out of reach", "member", p.ID)
+			n.core.Log.Warn("a member is out of reach", "member", p.ID)
 		case p.Reachable && gone[p.ID]:
-			n.log.Info("a member answers again", "member", p.ID)
+			n.core.Log.Info("a member answers again", "member", p.ID)
 		}
-	}
-}
-
-// tellLeader logs and counts a change of leader.
-func (n *Node) tellLeader(id string, without time.Duration) {
-	if id == "" {
-		n.log.Warn("no leader is known, so that nothing can be written")
-		return
-	}
-	n.log.Info("there is a leader", "leader", id, "without", without.Round(time.Millisecond))
-	if n.metrics != nil {
-		n.metrics.LeaderChanges.Inc()
 	}
 }

@@ -20,7 +20,7 @@ var mutations = []mutation{
 		{"cluster/read.go", "index := n.committed()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
-		{"cluster/read.go", "address := n.leader.Address()\n", "if view := n.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.leader.Address()\n"},
+		{"cluster/read.go", "address := n.core.Leader.Address()\n", "if view := n.core.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.core.Leader.Address()\n"},
 	}},
 	{name: "a read is answered one entry early", edits: []edit{
 		{"cluster/internal/replica/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
@@ -36,7 +36,7 @@ var mutations = []mutation{
 		{"cluster/proposer.go", "p.done <- answer{outcome: done.Outcomes[i]}", "p.done <- answer{outcome: done.Outcomes[len(done.Outcomes)-1-i]}"},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
-		{"cluster/proposer.go", "done, err := replica.AppliedOf(future)\n", "done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: n.View().Index()}\n\t}\n"},
+		{"cluster/proposer.go", "done, err := replica.AppliedOf(future)\n", "done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: n.core.View().Index()}\n\t}\n"},
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
@@ -67,7 +67,7 @@ var mutations = []mutation{
 		{"fsm/audit_write.go", "until != 0 && t.clock.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/cluster_time.go", "\tn.clock.Begin(done.View.Clock().WallMs)\n", ""},
+		{"cluster/cluster_time.go", "\tn.core.Clock.Begin(done.View.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - from.LeaseMs()", "PauseMs: from.PauseMs"},
@@ -142,7 +142,7 @@ var mutations = []mutation{
 		{"cluster/internal/anchor/clock.go", "return max(ms, c.at(wall, steady)), !c.lost", "return ms, !c.lost"},
 	}, test: "load cuts"},
 	{name: "an anchor lacks its leases after a restart", edits: []edit{
-		{"cluster/anchor.go", "n.replica.ApplyAhead(n.logs, e.Term, e.Index)", "_ = e"},
+		{"cluster/anchor.go", "n.core.Replica.ApplyAhead(n.core.Logs, e.Term, e.Index)", "_ = e"},
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
 		{"cluster/internal/anchor/clock.go", "surely > p.Owed {", "surely < 0 && p.Owed < 0 {"},
@@ -167,7 +167,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
-		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.replica.Show(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
+		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.core.Replica.Show(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
 		{"cluster/internal/replica/replica.go", "func (r *Replica) View() ", "func (r *Replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *Replica) View() "},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
@@ -187,7 +187,7 @@ var mutations = []mutation{
 		{"cluster/member_watch.go", "default:\n\t\t\tn.joinAgain()", "default:"},
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
-		{"cluster/server_id.go", "\tcase n.blank():\n", "\tcase n.blank() && own == 1<<62:\n"},
+		{"cluster/server_id.go", "\tcase n.core.Blank():\n", "\tcase n.core.Blank() && own == 1<<62:\n"},
 	}, test: "./cluster TestVoterWithoutItsDataDoesNotVote"},
 	{name: "a node does not notice that its log was lost", edits: []edit{
 		{"cluster/member_progress.go", "if last < known || term < knownTerm {", "if last < known && term > knownTerm {"},

@@ -1,4 +1,4 @@
-package cluster
+package core
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -95,4 +96,42 @@ type Options struct {
 	// Log should give its sub-loggers independent levels, because a stopping node silences those of
 	// Raft and gossip.
 	Log hclog.Logger
+}
+
+// Safeguards says what a node keeps for a disaster. A zero time means never.
+type Safeguards struct {
+	// Backup is the time of the node's newest backup. BackupFault says why the last attempt failed.
+	Backup      time.Time
+	BackupEvery time.Duration
+	BackupFault string
+	// RecoveryFile is when a recovery file was last written at the node.
+	RecoveryFile         time.Time
+	RecoveryFileOutdated bool
+	// HasAuthority is set if the node holds the key of the cluster's authority.
+	HasAuthority bool
+}
+
+func (c *Core) Safeguards() *clusterpb.Safeguards {
+	if c.Options.Safeguards == nil {
+		return nil
+	}
+	s := c.Options.Safeguards()
+	return &clusterpb.Safeguards{
+		BackupMs: msOf(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
+		RecoveryFileMs: msOf(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+	}
+}
+
+func (c *Core) CertificateEndsMs() int64 {
+	if c.Options.CertificateEnds == nil {
+		return 0
+	}
+	return msOf(c.Options.CertificateEnds())
+}
+
+func msOf(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
 }

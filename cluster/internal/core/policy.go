@@ -1,4 +1,4 @@
-package cluster
+package core
 
 import "time"
 
@@ -26,4 +26,4 @@ type Policy struct {
 }
 
 // SetPolicy replaces the policy. It is safe for concurrent use.
-func (n *Node) SetPolicy(p Policy) { n.policy.Store(&p) }
+func (c *Core) SetPolicy(p Policy) { c.Policy.Store(&p) }

@@ -1,0 +1,15 @@
+package cluster
+
+import (
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Pacer returns the pacer that makes long jobs yield to this node's writes.
+func (n *Node) Pacer() *pace.Pacer { return n.core.Pacer() }
+
+// SetPolicy replaces the policy.
+func (n *Node) SetPolicy(p Policy) { n.core.SetPolicy(p) }
+
+// View returns the state that this node has applied so far.
+func (n *Node) View() *fsm.View { return n.core.View() }

@@ -1,0 +1,70 @@
+package core
+
+import (
+	"sync"
+
+	"github.com/licet/licet/cluster/internal/peers"
+)
+
+// addressOverrides holds the real addresses of members that are no longer at their address in
+// Raft's configuration. Only a leader can update that configuration, so if all members have moved,
+// they need these overrides to elect one. It is safe for concurrent use.
+type addressOverrides struct {
+	mu   sync.Mutex
+	byID map[string]addressOverride
+}
+
+// addressOverride redirects from one address to another. It applies while Raft's configuration
+// still lists the member at from.
+type addressOverride struct{ from, to string }
+
+// Locate returns the address to dial, after any override, and the id of the member expected there,
+// if known.
+func (c *Core) Locate(address string) peers.Peer {
+	id := c.nodeAt(address)
+	c.overrides.mu.Lock()
+	defer c.overrides.mu.Unlock()
+	if d, ok := c.overrides.byID[id]; ok && d.from == address {
+		address = d.to
+	}
+	return peers.Peer{Address: address, ID: id}
+}
+
+// UpdateOverrides rebuilds the overrides from probe replies. A member gets one if it answered only
+// at another address than its configured one.
+func (c *Core) UpdateOverrides(answers []peers.Probed) {
+	next := map[string]addressOverride{}
+	for _, m := range c.Latest() {
+		id := string(m.ID)
+		from, admission := SplitAdmission(m.Address)
+		known, to := c.Locate(from).Address, ""
+		for _, a := range answers {
+			if a.Reply.Node == id && a.Reply.Admission == admission && (to == "" || a.Dialled == known) {
+				to = a.Dialled
+			}
+		}
+		if to != "" && to != from {
+			next[id] = addressOverride{from, to}
+		}
+	}
+	c.overrides.mu.Lock()
+	defer c.overrides.mu.Unlock()
+	c.overrides.byID = next
+}
+
+// Redirect changes a member's override, if it has one.
+func (c *Core) Redirect(id, from, to string) {
+	c.overrides.mu.Lock()
+	defer c.overrides.mu.Unlock()
+	if _, ok := c.overrides.byID[id]; ok {
+		c.overrides.byID[id] = addressOverride{from, to}
+	}
+}
+
+func (c *Core) MemberPeers() map[peers.Peer]bool {
+	peers := map[peers.Peer]bool{}
+	for _, m := range c.Members() {
+		peers[c.Locate(string(m.Address))] = true
+	}
+	return peers
+}

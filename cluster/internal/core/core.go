@@ -1,0 +1,170 @@
+// Package core holds what all parts of a node share: its options, Raft, the replica, the data
+// directory and the connections. It answers simple questions about them, and does no work of its
+// own.
+package core
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/clock"
+	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/raftnet"
+	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/metrics"
+	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/transport"
+)
+
+// Core is what the parts of a node share. Node sets its fields while it starts, and they stay the
+// same after that. Its methods are safe for concurrent use.
+type Core struct {
+	Options   Options
+	Log       hclog.Logger
+	Metrics   *metrics.Metrics
+	Identity  *identity.Identity
+	Clock     *clock.Clock
+	Store     raftstore.Store
+	Replica   *replica.Replica
+	Raft      *raft.Raft
+	Logs      raft.LogStore
+	Snapshots *raftstore.Snapshots
+	Stream    *transport.RaftLayer[raft.ServerAddress]
+	Transport raftnet.Transport
+	Peers     *peers.Pool
+	Refusals  *peers.Refusals
+	overrides addressOverrides
+	Gossip    *gossip.Gossip
+	Leader    *leaderwatch.Watch
+	Policy    atomic.Pointer[Policy]
+	// RunningRaft is the same as raft, but safe to read from goroutines that Raft starts before
+	// raft is set.
+	RunningRaft atomic.Pointer[raft.Raft]
+	// LeadsTerm is the term that this node leads and has opened, or 0.
+	LeadsTerm atomic.Uint64
+	Stopping  atomic.Bool
+	Removed   atomic.Bool
+	// Broken is set after a fatal error.
+	Broken atomic.Bool
+	// Ctx ends when the node stops; stopped is its Done channel.
+	Ctx     context.Context
+	Cancel  context.CancelFunc
+	Stopped <-chan struct{}
+	Failed  chan error
+	Started time.Time
+}
+
+// New fills in the defaults of the options, and returns a Core that has opened nothing yet.
+func New(o Options) *Core {
+	if o.Clock == nil {
+		o.Clock = clock.System{}
+	}
+	if o.FreeSpace == nil {
+		o.FreeSpace = func(dir string) (uint64, error) {
+			disk, err := DiskOf(dir)
+			return disk.Free, err
+		}
+	}
+	if o.Metrics == nil {
+		o.Metrics = metrics.New()
+	}
+	c := &Core{Options: o, Log: o.Log.Named("cluster"), Metrics: o.Metrics, Failed: make(chan error, 1), Started: time.Now()}
+	c.Refusals = peers.NewRefusals(c.Log)
+	c.Ctx, c.Cancel = context.WithCancel(context.Background())
+	c.Stopped = c.Ctx.Done()
+	c.Clock = clock.New(o.Clock, o.MaxClockSkew)
+	c.SetPolicy(o.Policy)
+	return c
+}
+
+// Patience is a little longer than a batch takes on a fast network, where overlapping batches
+// would only halve their size. If all batches take longer, the nodes are far apart, and a
+// request shouldn't wait for another's round trip.
+const Patience = 5 * time.Millisecond
+
+// Bounded limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
+// deadline.
+func (c *Core) Bounded(ctx context.Context) (context.Context, context.CancelFunc) {
+	if end, ends := ctx.Deadline(); ends && time.Until(end) <= c.Options.RequestTimeout {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, c.Options.RequestTimeout)
+}
+
+// Fail reports a fatal error through Failed. Only the first one is kept.
+func (c *Core) Fail(err error) {
+	c.Broken.Store(true)
+	select {
+	case c.Failed <- err:
+		c.Log.Error("the node can't go on", "reason", err)
+	default:
+	}
+}
+
+// FailToWrite stops the node because it can't write a file of its data directory.
+func (c *Core) FailToWrite(err error) {
+	c.Fail(fmt.Errorf("a file of the node can't be written: %w; %s", err, raftstore.Remedy(err)))
+}
+
+// View returns the state that this node has applied so far. It never blocks, and is safe for
+// concurrent use.
+func (c *Core) View() *fsm.View { return c.Replica.View() }
+
+// Pacer returns the pacer that makes long jobs yield to this node's writes.
+func (c *Core) Pacer() *pace.Pacer { return &c.Replica.Pacer }
+
+// Formed reports whether the node has a log or a snapshot of a cluster.
+func (c *Core) Formed() bool { return c.Raft.LastIndex() > 0 }
+
+// Blank reports whether the node has neither a log nor a cluster. It may be a voter that lost its
+// disk, and with it its votes and acknowledged entries. A node that founds or joins is bound to a
+// cluster before it accepts its first entry.
+func (c *Core) Blank() bool {
+	if cluster, _ := c.Identity.Cluster(); cluster != "" {
+		return false
+	}
+	r := c.RunningRaft.Load()
+	return r == nil || r.LastIndex() == 0
+}
+
+// Self returns the node itself as a principal. Other nodes trust it because of its certificate.
+func (c *Core) Self() fsm.Principal {
+	return fsm.Principal{Kind: fsm.ByProcess, ID: c.Options.ID, Role: fsm.Root}
+}
+
+// ComeBack returns instructions for bringing back a node with unusable data.
+func (c *Core) ComeBack() string { return identity.ComeBack(c.Options.ID, c.Options.DataDir) }
+
+// TellLeader logs and counts a change of leader.
+func (c *Core) TellLeader(id string, without time.Duration) {
+	if id == "" {
+		c.Log.Warn("no leader is known, so that nothing can be written")
+		return
+	}
+	c.Log.Info("there is a leader", "leader", id, "without", without.Round(time.Millisecond))
+	if c.Metrics != nil {
+		c.Metrics.LeaderChanges.Inc()
+	}
+}
+
+// kinds describes the oneof that holds a command's kind.
+var kinds = (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
+
+// KindOf returns the name of a command's kind, or "".
+func KindOf(body *fsmpb.Body) string {
+	if f := body.ProtoReflect().WhichOneof(kinds); f != nil {
+		return string(f.Name())
+	}
+	return ""
+}

@@ -1,0 +1,43 @@
+package core
+
+import (
+	"context"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/peers"
+)
+
+// ProbeRequest returns a probe request that also reports this node's own progress.
+func (c *Core) ProbeRequest() *clusterpb.ProbeRequest {
+	request := &clusterpb.ProbeRequest{Node: c.Options.ID, AppliedIndex: c.View().Index(), Admission: c.Identity.Admission(), Term: c.Raft.CurrentTerm()}
+	if c.Formed() {
+		request.Cluster, _ = c.Identity.Cluster()
+		request.Address, request.RecoveredMs = c.Options.Advertise, c.Identity.Recovery().AtMs
+	}
+	return request
+}
+
+// ProbeMembers probes all other members, and returns the replies by address.
+func (c *Core) ProbeMembers(ctx context.Context, beforeTerm uint64) map[string]peers.Probed {
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	defer cancel()
+	var addresses []string
+	for _, m := range c.Members() {
+		if string(m.ID) != c.Options.ID {
+			addresses = append(addresses, string(m.Address))
+		}
+	}
+	request := c.ProbeRequest()
+	request.BeforeTerm = beforeTerm
+	return c.Peers.Probe(ctx, addresses, request)
+}
+
+// Ask probes one address. It returns nil if there is no answer in time.
+func (c *Core) Ask(address string) *clusterpb.ProbeReply {
+	ctx, cancel := context.WithTimeout(c.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	return c.Peers.Probe(ctx, []string{address}, c.ProbeRequest())[address].Reply
+}
+
+// AnswersAs reports whether the node with this id answers at the address.
+func (c *Core) AnswersAs(address, id string) bool { return c.Ask(address).GetNode() == id }
