@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
 )
 
@@ -94,3 +95,18 @@ type Safeguards = core.Safeguards
 
 // SnapshotOnDisk describes the newest snapshot.
 type SnapshotOnDisk = core.SnapshotOnDisk
+
+// Errors of Inspect and Recover.
+var (
+	ErrNoData = inspection.ErrNoData
+	ErrInUse  = inspection.ErrInUse
+)
+
+// Inspection describes the data directory of a stopped node.
+type Inspection = inspection.Inspection
+
+// InspectedEntry is an entry of the log.
+type InspectedEntry = inspection.Entry
+
+// InspectedCommand is a command in an entry.
+type InspectedCommand = inspection.Command

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/internal/audit"
@@ -34,12 +35,12 @@ func Recover(o core.Options) (dropped []string, err error) {
 	if o.Clock == nil {
 		o.Clock = clock.System{}
 	}
-	before, err := inspect(o, 0)
+	before, err := inspection.Read(o, 0)
 	if err != nil {
 		return nil, err
 	}
 	if before.Cluster == "" || before.LastIndex == 0 && len(before.Snapshots) == 0 {
-		return nil, fmt.Errorf("%s: %w: it has no data of a cluster", o.DataDir, ErrNoData)
+		return nil, fmt.Errorf("%s: %w: it has no data of a cluster", o.DataDir, inspection.ErrNoData)
 	}
 	others := slices.DeleteFunc(slices.Clone(before.Members), func(m identity.Member) bool { return m.ID == o.ID })
 	for _, m := range others {
@@ -55,7 +56,7 @@ func Recover(o core.Options) (dropped []string, err error) {
 	}
 	now, _ := o.Clock.Now()
 	last := own.Recovery().AtMs
-	if err := own.Fork(identity.Recovery{AtMs: max(now.UnixMilli(), last+1), AfterMs: last, End: before.end}, others); err != nil {
+	if err := own.Fork(identity.Recovery{AtMs: max(now.UnixMilli(), last+1), AfterMs: last, End: before.End}, others); err != nil {
 		return nil, err
 	}
 	var faults []error
@@ -66,7 +67,7 @@ func Recover(o core.Options) (dropped []string, err error) {
 	return dropped, own.Claim()
 }
 
-func recoverAlone(o core.Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
+func recoverAlone(o core.Options, admission uint64, broken []inspection.Entry, fail func(error)) (err error) {
 	s, err := core.OpenStore(o, fail)
 	if err != nil {
 		return err
@@ -93,7 +94,7 @@ func recoverAlone(o core.Options, admission uint64, broken []InspectedEntry, fai
 	_, trans := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, trans.Close()) }()
 	skip := func(index uint64) bool {
-		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
+		return slices.ContainsFunc(broken, func(e inspection.Entry) bool { return e.Index == index })
 	}
 	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/internal/pace"
@@ -69,24 +70,24 @@ func (n *Node) rejoin() (err error) {
 var unreadable = identity.Position{Index: 1}
 
 // inspectCopy reads a copy's log. If that fails, the result has no members.
-func inspectCopy(o core.Options) *Inspection {
+func inspectCopy(o core.Options) *inspection.Inspection {
 	// A copy may lack the lock file, which an inspection needs and locking creates.
 	if own, err := identity.Lock(o.DataDir, o.ID); err == nil {
 		_ = own.Close() // the caller locks it again and reports any error
 	}
-	log, err := inspect(o, 0)
+	log, err := inspection.Read(o, 0)
 	if err == nil {
 		return log
 	}
 	if _, err := os.Stat(filepath.Join(o.DataDir, raftstore.File)); errors.Is(err, fs.ErrNotExist) {
-		return new(Inspection)
+		return new(inspection.Inspection)
 	}
-	return &Inspection{end: unreadable}
+	return &inspection.Inspection{End: unreadable}
 }
 
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed *resumption, err error) {
+func (n *Node) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *resumption, err error) {
 	others := peers.New(n.core.Options.Certificates, n.core.Refusals, peers.Anybody, n.core.Clock.Steady)
 	others.Dial = n.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
@@ -123,7 +124,7 @@ func (n *Node) resumeOrResign(own *identity.Identity, log *Inspection) (resumed 
 		if leader == nil {
 			continue
 		}
-		if refused = n.mayGiveUp(own, log.end, leader); refused == nil {
+		if refused = n.mayGiveUp(own, log.End, leader); refused == nil {
 			refused = n.resignAt(ctx, others, leader, own.Admission())
 		}
 		if refused == nil || errors.Is(refused, identity.ErrNotMember) {

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/transport"
 )
@@ -94,7 +95,7 @@ func (n *Node) serveCompareLogs(ctx context.Context, request *clusterpb.CompareL
 type waitingCopy struct {
 	clusterpb.UnimplementedNodeServer
 	own *identity.Identity
-	log *Inspection
+	log *inspection.Inspection
 	// number distinguishes this process from others with the same node id.
 	number uint64
 	// address is this copy's address. callers holds the other copies, which may have new addresses.
@@ -107,7 +108,7 @@ func (c *waitingCopy) CompareLogs(ctx context.Context, request *clusterpb.Compar
 	if caller, ok := transport.PeerNode(ctx); ok {
 		c.callers.called(caller, request.Address)
 	}
-	reply := describeLog(ctx, c.own, c.log.servers, c.log.end, request)
+	reply := describeLog(ctx, c.own, c.log.Servers, c.log.End, request)
 	reply.Copy = c.number
 	return reply, nil
 }
@@ -141,7 +142,7 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []s
 		})
 	}
 	asking.Wait()
-	self := describeLog(ctx, c.own, nil, c.log.end, request)
+	self := describeLog(ctx, c.own, nil, c.log.End, request)
 	self.Copy, self.Member = c.number, true
 	answers := map[string]*clusterpb.CompareLogsReply{}
 	for _, r := range append([]*clusterpb.CompareLogsReply{self}, replies...) {
@@ -176,7 +177,7 @@ func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (de
 func (c *waitingCopy) count(answers map[string]*clusterpb.CompareLogsReply) (decided *resumption, missing []string) {
 	decided = new(resumption)
 	voters, originals, longest := 0, 0, identity.Position{}
-	for _, m := range c.log.servers {
+	for _, m := range c.log.Servers {
 		id := string(m.ID)
 		_, admission := core.SplitAdmission(m.Address)
 		r := answers[id]

@@ -1,0 +1,228 @@
+// Package inspection reads the data directory of a stopped node without changing it.
+package inspection
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/gofrs/flock"
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/fsm"
+)
+
+// Errors of Inspect and Recover. They are wrapped with what was found.
+var (
+	// ErrNoData means that the directory is not a node's data directory.
+	ErrNoData = errors.New("it is not the data directory of a node")
+	// ErrInUse means that a running node has locked the directory.
+	ErrInUse = errors.New("a running node uses it; stop the node first")
+)
+
+// Inspection describes the data directory of a stopped node.
+type Inspection struct {
+	// Node is the directory's owner. Cluster is empty if the node never belonged to one. Left is
+	// set if it has left its cluster.
+	Node, Cluster string
+	Left          bool
+	// Term is the node's latest term. Its last vote was for VotedFor in VotedTerm.
+	Term, VotedTerm uint64
+	VotedFor        string
+	Snapshots       []raftstore.SnapshotFile
+	// FirstIndex and LastIndex give the range of the log. Both are 0 if it is empty.
+	FirstIndex, LastIndex uint64
+	// Members comes from the newest configuration in the snapshots and the log.
+	Members []identity.Member
+	// View is the state after the whole log. The last entries may be uncommitted, so the node may
+	// discard them when it rejoins.
+	View *fsm.View
+	// Entries holds the last entries of the log.
+	Entries []Entry
+	// Broken lists the entries that hit a bug in this version. View and Recover skip them.
+	Broken []Entry
+
+	// Servers holds Members in Raft's form. end is the last entry in the snapshots and the log.
+	Servers []raft.Server
+	End     identity.Position
+}
+
+func (i *Inspection) setMembers(c raft.Configuration) {
+	i.Servers, i.Members = c.Servers, nil
+	for _, m := range core.WithoutAdmissions(c.Servers) {
+		i.Members = append(i.Members, identity.Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
+	}
+}
+
+// Entry is an entry of the log.
+type Entry struct {
+	Index, Term uint64
+	// Type is Raft's entry type, such as LogCommand.
+	Type string
+	// Stamp is the leader's timestamp. It is zero for Raft's own entries.
+	Stamp    time.Time
+	Commands []Command
+}
+
+// Command is a command in an entry.
+type Command struct{ Kind, Actor, RequestID string }
+
+// Read implements Inspect. It uses only the options DataDir and OpenStore.
+func Read(o core.Options, entries int) (i *Inspection, err error) {
+	dir := o.DataDir
+	defer func() {
+		if p := recover(); p != nil {
+			i, err = nil, fmt.Errorf("%s is damaged: %v", dir, p)
+		}
+	}()
+	lock := filepath.Join(dir, identity.LockFile)
+	if _, err := os.Stat(lock); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", dir, ErrNoData, err)
+	}
+	held := flock.New(lock)
+	if free, err := held.TryRLock(); err != nil || !free {
+		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrInUse), err)
+	}
+	defer func() { err = errors.Join(err, held.Close()) }()
+	i = new(Inspection)
+	if err := i.readIdentity(dir); err != nil {
+		return nil, err
+	}
+	if i.Snapshots, err = raftstore.SnapshotFiles(dir); err != nil {
+		return nil, err
+	}
+	open := o.OpenStore
+	if open == nil {
+		open = func() (core.Store, error) { return raftstore.OpenReadOnly(dir) }
+	}
+	s, err := open()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	return i, errors.Join(i.readVotes(s), i.readLog(dir, s, entries))
+}
+
+func (i *Inspection) readIdentity(dir string) error {
+	text, err := os.ReadFile(filepath.Join(dir, identity.File))
+	if err != nil {
+		return err
+	}
+	var is identity.Document
+	if err := json.Unmarshal(text, &is); err != nil {
+		return fmt.Errorf("%s is damaged: %w", identity.File, err)
+	}
+	i.Node, i.Cluster, i.Left = is.Node, is.Cluster, is.Left
+	return nil
+}
+
+func (i *Inspection) readVotes(s raft.StableStore) error {
+	known := func(err error) error {
+		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+			return nil
+		}
+		return err
+	}
+	var errs [3]error
+	var candidate []byte
+	i.Term, errs[0] = s.GetUint64([]byte(core.CurrentTerm))
+	i.VotedTerm, errs[1] = s.GetUint64([]byte(core.LastVoteTerm))
+	candidate, errs[2] = s.Get([]byte("LastVoteCand"))
+	i.VotedFor = string(candidate)
+	return errors.Join(known(errs[0]), known(errs[1]), known(errs[2]))
+}
+
+// readLog rebuilds the state from the newest intact snapshot and the log, as the node would.
+func (i *Inspection) readLog(dir string, s raft.LogStore, entries int) error {
+	var errs [2]error
+	i.FirstIndex, errs[0] = s.FirstIndex()
+	i.LastIndex, errs[1] = s.LastIndex()
+	state, from, err := i.restored(dir)
+	if err := errors.Join(errs[0], errs[1], err); err != nil {
+		return err
+	}
+	listed := i.LastIndex - min(i.LastIndex, uint64(max(entries, 0)))
+	for index := max(min(from, listed)+1, i.FirstIndex); index <= i.LastIndex; index++ {
+		l := new(raft.Log)
+		err := s.GetLog(index, l)
+		if errors.Is(err, raft.ErrLogNotFound) && index <= from {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("entry %d: %w", index, err)
+		}
+		if index > from {
+			i.End = identity.Position{Term: l.Term, Index: l.Index}
+			if l.Type == raft.LogCommand {
+				if state, err = i.apply(state, l); err != nil {
+					return err
+				}
+			}
+			if l.Type == raft.LogConfiguration {
+				i.setMembers(raft.DecodeConfiguration(l.Data))
+			}
+		}
+		if index > listed {
+			i.Entries = append(i.Entries, inspectEntry(l))
+		}
+	}
+	i.View = state.View()
+	return nil
+}
+
+// apply returns the state after an entry, or the state before it if the entry is broken.
+func (i *Inspection) apply(state *fsm.State, l *raft.Log) (*fsm.State, error) {
+	before := state.View()
+	_, err := replica.ApplyEntry(state, l)
+	if _, broken := errors.AsType[*replica.BrokenEntryError](err); broken {
+		i.Broken = append(i.Broken, inspectEntry(l))
+		return before.Fork(), nil
+	}
+	return state, err
+}
+
+func (i *Inspection) restored(dir string) (*fsm.State, uint64, error) {
+	for _, f := range i.Snapshots {
+		if f.Fault != "" {
+			continue
+		}
+		file, err := f.Open(dir)
+		if err != nil {
+			return nil, 0, err
+		}
+		state, err := fsm.Restore(file)
+		_ = file.Close() // the file was only read
+		i.setMembers(f.Configuration)
+		i.End = identity.Position{Term: f.Term, Index: f.Index}
+		return state, f.Index, err
+	}
+	if len(i.Snapshots) > 0 {
+		return nil, 0, fmt.Errorf("none of the snapshots is whole: %s: %s", i.Snapshots[0].ID, i.Snapshots[0].Fault)
+	}
+	return fsm.New(), 0, nil
+}
+
+func inspectEntry(l *raft.Log) Entry {
+	x := Entry{Index: l.Index, Term: l.Term, Type: l.Type.String()}
+	if l.Type != raft.LogCommand {
+		return x
+	}
+	e, err := fsm.DecodeEntry(l.Data)
+	if err != nil {
+		x.Type += " (" + err.Error() + ")"
+		return x
+	}
+	x.Stamp = time.UnixMilli(e.WallMs).UTC()
+	for _, c := range e.Commands {
+		x.Commands = append(x.Commands, Command{Kind: fsm.CommandName(c), Actor: c.Actor, RequestID: c.RequestId})
+	}
+	return x
+}
