@@ -63,10 +63,10 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 	}
 	defer n.restoring.Unlock()
 	// A member would stop if it couldn't read part of the backup.
-	if err := n.snapshotReadable(); err != nil {
+	if err := n.upgrade.SnapshotReadable(); err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
 	}
-	if fault := n.gate().refuseAll(); fault != nil {
+	if fault := n.upgrade.Gate().RefuseAll(); fault != nil {
 		return nil, fault
 	}
 	present := n.core.View()

@@ -90,11 +90,11 @@ func (n *Node) Announce(without []int32, names []string, snapshot uint32) {
 	own.Features = slices.DeleteFunc(feature.Own("").Features, func(hash uint32) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return feature.Hash(name) == hash })
 	})
-	n.features.Announce(own)
+	n.upgrade.Features.Announce(own)
 }
 
 // VersionOf returns the version that the feature gate assumes for another node.
-func (n *Node) VersionOf(id string) string { return n.features.Of(id).Version }
+func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Of(id).Version }
 
 // olderBuild returns an announcement of all command kinds except those in without.
 func olderBuild(without []int32, snapshot uint32) feature.Announcement {
@@ -134,7 +134,7 @@ func SavedRulesWait(dir string) time.Duration { return openStopwatches(dir).read
 // Hear makes the node believe that a member knows all command kinds except these.
 func (n *Node) Hear(id string, without []int32) {
 	a := olderBuild(without, feature.FoundingSnapshot)
-	if err := n.features.Hear(id, a, func(string) bool { return true }); err != nil {
+	if err := n.upgrade.Features.Hear(id, a, func(string) bool { return true }); err != nil {
 		panic(err)
 	}
 }
@@ -176,7 +176,7 @@ func (n *Node) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey) erro
 func (n *Node) SigningKeys() []string { return n.core.Identity.SigningKeys().IDs() }
 
 // KnowsAll reports whether every voter has announced all of this build's features to the node.
-func (n *Node) KnowsAll() bool { return n.gate() == nil }
+func (n *Node) KnowsAll() bool { return n.upgrade.Gate() == nil }
 
 // Bars reports whether this node knows that another was removed.
 func (n *Node) Bars(node string) bool { return n.core.Identity.Barred(node) }
@@ -185,7 +185,7 @@ func (n *Node) Bars(node string) bool { return n.core.Identity.Barred(node) }
 func (n *Node) Diverge() { n.core.Replica.Diverge() }
 
 // AwaitsRules reports whether the node knows that all members support newer rules.
-func (n *Node) AwaitsRules() bool { return n.awaitsRules(n.core.View()) }
+func (n *Node) AwaitsRules() bool { return n.upgrade.AwaitsRules(n.core.View()) }
 
 // StartFromOwnSnapshot replaces the state of a quiet node by one that is restored from it.
 func (n *Node) StartFromOwnSnapshot() error {

@@ -12,18 +12,6 @@ import (
 // then the upgrade can be rolled back.
 const adoptAfter = 24 * time.Hour
 
-// awaitsRules reports whether all members support newer rules than the cluster has adopted.
-func (n *Node) awaitsRules(v *fsm.View) bool {
-	if v.Rules() == fsm.Rules {
-		return false
-	}
-	var members []string
-	for _, m := range n.core.Members() {
-		members = append(members, string(m.ID))
-	}
-	return n.features.Gate(members) == nil
-}
-
 // rulesKnownFor returns how long all members have supported the newest rules. Every node measures
 // this, and the shortest answer counts, because a node that was down may have missed a rollback.
 func (n *Node) rulesKnownFor(answers map[string]peers.Probed) time.Duration {
@@ -38,7 +26,7 @@ func (n *Node) rulesKnownFor(answers map[string]peers.Probed) time.Duration {
 
 // adoptRules proposes the newest rules once all members have supported them for adoptAfter.
 func (n *Node) adoptRules(term uint64, known time.Duration) {
-	if known < adoptAfter || !n.awaitsRules(n.core.View()) {
+	if known < adoptAfter || !n.upgrade.AwaitsRules(n.core.View()) {
 		return
 	}
 	if _, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: fsm.Rules}}}); err != nil {

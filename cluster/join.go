@@ -108,21 +108,10 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 // checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
 // one.
 func (n *Node) checkAdmissions(id string) *failure.Error {
-	if behind := n.votersWithoutAdmissions(id); len(behind) > 0 {
+	if behind := n.upgrade.VotersWithoutAdmissions(id); len(behind) > 0 {
 		return failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name before every voter can tell it from the former one; to be upgraded: %s.", id, strings.Join(behind, ", "))
 	}
 	return nil
-}
-
-// votersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It
-// skips the one named by but.
-func (n *Node) votersWithoutAdmissions(but string) (behind []string) {
-	for _, m := range n.core.Members() {
-		if a := n.features.Of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
-			behind = append(behind, string(m.ID)+" (version "+a.Version+")")
-		}
-	}
-	return behind
 }
 
 // wanted reports whether a node may rejoin with its old id, and on whose authority. It may if an
@@ -216,7 +205,7 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *fai
 // newAdmission accepts the admission number in the request if it is still fresh, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
 func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
-	if !request.Admissions || len(n.votersWithoutAdmissions(request.Node)) > 0 {
+	if !request.Admissions || len(n.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or

@@ -138,13 +138,13 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
-		if n.gate().refuse(body) != nil {
+		if n.upgrade.Gate().Refuse(body) != nil {
 			// Older versions can't read the successor statement. They don't need it, because they
 			// have no cluster-bound contracts.
 			add.Successor = ""
 		}
 	}
-	if fault := n.gate().refuse(body); fault != nil {
+	if fault := n.upgrade.Gate().Refuse(body); fault != nil {
 		return nil, fault
 	}
 	command, err := fsm.NewCommand(who.Actor(), requestID, body)

@@ -68,7 +68,7 @@ func (n *Node) watchContact() {
 		}
 		n.contact.observe(term, at)
 		n.stopwatches.noteLeader(entryOf(view), at.Sub(applied))
-		if err := n.stopwatches.run(n.core.Clock.Steady(), n.awaitsRules(view), n.insistsOnJump()); err != nil {
+		if err := n.stopwatches.run(n.core.Clock.Steady(), n.upgrade.AwaitsRules(view), n.insistsOnJump()); err != nil {
 			n.core.FailToWrite(err)
 		}
 	}

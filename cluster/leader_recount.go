@@ -29,7 +29,7 @@ func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
 			found.Node, found.Wrong = r.Node, r.Miscounted
 		}
 	}
-	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !n.awaitsRules(v) {
+	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !n.upgrade.AwaitsRules(v) {
 		return
 	}
 	switch o, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {

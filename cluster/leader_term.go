@@ -72,7 +72,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 		n.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
 		return false
 	}
-	if v := n.core.View(); v.Rules() < fsm.RulesOfCounts && n.awaitsRules(v) {
+	if v := n.core.View(); v.Rules() < fsm.RulesOfCounts && n.upgrade.AwaitsRules(v) {
 		// The log of an older version can have brought wrong counts. Mend them before the first request.
 		n.core.Replica.Counts.CheckIfDue(ctx, v)
 		n.mendCounts(term, answers)
@@ -96,7 +96,7 @@ func (n *Node) initialise(term uint64) *failure.Error {
 		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
 	}
 	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
-	if n.gate() == nil {
+	if n.upgrade.Gate() == nil {
 		// All voters are up to date and there is no older version to roll back to, so start with
 		// the newest rules.
 		body.Rules = fsm.Rules
@@ -117,7 +117,7 @@ func (n *Node) initialise(term uint64) *failure.Error {
 
 // proposeOwn proposes one of the leader's own commands, and returns its outcome.
 func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
-	if fault := n.gate().refuse(body); fault != nil {
+	if fault := n.upgrade.Gate().Refuse(body); fault != nil {
 		return nil, fault
 	}
 	c, err := fsm.NewCommand("", "", body)

@@ -31,6 +31,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/transport"
 )
@@ -41,7 +42,8 @@ const callWorkers = 4
 
 // Node is a running node. Its methods are safe for concurrent use.
 type Node struct {
-	core *core.Core
+	core    *core.Core
+	upgrade *upgrade.Upgrade
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -50,9 +52,7 @@ type Node struct {
 	// stopwatches measure durations across leader changes and restarts.
 	stopwatches *stopwatches
 	// anchor extends leases while the node is cut off.
-	anchor *anchor.Anchor
-	// features records which commands and formats the members can read.
-	features *feature.Members
+	anchor   *anchor.Anchor
 	keeper   *history.Keeper
 	rpc      *grpc.Server
 	progress progress
@@ -90,7 +90,6 @@ type Node struct {
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
 	trials    trials
-	wayBack   wayBack
 	// refused holds the barred nodes that have already been logged.
 	refused sync.Map
 
@@ -128,6 +127,7 @@ func Start(o core.Options) (*Node, error) {
 func newNode(o core.Options) *Node {
 	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
 	n.core = core.New(o)
+	n.upgrade = upgrade.New(n.core)
 	return n
 }
 
@@ -147,7 +147,7 @@ func (n *Node) open() error {
 		return err
 	}
 	n.resumeStopwatches()
-	if n.features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
+	if n.upgrade.Features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
 	if n.core.Store, err = core.OpenStore(o, n.core.Fail); err != nil {
@@ -158,7 +158,7 @@ func (n *Node) open() error {
 		return err
 	}
 	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
-	n.core.Replica.Readable, n.core.Replica.Members = n.snapshotReadable, n.noteMembers
+	n.core.Replica.Readable, n.core.Replica.Members = n.upgrade.SnapshotReadable, n.noteMembers
 	n.core.Replica.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
 	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.meet, o.Dial, n.core.Identity
@@ -254,7 +254,7 @@ func (n *Node) run() {
 	n.start(n.watchSpace)
 	n.start(n.keepHistory)
 	n.start(n.watchSigningKeys)
-	n.start(n.watchRollback)
+	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)
 	n.start(func() {
 		n.form(n.core.Ctx)
@@ -309,7 +309,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	if err := n.checkCommand(c); err != nil {
 		return nil, err
 	}
-	if err := n.gate().refuseEncoded(c); err != nil {
+	if err := n.upgrade.Gate().RefuseEncoded(c); err != nil {
 		return nil, err
 	}
 	return n.dryRun(view, c)

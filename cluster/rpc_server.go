@@ -22,7 +22,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	n := s.node
 	view := n.core.View()
 	cluster, _ := n.core.Identity.Cluster()
-	own := n.features.Of(n.core.Options.ID)
+	own := n.upgrade.Features.Of(n.core.Options.ID)
 	reply := &clusterpb.ProbeReply{
 		Node: n.core.Options.ID, Site: n.core.Options.Site, Address: n.core.Options.Advertise, HttpAddress: n.core.Options.HTTPAdvertise, Version: own.Version,
 		Cluster: cluster, Formed: n.core.Formed(), Expect: uint32(n.core.Options.Expect), //nolint:gosec // G115: it was held to its bounds when it was read
@@ -36,7 +36,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	reply.Nonvoter, reply.PreferredSites = n.core.Options.Nonvoter, n.core.Policy.Load().PreferredSites
 	reply.CertificateEndsMs, reply.Miscounted = n.core.CertificateEndsMs(), n.core.Replica.Counts.Wrong(view)
 	if request.Thorough {
-		reply.Safeguards, reply.Rollback = n.core.Safeguards(), n.rollback()
+		reply.Safeguards, reply.Rollback = n.core.Safeguards(), n.upgrade.Rollback()
 	}
 	return reply, nil
 }

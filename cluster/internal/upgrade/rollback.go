@@ -1,4 +1,4 @@
-package cluster
+package upgrade
 
 import (
 	"fmt"
@@ -25,43 +25,43 @@ type wayBack struct {
 	searched uint64
 }
 
-// watchRollback searches the log in the background, so that applying an entry pays nothing for it.
-func (n *Node) watchRollback() {
-	for pace.Beat(n.core.Ctx, rollbackEvery) {
-		if n.rollback().GetClosedBy() != "" {
+// WatchRollback searches the log in the background, so that applying an entry pays nothing for it.
+func (u *Upgrade) WatchRollback() {
+	for pace.Beat(u.core.Ctx, rollbackEvery) {
+		if u.Rollback().GetClosedBy() != "" {
 			return
 		}
 	}
 }
 
-// rollback says whether the last upgrade can be undone. It is nil if the node knows of none.
-func (n *Node) rollback() *clusterpb.Rollback {
-	n.wayBack.mu.Lock()
-	defer n.wayBack.mu.Unlock()
-	f := n.features.Former()
+// Rollback says whether the last upgrade can be undone. It is nil if the node knows of none.
+func (u *Upgrade) Rollback() *clusterpb.Rollback {
+	u.wayBack.mu.Lock()
+	defer u.wayBack.mu.Unlock()
+	f := u.Features.Former()
 	if f == nil {
 		return nil
 	}
 	if f.ClosedBy == "" {
-		if by, wallMs := n.closedWayBack(f); by != "" {
-			n.core.Log.Warn("the upgrade can't be rolled back any more", "former_version", f.Version, "reason", by)
-			if err := n.features.CloseWayBack(by, wallMs); err != nil {
-				n.core.Log.Warn("that could not be saved", "reason", err)
+		if by, wallMs := u.closedWayBack(f); by != "" {
+			u.core.Log.Warn("the upgrade can't be rolled back any more", "former_version", f.Version, "reason", by)
+			if err := u.Features.CloseWayBack(by, wallMs); err != nil {
+				u.core.Log.Warn("that could not be saved", "reason", err)
 			}
-			f = n.features.Former()
+			f = u.Features.Former()
 		}
 	}
 	return &clusterpb.Rollback{Version: f.Version, ClosedBy: f.ClosedBy, ClosedMs: f.ClosedMs}
 }
 
 // closedWayBack returns the first thing that keeps the former version from running, or "".
-func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
-	v := n.core.View()
-	first, _ := n.core.Store.FirstIndex() // without it, the missing entries are skipped below
-	for index := max(first, n.wayBack.searched+1); index <= v.Index(); index++ {
+func (u *Upgrade) closedWayBack(f *feature.Former) (by string, wallMs int64) {
+	v := u.core.View()
+	first, _ := u.core.Store.FirstIndex() // without it, the missing entries are skipped below
+	for index := max(first, u.wayBack.searched+1); index <= v.Index(); index++ {
 		var log raft.Log
 		var entry fsmpb.Entry
-		if n.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand || entry.UnmarshalVT(log.Data) != nil {
+		if u.core.Store.GetLog(index, &log) != nil || log.Type != raft.LogCommand || entry.UnmarshalVT(log.Data) != nil {
 			continue
 		}
 		for _, c := range entry.Commands {
@@ -70,13 +70,13 @@ func (n *Node) closedWayBack(f *feature.Former) (by string, wallMs int64) {
 			}
 		}
 	}
-	n.wayBack.searched = v.Index()
-	admitted := func(m raft.Server) bool { return n.core.AdmissionOf(string(m.ID)) != 0 }
+	u.wayBack.searched = v.Index()
+	admitted := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
 	switch {
 	case f.LacksRules(v.Rules()): // it came with a snapshot
 		return adopted(v.Rules()), v.Clock().WallMs
-	case !f.Admissions && slices.ContainsFunc(n.core.Members(), admitted):
-		return "a node joined or was replaced", n.core.Clock.Wall().UnixMilli()
+	case !f.Admissions && slices.ContainsFunc(u.core.Members(), admitted):
+		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
 	}
 	return "", 0
 }

@@ -1,0 +1,91 @@
+// Package upgrade knows which commands and formats the members can read. It holds newer ones back,
+// and says whether the last upgrade can be undone.
+package upgrade
+
+import (
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// Upgrade is the part of a node that keeps two versions in one cluster working. It is safe for
+// concurrent use.
+type Upgrade struct {
+	core *core.Core
+
+	// Features records which commands and formats the members can read.
+	Features *feature.Members
+	wayBack  wayBack
+}
+
+// New returns an Upgrade. Set Features before any other call.
+func New(core *core.Core) *Upgrade {
+	return &Upgrade{core: core}
+}
+
+// Gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
+type Gate feature.Gate
+
+func (g Gate) Refuse(body *fsmpb.Body) *failure.Error {
+	return unsupported(feature.Gate(g).Refuse(body))
+}
+
+func (g Gate) RefuseEncoded(c *fsmpb.Command) *failure.Error {
+	return unsupported(feature.Gate(g).RefuseEncoded(c))
+}
+
+func (g Gate) RefuseAll() *failure.Error { return unsupported(feature.Gate(g).RefuseAll()) }
+
+func unsupported(err error) *failure.Error {
+	if err == nil {
+		return nil
+	}
+	return failure.Errorf(failure.Unsupported, "%v", err)
+}
+
+// Gate returns the gate for the current voters.
+func (u *Upgrade) Gate() Gate {
+	var voters []string
+	for _, m := range u.core.Members() {
+		if m.Suffrage == raft.Voter {
+			voters = append(voters, string(m.ID))
+		}
+	}
+	return Gate(u.Features.Gate(voters))
+}
+
+// SnapshotReadable returns an error while a member could not read a snapshot of this build.
+func (u *Upgrade) SnapshotReadable() error {
+	var members []string
+	for _, m := range u.core.Members() {
+		members = append(members, string(m.ID))
+	}
+	return u.Features.ReadableByAll(members)
+}
+
+// AwaitsRules reports whether all members support newer rules than the cluster has adopted.
+func (u *Upgrade) AwaitsRules(v *fsm.View) bool {
+	if v.Rules() == fsm.Rules {
+		return false
+	}
+	var members []string
+	for _, m := range u.core.Members() {
+		members = append(members, string(m.ID))
+	}
+	return u.Features.Gate(members) == nil
+}
+
+// VotersWithoutAdmissions lists the voters whose version doesn't support admission numbers. It
+// skips the one named by but.
+func (u *Upgrade) VotersWithoutAdmissions(but string) (behind []string) {
+	for _, m := range u.core.Members() {
+		if a := u.Features.Of(string(m.ID)); m.Suffrage == raft.Voter && string(m.ID) != but && !a.Admissions {
+			behind = append(behind, string(m.ID)+" (version "+a.Version+")")
+		}
+	}
+	return behind
+}
