@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/pace"
@@ -67,7 +68,7 @@ func (n *Node) applyKnown() {
 
 // watchAnchor saves what the node needs to go on extending leases after a restart.
 func (n *Node) watchAnchor() {
-	for pace.Beat(n.core.Ctx, contactEvery) {
+	for pace.Beat(n.core.Ctx, timekeeper.ContactEvery) {
 		if n.core.Leader.Address() == "" {
 			n.applyKnown()
 		}
@@ -124,13 +125,6 @@ func (n *Node) askAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb
 	return reply.GetConfirmed(), err
 }
 
-// leaseNowMs returns the lease clock as it would be after an entry now. It uses the steady clock,
-// because a jump of the wall clock doesn't count against leases (rule D2).
-func (n *Node) leaseNowMs() int64 {
-	view, applied := n.core.Replica.LastApplied()
-	return view.Clock().LeaseMs() + n.core.Clock.Since(applied).Milliseconds()
-}
-
 // alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.
 func (n *Node) alone() time.Duration {
 	if gone := n.core.Leader.Outage(); gone >= leaderwatch.AloneAfter && n.core.Formed() {
@@ -150,7 +144,7 @@ func (n *Node) Riding() (sites []fsm.RidingSite, here bool) {
 		return nil, false
 	}
 	answered := n.core.Clock.Compared().Others
-	return view.Riding(n.leaseNowMs(), func(name string, overdue bool) bool {
+	return view.Riding(n.timekeeper.LeaseNowMs(), func(name string, overdue bool) bool {
 		_, id, _ := fsm.SplitAnchor(name)
 		_, answers := answered[id]
 		return overdue || answered != nil && !answers && id != n.core.Options.ID

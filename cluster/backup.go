@@ -140,7 +140,7 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	// Try the restore locally first. There is no point in replicating a backup that the state
 	// machine would refuse.
 	err := b.State.View().Fork().Succeed(present, fsm.Restoration{
-		Index: present.Index(), Term: term, NowMs: n.Wall().UnixMilli(), Actor: r.Actor, RequestID: r.RequestID, SigningKey: takes,
+		Index: present.Index(), Term: term, NowMs: n.timekeeper.Wall().UnixMilli(), Actor: r.Actor, RequestID: r.RequestID, SigningKey: takes,
 	})
 	if err != nil {
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)

@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/fsm"
 )
 
 // checkClock compares this node's clock with the probe replies, and reports whether it is trusted.
@@ -41,10 +40,4 @@ func (n *Node) checkClock(answers map[string]peers.Probed) bool {
 		}
 	}
 	return false
-}
-
-// nowMs returns the state's wall clock as it would be after an entry stamped now. It never goes
-// back.
-func (n *Node) nowMs(v *fsm.View) int64 {
-	return max(n.core.Clock.Next(), v.Clock().WallMs)
 }

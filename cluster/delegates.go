@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
@@ -13,3 +15,6 @@ func (n *Node) SetPolicy(p Policy) { n.core.SetPolicy(p) }
 
 // View returns the state that this node has applied so far.
 func (n *Node) View() *fsm.View { return n.core.View() }
+
+// Wall returns the time that the node uses for dates.
+func (n *Node) Wall() time.Time { return n.timekeeper.Wall() }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 )
 
@@ -108,13 +109,13 @@ func (n *Node) AdoptRulesIfDue() error {
 	if term == 0 {
 		return failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
-	n.adoptRules(term, n.rulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
+	n.adoptRules(term, n.timekeeper.RulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
 	return nil
 }
 
 // CountsRulesWait returns an error until this process has added to the wait for new rules.
 func (n *Node) CountsRulesWait() error {
-	if n.stopwatches.read().Known <= n.stopwatches.earlier.Known {
+	if n.timekeeper.Stopwatches.Read().Known <= n.timekeeper.Stopwatches.Earlier.Known {
 		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
@@ -122,14 +123,14 @@ func (n *Node) CountsRulesWait() error {
 
 // CountsDoubt returns an error until the node counts how long a jump has been held back.
 func (n *Node) CountsDoubt() error {
-	if n.stopwatches.read().Doubted == 0 {
+	if n.timekeeper.Stopwatches.Read().Doubted == 0 {
 		return failure.Errorf(failure.NotReady, "The stopwatch stands still.")
 	}
 	return nil
 }
 
 // SavedRulesWait returns how much of the wait for new rules is saved in a data directory.
-func SavedRulesWait(dir string) time.Duration { return openStopwatches(dir).read().Known }
+func SavedRulesWait(dir string) time.Duration { return timekeeper.OpenStopwatches(dir).Read().Known }
 
 // Hear makes the node believe that a member knows all command kinds except these.
 func (n *Node) Hear(id string, without []int32) {

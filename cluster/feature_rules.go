@@ -3,7 +3,6 @@ package cluster
 import (
 	"time"
 
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -11,18 +10,6 @@ import (
 // adoptAfter is how long all members must support newer rules before the cluster adopts them. Until
 // then the upgrade can be rolled back.
 const adoptAfter = 24 * time.Hour
-
-// rulesKnownFor returns how long all members have supported the newest rules. Every node measures
-// this, and the shortest answer counts, because a node that was down may have missed a rollback.
-func (n *Node) rulesKnownFor(answers map[string]peers.Probed) time.Duration {
-	known := n.stopwatches.read().Known
-	for _, a := range answers {
-		if ms := a.Reply.RulesKnownMs; ms != nil {
-			known = min(known, time.Duration(*ms)*time.Millisecond)
-		}
-	}
-	return known
-}
 
 // adoptRules proposes the newest rules once all members have supported them for adoptAfter.
 func (n *Node) adoptRules(term uint64, known time.Duration) {

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -121,6 +122,7 @@ func FuzzForward(f *testing.F) {
 	n := &Node{core: &core.Core{
 		Options: core.Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, Clock: clock.New(stopped{}, time.Second), Replica: replica.New(time.Now, nil),
 	}}
+	n.timekeeper = timekeeper.New(n.core, nil)
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.Snapshot(&snapshot), n.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
 		f.Fatal(err)

@@ -32,7 +32,7 @@ func (n *Node) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.C
 func (n *Node) canWait(body *fsmpb.Body, deadline time.Time) bool {
 	renewal := body.GetRenew()
 	return renewal != nil && time.Until(deadline) >= requestToSpare &&
-		n.core.View().LastsUntil(renewal.Lease, n.leaseNowMs()+leaseToSpare.Milliseconds())
+		n.core.View().LastsUntil(renewal.Lease, n.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds())
 }
 
 // proposeGathered commits the renewals that have waited at the leader. Rights are checked after the

@@ -43,7 +43,7 @@ func (n *Node) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 		heard, silent := n.pilot.Said(m.ID)
 		switch known := told[id]; {
 		case silent >= lostAfter && !known && !n.core.AnswersAs(string(m.Address), id):
-			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: n.nowMs(view) - silent.Milliseconds()})
+			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: n.timekeeper.NowMs(view) - silent.Milliseconds()})
 		case silent < lostAfter && known && heard != nil:
 			continue
 		}
@@ -79,7 +79,7 @@ func (n *Node) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubj
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(ends)) {
-		if view.CertificateNews(id, ends[id], n.nowMs(view)) {
+		if view.CertificateNews(id, ends[id], n.timekeeper.NowMs(view)) {
 			list = append(list, &fsmpb.CertificateSubject{Node: id, EndMs: ends[id]})
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/licet/licet/cluster/internal/duty"
 	"github.com/licet/licet/cluster/internal/failure"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -42,7 +41,7 @@ func (n *Node) lead(ctx context.Context) {
 	running.Go(func() { n.guardMembers(ctx, term) })
 	running.Go(func() { n.deliverNotices(ctx, term) })
 	running.Go(func() {
-		duty.ConfirmWhenDue(ctx, n.asLeader(term), duty.Anchors{LeaseMs: n.leaseNowMs, Ask: n.askAnchor})
+		duty.ConfirmWhenDue(ctx, n.asLeader(term), duty.Anchors{LeaseMs: n.timekeeper.LeaseNowMs, Ask: n.askAnchor})
 	})
 	duty.ExpireWhenDue(ctx, n.asLeader(term))
 	running.Wait()
@@ -62,7 +61,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	if !n.checkClock(answers) {
 		return false
 	}
-	n.core.Clock.Begin(n.lastLedMs(answers))
+	n.core.Clock.Begin(n.timekeeper.LastLedMs(answers))
 	// gofail: var beforeTermOpens struct{}
 	_, err := n.commit(term, nil, nil)
 	if err == nil {
@@ -125,7 +124,7 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	view := n.core.View()
-	if fault := n.trials.try(term, view, c, n.nowMs(view)); fault != nil {
+	if fault := n.trials.try(term, view, c, n.timekeeper.NowMs(view)); fault != nil {
 		return nil, fault
 	}
 	done, fault := n.commit(term, []*fsmpb.Command{c}, nil)
@@ -135,22 +134,6 @@ func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failu
 	return done.Outcomes[0], nil
 }
 
-// lastLedMs returns the cluster's time when it last had a leader, according to the members that
-// answered. It uses only steady clocks, so a wrong wall clock can't shorten leases (rule D2).
-func (n *Node) lastLedMs(answers map[string]peers.Probed) int64 {
-	view := n.core.View()
-	if view.Clock().WallMs == 0 {
-		return 0
-	}
-	led := n.stopwatches.ledAfter(entryOf(view)).Milliseconds()
-	for _, a := range answers {
-		if a.Reply.AppliedIndex == view.Index() {
-			led = max(led, a.Reply.LedMs)
-		}
-	}
-	return view.Clock().WallMs + led
-}
-
 // guardMembers runs on the leader, and processes the probe replies that autopilot collects every
 // second. It compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts
 // new rules, mends wrong counts, and keeps the members' gossip and signing keys in sync.
@@ -158,7 +141,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 	for {
 		select {
 		case answers := <-n.probeRounds():
-			n.adoptRules(term, n.rulesKnownFor(answers))
+			n.adoptRules(term, n.timekeeper.RulesKnownFor(answers))
 			n.mendCounts(term, answers)
 			n.noteSeen(answers)
 			n.checkClock(answers)
@@ -171,7 +154,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 
 // asLeader returns the interface to this node that the duties use during a term.
 func (n *Node) asLeader(term uint64) duty.Leader {
-	return duty.Leader{Log: n.core.Log, View: n.core.View, NowMs: n.nowMs, Propose: func(body *fsmpb.Body) error {
+	return duty.Leader{Log: n.core.Log, View: n.core.View, NowMs: n.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
 		if _, fault := n.proposeOwn(term, body); fault != nil {
 			return fault
 		}

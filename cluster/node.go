@@ -31,6 +31,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/transport"
@@ -42,15 +43,13 @@ const callWorkers = 4
 
 // Node is a running node. Its methods are safe for concurrent use.
 type Node struct {
-	core    *core.Core
-	upgrade *upgrade.Upgrade
+	core       *core.Core
+	upgrade    *upgrade.Upgrade
+	timekeeper *timekeeper.Timekeeper
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
-	contact contact
-	// stopwatches measure durations across leader changes and restarts.
-	stopwatches *stopwatches
 	// anchor extends leases while the node is cut off.
 	anchor   *anchor.Anchor
 	keeper   *history.Keeper
@@ -110,7 +109,7 @@ type Node struct {
 // cluster. See Ready.
 func Start(o core.Options) (*Node, error) {
 	n := newNode(o)
-	n.core.Clock.Doubts = n.doubts
+	n.core.Clock.Doubts = n.timekeeper.Doubts
 	err := raftstore.Advise(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
@@ -128,6 +127,7 @@ func newNode(o core.Options) *Node {
 	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
+	n.timekeeper = timekeeper.New(n.core, n.upgrade)
 	return n
 }
 
@@ -146,7 +146,7 @@ func (n *Node) open() error {
 	if err := o.Certificates.Bind(o.ID, o.Site); err != nil {
 		return err
 	}
-	n.resumeStopwatches()
+	n.timekeeper.ResumeStopwatches()
 	if n.upgrade.Features, err = feature.Open(o.DataDir, o.ID, o.Version); err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func (n *Node) run() {
 	})
 	n.start(func() { n.core.Leader.Follow(n.core.Ctx) })
 	n.start(n.duties)
-	n.start(n.watchContact)
+	n.start(n.timekeeper.WatchContact)
 	n.start(n.watchAnchor)
 	n.start(n.watchProgress)
 	n.start(n.watchLog)

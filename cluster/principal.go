@@ -50,7 +50,7 @@ func (n *Node) verifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.Err
 		}
 		id, err := strconv.ParseUint(who.ID, 10, 64)
 		token := n.core.View().Token(id)
-		if err != nil || token == nil || token.Expired(n.Wall().UnixMilli()) {
+		if err != nil || token == nil || token.Expired(n.timekeeper.Wall().UnixMilli()) {
 			return who, forbiddenTo(who, "its token was revoked, or has ended")
 		}
 		return token.Principal(), nil

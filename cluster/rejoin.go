@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -58,7 +59,7 @@ func (n *Node) rejoin() (err error) {
 	n.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
 	err = own.Leave()
-	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, contactFile, anchor.File, identity.File} {
+	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, timekeeper.ContactFile, anchor.File, identity.File} {
 		if err == nil {
 			err = os.RemoveAll(filepath.Join(o.DataDir, name))
 		}

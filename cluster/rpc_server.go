@@ -31,7 +31,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.core.Leader.Address(), Keyring: n.keyringState(),
 		SigningKeys: n.core.Identity.SigningKeys().IDs(), Admission: n.core.Identity.Admission(), Admissions: own.Admissions,
 	}
-	n.describeTime(reply, view, request.BeforeTerm)
+	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
 	n.describeMembership(ctx, request, reply, view)
 	reply.Nonvoter, reply.PreferredSites = n.core.Options.Nonvoter, n.core.Policy.Load().PreferredSites
 	reply.CertificateEndsMs, reply.Miscounted = n.core.CertificateEndsMs(), n.core.Replica.Counts.Wrong(view)

@@ -70,7 +70,7 @@ func (n *Node) Status() Status {
 		Age: n.age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.lostData() != nil,
 	}
-	s.TimeAhead, s.Alone = n.timeAhead(), n.alone()
+	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.alone()
 	s.LeaderHTTP = n.leaderURL(s.Leader)
 	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID

@@ -55,7 +55,7 @@ var mutations = []mutation{
 		{"cluster/internal/clock/clock.go", "jumped, c.untold = jumped+c.untold, 0", "jumped, c.untold = 0, 0"},
 	}},
 	{name: "a jump of most clocks that ends contracts is believed at once", edits: []edit{
-		{"cluster/cluster_time.go", "Doubted < believedAfter", "Doubted < 0"},
+		{"cluster/internal/timekeeper/cluster_time.go", "Doubted < believedAfter", "Doubted < 0"},
 	}},
 	{name: "after a jump of most clocks, leases stand still", edits: []edit{
 		{"cluster/internal/clock/clock.go", "even = Later(now, even.Add(-passed/Slew))", "even = Later(now, even.Add(-passed/Slew))\n\t\tif even.Sub(now) > c.most {\n\t\t\teven = now.Add(c.most)\n\t\t}"},
@@ -214,7 +214,7 @@ var mutations = []mutation{
 		{"cluster/internal/raftnet/transport.go", "late: 2 * o.Repeat,", "late: longestRest,"},
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
 	{name: "a renewal waits in its lease's last second", edits: []edit{
-		{"cluster/gather.go", "n.leaseNowMs()+leaseToSpare.Milliseconds()", "0"},
+		{"cluster/gather.go", "n.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds()", "0"},
 	}, test: "./e2e/sim TestLateRenewalsDoNotWait"},
 	{name: "a node is ready as soon as it knows a leader", edits: []edit{
 		{"cluster/node.go", "\treturn n.behind()\n", "\treturn nil\n"},

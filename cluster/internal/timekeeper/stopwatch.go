@@ -1,4 +1,4 @@
-package cluster
+package timekeeper
 
 import (
 	"encoding/json"
@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// contactFile stores the stopwatch readings. Older versions overwrite it with other data, so a
+	// ContactFile stores the stopwatch readings. Older versions overwrite it with other data, so a
 	// rollback resets them, which is intended.
-	contactFile = "contact"
+	ContactFile = "contact"
 	// contactSaveEvery is how often the readings are saved, and so the most that a restart can
 	// lose.
 	contactSaveEvery = 5 * time.Second
@@ -29,9 +29,9 @@ type entryID struct {
 
 func entryOf(v *fsm.View) entryID { return entryID{v.Term(), v.Index()} }
 
-// readings are durations that a node has measured with its steady clock. They may be too short, but
+// Readings are durations that a node has measured with its steady clock. They may be too short, but
 // never too long.
-type readings struct {
+type Readings struct {
 	// Led is how long there was a leader after Entry. That time counts against leases (rule D2).
 	Entry entryID       `json:"entry"`
 	Led   time.Duration `json:"led_ns"`
@@ -42,54 +42,54 @@ type readings struct {
 	Doubted time.Duration `json:"doubted_ns"`
 }
 
-// stopwatches measure durations that must survive leader changes and restarts without relying on a
+// Stopwatches measure durations that must survive leader changes and restarts without relying on a
 // wall clock. They pause while the node is down. They are safe for concurrent use.
-type stopwatches struct {
+type Stopwatches struct {
 	path string
 
 	mu  sync.Mutex
-	now readings
-	// earlier holds the readings that the previous process saved.
-	earlier readings
+	now Readings
+	// Earlier holds the readings that the previous process saved.
+	Earlier Readings
 	// ran and saved are the steady times of the last run and the last save.
 	ran, saved time.Time
 }
 
-// openStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
+// OpenStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
 // a little longer, and the waits start again.
-func openStopwatches(dir string) *stopwatches {
-	s := &stopwatches{path: filepath.Join(dir, contactFile)}
-	if text, err := os.ReadFile(s.path); err != nil || json.Unmarshal(text, &s.earlier) != nil {
-		s.earlier = readings{}
+func OpenStopwatches(dir string) *Stopwatches {
+	s := &Stopwatches{path: filepath.Join(dir, ContactFile)}
+	if text, err := os.ReadFile(s.path); err != nil || json.Unmarshal(text, &s.Earlier) != nil {
+		s.Earlier = Readings{}
 	}
-	if s.now = s.earlier; s.now.Rules != fsm.Rules {
+	if s.now = s.Earlier; s.now.Rules != fsm.Rules {
 		s.now.Rules, s.now.Known = fsm.Rules, 0
 	}
 	return s
 }
 
-// resumeStopwatches opens the stopwatches, once the data directory is locked.
-func (n *Node) resumeStopwatches() { n.stopwatches = openStopwatches(n.core.Options.DataDir) }
+// ResumeStopwatches opens the stopwatches, once the data directory is locked.
+func (t *Timekeeper) ResumeStopwatches() { t.Stopwatches = OpenStopwatches(t.core.Options.DataDir) }
 
 // noteLeader records that there was still a leader some time after this process applied an entry.
-func (s *stopwatches) noteLeader(entry entryID, after time.Duration) {
+func (s *Stopwatches) noteLeader(entry entryID, after time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.now.Entry, s.now.Led = entry, max(0, after)
-	if entry == s.earlier.Entry {
-		s.now.Led += s.earlier.Led
+	if entry == s.Earlier.Entry {
+		s.now.Led += s.Earlier.Led
 	}
 }
 
 // ledAfter returns how long there was a leader after an entry, as far as this node knows.
-func (s *stopwatches) ledAfter(entry entryID) time.Duration {
-	if r := s.read(); r.Entry == entry {
+func (s *Stopwatches) ledAfter(entry entryID) time.Duration {
+	if r := s.Read(); r.Entry == entry {
 		return r.Led
 	}
 	return 0
 }
 
-func (s *stopwatches) read() readings {
+func (s *Stopwatches) Read() Readings {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.now
@@ -97,7 +97,7 @@ func (s *stopwatches) read() readings {
 
 // run advances the stopwatches whose condition still holds, and resets the others. It saves the
 // readings regularly. That needs no fsync, because a lost write only makes them shorter.
-func (s *stopwatches) run(steady time.Time, awaitsRules, insistsOnJump bool) error {
+func (s *Stopwatches) run(steady time.Time, awaitsRules, insistsOnJump bool) error {
 	s.mu.Lock()
 	var passed time.Duration
 	if !s.ran.IsZero() {
