@@ -30,7 +30,7 @@ func (n *Node) isAnchor(name string) bool {
 // returns nil if the node may not extend the lease. The outcome has no index, because no entry
 // decided it. Extend is safe for concurrent use.
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
-	if n.unfit() != nil || n.core.Stopping.Load() || n.core.Broken.Load() || n.core.Removed.Load() {
+	if n.guard.Unfit() != nil || n.core.Stopping.Load() || n.core.Broken.Load() || n.core.Removed.Load() {
 		return nil
 	}
 	n.applyKnown()
@@ -87,7 +87,7 @@ func (n *Node) anchorFailed(err error) bool {
 
 // serveConfirm answers another node's call.
 func (n *Node) serveConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
-	if fault := n.memberFault(ctx); fault != nil {
+	if fault := n.guard.MemberFault(ctx); fault != nil {
 		return nil, fault
 	}
 	confirmed, err := n.confirmHere(ctx, request.GetAsked())

@@ -23,7 +23,7 @@ func (n *Node) watchLog() {
 	for n.core.Ctx.Err() == nil {
 		reign := n.core.Leader.Context()
 		if n.core.Leader.Address() != "" && n.catchUp(reign) {
-			first.Do(func() { n.compareWithLeader(reign) })
+			first.Do(func() { n.guard.CompareWithLeader(reign) })
 			n.core.Leader.Followed(reign)
 		}
 		<-reign.Done()

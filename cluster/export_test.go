@@ -141,7 +141,7 @@ func (n *Node) Hear(id string, without []int32) {
 }
 
 // Seen returns the highest applied index that this node has seen from another.
-func (n *Node) Seen(id string) uint64 { return n.progress.of(id, n.core.AdmissionOf(id)).index }
+func (n *Node) Seen(id string) uint64 { return n.guard.Progress.Of(id, n.core.AdmissionOf(id)).Index }
 
 // ConfirmationsNeeded returns how many voters this leader must ask before it gives a node a read
 // index. agrees says whether that node is in the leader's term.

@@ -96,7 +96,7 @@ func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command,
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
 	p.span, p.patient = n.spanOf(ctx), patient
-	if err := n.unfit(); err != nil {
+	if err := n.guard.Unfit(); err != nil {
 		return answer{err: err}
 	}
 	if n.core.Raft.State() == raft.Leader {

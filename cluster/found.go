@@ -63,7 +63,7 @@ func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, 
 	if n.core.Gossip != nil {
 		n.core.Gossip.Join()
 	}
-	addresses := n.known()
+	addresses := n.guard.Known()
 	probing, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 	answers := n.core.Peers.Probe(probing, addresses, n.core.ProbeRequest())
 	cancel()
@@ -97,8 +97,8 @@ func (n *Node) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, 
 func (n *Node) dismissStrangers(answers map[string]peers.Probed) {
 	for address, a := range answers {
 		if r := a.Reply; !r.Formed || !r.Member && !r.Former {
-			n.outsiders.forget(r.Node)
-			if !slices.Contains(n.known(), address) {
+			n.guard.Outsiders.Forget(r.Node)
+			if !slices.Contains(n.guard.Known(), address) {
 				delete(answers, address)
 			}
 		}
@@ -108,7 +108,7 @@ func (n *Node) dismissStrangers(answers map[string]peers.Probed) {
 // calledByCluster explains that this node must not found a cluster because an existing one has
 // called it. It returns "" if none has.
 func (n *Node) calledByCluster() string {
-	callers := n.outsiders.names()
+	callers := n.guard.Outsiders.Names()
 	if len(callers) == 0 {
 		return ""
 	}
@@ -151,17 +151,6 @@ func recoveredLast(a, b *peers.Probed) *peers.Probed {
 		return a
 	}
 	return b
-}
-
-// known returns all known node addresses: from the configuration, from gossip, from callers, and of
-// members that a recovery left behind.
-func (n *Node) known() []string {
-	list := slices.Concat(n.core.Options.Peers, n.outsiders.addresses(), n.core.Identity.DroppedAddresses())
-	if n.core.Gossip != nil {
-		list = append(list, n.core.Gossip.Addresses()...)
-	}
-	slices.Sort(list)
-	return slices.DeleteFunc(slices.Compact(list), func(a string) bool { return a == n.core.Options.Advertise })
 }
 
 // silent returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
@@ -309,7 +298,7 @@ func (n *Node) join(ctx context.Context, a peers.Probed) string {
 		return bound
 	}
 	if a.Reply.Member && a.Reply.LeaderAddress == "" {
-		_ = n.noteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.core.Options.ID), "Start the other nodes, then bring it back")
+		_ = n.guard.NoteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", n.core.Options.ID), "Start the other nodes, then bring it back")
 	}
 	if a.Reply.LeaderAddress == "" {
 		return fmt.Sprintf("cluster %s has no leader now", a.Reply.Cluster)
@@ -330,12 +319,12 @@ func (n *Node) join(ctx context.Context, a peers.Probed) string {
 	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
 		return "looking for the leader of cluster " + a.Reply.Cluster
 	case reply.Lost:
-		fault = n.noteLost(fault, "Bring it back as a new member")
+		fault = n.guard.NoteLost(fault, "Bring it back as a new member")
 		fallthrough
 	default:
 		return "joining: " + fault.Error() + " " + fault.Next()
 	}
-	n.forgetLost()
+	n.guard.ForgetLost()
 	keys, err := keysGiven(reply)
 	if err != nil {
 		return "joining: " + err.Error()
@@ -389,15 +378,3 @@ func (n *Node) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clu
 	}
 	return ask()
 }
-
-// noteLost records that this node has a member's id but not its data. Until it has joined, requests
-// fail with this error and the advice in next.
-func (n *Node) noteLost(fault *failure.Error, next string) *failure.Error {
-	said := failure.Errorf(failure.NotReady, "%s", fault.Detail)
-	said.Advice = next + ": `licet cluster replace " + n.core.Options.ID + "`."
-	n.lost.Store(said)
-	return said
-}
-
-// forgetLost undoes noteLost, once the cluster has admitted this node.
-func (n *Node) forgetLost() { n.lost.Store(nil) }

@@ -96,7 +96,7 @@ func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
 	if err := n.checkAdmissions(id); err != nil {
 		return err
 	}
-	if member && n.differs(n.core.Ask(string(m.Address))) {
+	if member && n.guard.Differs(n.core.Ask(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
@@ -210,7 +210,7 @@ func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Er
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	if last := n.core.Raft.LastIndex(); request.Admission < n.changedAt() || request.Admission > last {
+	if last := n.core.Raft.LastIndex(); request.Admission < n.guard.ChangedAt() || request.Admission > last {
 		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil

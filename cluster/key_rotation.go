@@ -3,15 +3,11 @@ package cluster
 import (
 	"context"
 	"crypto/ed25519"
-	"slices"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/rotation"
-	"github.com/licet/licet/transport"
 )
 
 // rotator returns the interface to this node that key rotations use. The caller holds n.rotating.
@@ -41,16 +37,6 @@ func (n *Node) spreadKeys(ctx context.Context, answers map[string]peers.Probed) 
 	}
 	n.rotator().SpreadGossipKey(ctx, replies)
 	n.rotator().SpreadSigningKey(ctx, replies, n.core.View())
-}
-
-// memberFault refuses callers that are not members. A certificate is not enough to get keys,
-// because a removed node still has one.
-func (n *Node) memberFault(ctx context.Context) *failure.Error {
-	caller, ok := transport.PeerNode(ctx)
-	if !ok || !slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
-		return failure.Errorf(failure.MemberRefused, "Node %s is not a member that node %s knows.", caller, n.core.Options.ID)
-	}
-	return nil
 }
 
 // shareSigningKey stores a private key on all reachable members. The caller holds n.rotating.

@@ -158,7 +158,7 @@ func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyrin
 }
 
 func (n *Node) keyringFault(ctx context.Context) *failure.Error {
-	if fault := n.memberFault(ctx); fault != nil {
+	if fault := n.guard.MemberFault(ctx); fault != nil {
 		return fault
 	}
 	if n.keyring == nil {

@@ -191,7 +191,7 @@ func (n *Node) watchSigningKeys() {
 
 // serveGetSigningKey answers another node's call.
 func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
-	if fault := n.memberFault(ctx); fault != nil {
+	if fault := n.guard.MemberFault(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
 	for _, key := range n.core.Identity.SigningKeys().Private {
@@ -206,7 +206,7 @@ func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSig
 
 // servePutSigningKey answers another node's call.
 func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
-	fault := n.memberFault(ctx)
+	fault := n.guard.MemberFault(ctx)
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {

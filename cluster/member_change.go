@@ -67,7 +67,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 	for i, m := range servers {
 		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
 		if a, ok := answers[string(m.Address)]; ok {
-			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, n.differs(a.Reply)
+			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, n.guard.Differs(a.Reply)
 			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version
 			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.Reply.LastIndex, a.Reply.AppliedIndex, a.Reply.Digest
 			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond

@@ -45,9 +45,9 @@ func (n *Node) watchMembership() {
 		switch {
 		case n.core.Leader.Address() != "":
 			n.reached.Store(nil)
-			n.endWaiting()
+			n.guard.EndWaiting()
 			n.joinAgain()
-			outside = n.callOutsiders()
+			outside = n.guard.CallOutsiders()
 			n.settleDifference()
 		case n.wasRemoved():
 			return
@@ -74,7 +74,7 @@ func (n *Node) joinAgain() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
-	answers := n.core.Peers.Probe(ctx, n.known(), n.core.ProbeRequest())
+	answers := n.core.Peers.Probe(ctx, n.guard.Known(), n.core.ProbeRequest())
 	cancel()
 	if _, formed, conflict := n.classifyPeers(answers); formed != nil && conflict == "" {
 		n.core.Log.Info("joining again, as the leader that took this node in has not answered", "state", n.join(n.core.Ctx, *formed))
@@ -133,7 +133,7 @@ func (n *Node) leaderless() *failure.Error {
 // the replies from this cluster.
 func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 	cluster, _ := n.core.Identity.Cluster()
-	asked := append(n.known(), n.takeCallers()...)
+	asked := append(n.guard.Known(), n.guard.TakeCallers()...)
 	for _, m := range n.core.Members() {
 		asked = append(asked, string(m.Address))
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
@@ -46,15 +47,15 @@ type Node struct {
 	core       *core.Core
 	upgrade    *upgrade.Upgrade
 	timekeeper *timekeeper.Timekeeper
+	guard      *guard.Guard
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
 	// anchor extends leases while the node is cut off.
-	anchor   *anchor.Anchor
-	keeper   *history.Keeper
-	rpc      *grpc.Server
-	progress progress
+	anchor *anchor.Anchor
+	keeper *history.Keeper
+	rpc    *grpc.Server
 	// keyring is nil if gossip is not encrypted.
 	keyring *gossip.Keyring
 
@@ -79,26 +80,13 @@ type Node struct {
 	changing core.ChanMutex
 	// replacing holds the nodes that operators have allowed to rejoin.
 	replacing replacements
-	// committedServers is the last Raft configuration known to be committed, or nil.
-	committedServers atomic.Pointer[[]raft.Server]
-	// lost explains why this node can't join if it has a member's id but no data. Otherwise it is
-	// nil.
-	lost atomic.Pointer[failure.Error]
 	// rotating is held while the leader changes gossip or signing keys.
 	rotating sync.Mutex
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
 	trials    trials
-	// refused holds the barred nodes that have already been logged.
-	refused sync.Map
 
 	running sync.WaitGroup
-	// outsiders tracks nodes outside the cluster.
-	outsiders outsiders
-	// comparisons tracks whether the members' states match.
-	comparisons comparisons
-	// resumed is set only if this process resumed from a copy of its directory.
-	resumed atomic.Pointer[resumption]
 	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
 	reached atomic.Pointer[reach]
 	// leaderHTTP is the leader's API address. It is looked up after each change of leader.
@@ -128,6 +116,7 @@ func newNode(o core.Options) *Node {
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
+	n.guard = guard.New(n.core, n.upgrade)
 	return n
 }
 
@@ -158,10 +147,10 @@ func (n *Node) open() error {
 		return err
 	}
 	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
-	n.core.Replica.Readable, n.core.Replica.Members = n.upgrade.SnapshotReadable, n.noteMembers
+	n.core.Replica.Readable, n.core.Replica.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
 	n.core.Replica.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
-	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.meet, o.Dial, n.core.Identity
+	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.guard.Meet, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
 	}
@@ -188,7 +177,7 @@ func (n *Node) openRaft() error {
 	if err := n.resumeFounding(); err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
-	if err := n.refuseOlderData(); err != nil {
+	if err := n.guard.RefuseOlderData(); err != nil {
 		return err
 	}
 	storage, err := raftstore.Prepare(n.core.Store, n.core.Snapshots)
@@ -198,10 +187,10 @@ func (n *Node) openRaft() error {
 	n.core.Logs = storage.Logs
 	n.core.Replica.StartedFrom = n.core.NewestSnapshot().Index
 	n.core.Stream = transport.NewRaftLayer[raft.ServerAddress](o.Port, transport.RaftOptions{
-		Advertise: o.Advertise, Greet: n.greet, Refused: n.core.Refusals.AddOutgoing, Dial: o.Dial,
+		Advertise: o.Advertise, Greet: n.guard.Greet, Refused: n.core.Refusals.AddOutgoing, Dial: o.Dial,
 		Detour: func(address string) string { return n.core.Locate(address).Address },
 	})
-	n.core.Transport = raftnet.New(n.guardStream(), log, raftnet.Options{
+	n.core.Transport = raftnet.New(n.guard.Stream(), log, raftnet.Options{
 		Repeat: o.HeartbeatTimeout / 10, Stopped: n.core.Stopped, Logs: n.core.Logs, To: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 	storage.Logs = n.core.Transport.Logs()
@@ -236,7 +225,7 @@ func (n *Node) run() {
 	n.connectPilot()
 	n.startWriting()
 	n.startReading()
-	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.admitCalls),
+	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.guard.AdmitCalls),
 		grpc.NumStreamWorkers(callWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
 	clusterpb.RegisterNodeServer(n.rpc, &server{node: n})
@@ -249,7 +238,7 @@ func (n *Node) run() {
 	n.start(n.duties)
 	n.start(n.timekeeper.WatchContact)
 	n.start(n.watchAnchor)
-	n.start(n.watchProgress)
+	n.start(n.guard.WatchProgress)
 	n.start(n.watchLog)
 	n.start(n.watchSpace)
 	n.start(n.keepHistory)
@@ -272,7 +261,7 @@ func (n *Node) start(f func()) {
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
-	switch unfit := n.unfit(); {
+	switch unfit := n.guard.Unfit(); {
 	case n.core.Stopping.Load():
 		return failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.core.Options.ID)
 	case unfit != nil:
@@ -285,18 +274,6 @@ func (n *Node) Ready() error {
 		return n.leaderless()
 	}
 	return n.behind()
-}
-
-// unfit returns an error if this node must not serve, because its data is lost or differs from the
-// cluster's.
-func (n *Node) unfit() *failure.Error { return cmp.Or(n.lostData(), n.comparisons.fault.Load()) }
-
-// lostData returns an error if this node has a current or former member's id but no data.
-func (n *Node) lostData() *failure.Error {
-	if lost := n.lost.Load(); lost != nil && !n.core.Formed() {
-		return lost
-	}
-	return nil
 }
 
 // DryRun returns the outcome that a command would have now, without changing anything (rule K7).

@@ -55,7 +55,7 @@ type Read struct {
 func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
 	ctx, cancel := n.core.Bounded(ctx)
 	defer cancel()
-	if err := n.unfit(); err != nil {
+	if err := n.guard.Unfit(); err != nil {
 		return nil, 0, err
 	}
 	if !r.Stale {

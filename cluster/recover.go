@@ -1,14 +1,10 @@
 package cluster
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -20,7 +16,6 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/internal/audit"
-	"github.com/licet/licet/transport"
 )
 
 // Recover makes a stopped node the only member of its cluster, for use when the majority is lost
@@ -97,55 +92,4 @@ func recoverAlone(o core.Options, admission uint64, broken []inspection.Entry, f
 		return slices.ContainsFunc(broken, func(e inspection.Entry) bool { return e.Index == index })
 	}
 	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
-}
-
-// guardedStream is a Raft stream layer that drops connections from unwanted nodes. For example, two
-// members removed by a recovery could restart and elect a leader, and Raft would follow it.
-type guardedStream struct {
-	*transport.RaftLayer[raft.ServerAddress]
-	hears func(net.Conn) bool
-	// foreign reports whether a node of another cluster answers at a member's address.
-	foreign func(node string) bool
-}
-
-// guardStream returns the node's Raft connections, without the unwanted ones.
-func (n *Node) guardStream() raft.StreamLayer {
-	return guardedStream{n.core.Stream, n.acceptsRaftFrom, n.outsiders.isForeign}
-}
-
-// Dial implements raft.StreamLayer.
-func (w guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	if node, _, _ := strings.Cut(string(address), "@"); w.foreign(node) {
-		return nil, fmt.Errorf("node %s belongs to another cluster", node)
-	}
-	return w.RaftLayer.Dial(address, timeout)
-}
-
-// Accept implements raft.StreamLayer.
-func (w guardedStream) Accept() (net.Conn, error) {
-	for {
-		conn, err := w.RaftLayer.Accept()
-		if err != nil || w.hears(conn) {
-			return conn, err
-		}
-		_ = conn.Close() // nothing was sent on it
-	}
-}
-
-// nodeOf returns the node id from the peer's verified certificate, and the greeting that it sent as
-// the TLS server name.
-func nodeOf(conn net.Conn) (id, hello string) {
-	secure, ok := conn.(interface{ ConnectionState() tls.ConnectionState })
-	if !ok {
-		return "", ""
-	}
-	state := secure.ConnectionState()
-	if len(state.PeerCertificates) == 0 {
-		return "", ""
-	}
-	holder, err := transport.IdentityOf(state.PeerCertificates[0])
-	if err != nil {
-		return "", ""
-	}
-	return holder.Name, state.ServerName
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
@@ -52,14 +53,14 @@ func (n *Node) rejoin() (err error) {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
 	if resumed != nil {
-		n.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.first)
-		n.resume(resumed)
+		n.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.First)
+		n.guard.Resume(resumed)
 		return own.Claim()
 	}
 	n.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
 	err = own.Leave()
-	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, progressFile, timekeeper.ContactFile, anchor.File, identity.File} {
+	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, anchor.File, identity.File} {
 		if err == nil {
 			err = os.RemoveAll(filepath.Join(o.DataDir, name))
 		}
@@ -88,7 +89,7 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (n *Node) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *resumption, err error) {
+func (n *Node) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
 	others := peers.New(n.core.Options.Certificates, n.core.Refusals, peers.Anybody, n.core.Clock.Steady)
 	others.Dial = n.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()

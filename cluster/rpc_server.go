@@ -32,7 +32,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		SigningKeys: n.core.Identity.SigningKeys().IDs(), Admission: n.core.Identity.Admission(), Admissions: own.Admissions,
 	}
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
-	n.describeMembership(ctx, request, reply, view)
+	n.guard.DescribeMembership(ctx, request, reply, view)
 	reply.Nonvoter, reply.PreferredSites = n.core.Options.Nonvoter, n.core.Policy.Load().PreferredSites
 	reply.CertificateEndsMs, reply.Miscounted = n.core.CertificateEndsMs(), n.core.Replica.Counts.Wrong(view)
 	if request.Thorough {
@@ -141,7 +141,7 @@ func (s *server) ReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequ
 
 // CompareLogs implements clusterpb.NodeServer.
 func (s *server) CompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
-	return s.node.serveCompareLogs(ctx, request)
+	return s.node.guard.ServeCompareLogs(ctx, request)
 }
 
 // Promise implements clusterpb.NodeServer.

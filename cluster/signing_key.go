@@ -10,7 +10,7 @@ import (
 // keyless explains why the node can't sign: it has lost its data, or hasn't received the key from
 // the leader yet.
 func (n *Node) keyless() *failure.Error {
-	if err := n.lostData(); err != nil {
+	if err := n.guard.LostData(); err != nil {
 		return err
 	}
 	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", n.core.Options.ID)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/cluster/internal/signingkey"
@@ -60,6 +61,7 @@ func TestHandle(t *testing.T) {
 // A node without a key reports that it is not ready.
 func TestHandleWithoutKey(t *testing.T) {
 	n := &Node{core: &core.Core{Identity: &identity.Identity{}, Replica: replica.New(time.Now, nil)}}
+	n.guard = guard.New(n.core, nil)
 	if _, err := n.Handle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}

@@ -187,19 +187,19 @@ var mutations = []mutation{
 		{"cluster/member_watch.go", "default:\n\t\t\tn.joinAgain()", "default:"},
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
-		{"cluster/server_id.go", "\tcase n.core.Blank():\n", "\tcase n.core.Blank() && own == 1<<62:\n"},
+		{"cluster/internal/guard/server_id.go", "\tcase g.core.Blank():\n", "\tcase g.core.Blank() && own == 1<<62:\n"},
 	}, test: "./cluster TestVoterWithoutItsDataDoesNotVote"},
 	{name: "a node does not notice that its log was lost", edits: []edit{
-		{"cluster/member_progress.go", "if last < known || term < knownTerm {", "if last < known && term > knownTerm {"},
+		{"cluster/internal/guard/progress.go", "if last < known || term < knownTerm {", "if last < known && term > knownTerm {"},
 	}, test: "./cluster TestLostLogIsNoticed"},
 	{name: "nobody notices an older copy of a disk", edits: []edit{
-		{"cluster/member_progress.go", "r.SeenIndex <= last && r.SeenTerm <= term {", "r.SeenIndex < 1<<62 {"},
+		{"cluster/internal/guard/progress.go", "r.SeenIndex <= last && r.SeenTerm <= term {", "r.SeenIndex < 1<<62 {"},
 	}},
 	{name: "a node is taken in whose removal is not decided yet", edits: []edit{
 		{"cluster/join.go", "\tn.changing.Lock()\n\tdefer n.changing.Unlock()\n", ""},
 	}, test: "./cluster TestRemovalIsNotOvertakenByAJoin"},
 	{name: "the former disk of a replaced node votes for the present one", edits: []edit{
-		{"cluster/server_id.go", "\tcase to != own:\n", "\tcase to != own && own == 1<<62:\n"},
+		{"cluster/internal/guard/server_id.go", "\tcase to != own:\n", "\tcase to != own && own == 1<<62:\n"},
 	}, test: "./cluster TestFormerDiskIsNotHeard"},
 	{name: "nodes vote without asking whether they would win", edits: []edit{
 		{"cluster/node.go", "\tc.NoLegacyTelemetry = true\n", "\tc.NoLegacyTelemetry, c.PreVoteDisabled = true, true\n"},
@@ -221,7 +221,7 @@ var mutations = []mutation{
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	// Moves and recoveries.
 	{name: "nodes that a recovery left behind go on", edits: []edit{
-		{"cluster/left_behind.go", "case theirs.AtMs <= own.AtMs:", "case theirs.AtMs < 1<<62:"},
+		{"cluster/internal/guard/left_behind.go", "case theirs.AtMs <= own.AtMs:", "case theirs.AtMs < 1<<62:"},
 	}},
 	{name: "rejoin deletes a log that has more than the recovered one", edits: []edit{
 		{"cluster/rejoin.go", "case forked && end.Compare(theirs.End) > 0:", "case forked && end.Compare(theirs.End) > 1:"},
@@ -230,16 +230,16 @@ var mutations = []mutation{
 		{"cluster/resume.go", "originals > voters/2 ||", "originals >= 0 ||"},
 	}},
 	{name: "moved directories elect a shorter log", edits: []edit{
-		{"cluster/server_id.go", `case first != "" && node != first:`, `case first == "?":`},
+		{"cluster/internal/guard/server_id.go", `case first != "" && node != first:`, `case first == "?":`},
 	}, test: "./cluster TestOlderCopiesDoNotCutTheLongestLog"},
 	{name: "wiped founders ignore the cluster that calls them", edits: []edit{
-		{"cluster/outsiders.go", "n.outsiders.called(caller, request.Address)", "_ = caller"},
+		{"cluster/internal/guard/outsiders.go", "g.Outsiders.Called(caller, request.Address)", "_ = caller"},
 	}, test: "./cluster TestFoundersDoNotFoundAgain"},
 	{name: "nodes of different clusters speak Raft", edits: []edit{
-		{"cluster/server_id.go", "case identity.OtherCluster(cluster, theirs),", `case cluster == "?",`},
+		{"cluster/internal/guard/server_id.go", "case identity.OtherCluster(cluster, theirs),", `case cluster == "?",`},
 	}, test: "./cluster TestRaftOfAnotherClusterIsNotHeard"},
 	{name: "a node that differs from the others serves", edits: []edit{
-		{"cluster/divergence.go", "own != theirs, !r.Differs}", `theirs == "?", !r.Differs}`},
+		{"cluster/internal/guard/divergence.go", "own != theirs, !r.Differs}", `theirs == "?", !r.Differs}`},
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{

@@ -1,4 +1,4 @@
-package cluster
+package guard
 
 import (
 	"context"
@@ -22,23 +22,23 @@ import (
 // errRolledBack means that a data directory lacks entries that the node is known to have had.
 var errRolledBack = errors.New("the data directory was turned back in time")
 
-// progress remembers the highest term and applied index that each other member has reported. Both
+// Progress remembers the highest term and applied index that each other member has reported. Both
 // were on that member's disk (rule E3). If a member starts with less, its directory was replaced by
 // an older copy or its disk lost synced data. It has then forgotten entries or votes, and letting
 // it vote could lose an acknowledged write.
 //
 // progress is kept in memory only, so it is lost if all nodes are down at once. It is safe for
 // concurrent use.
-type progress struct {
+type Progress struct {
 	mu    sync.Mutex
-	nodes map[string]reached
+	nodes map[string]Reached
 }
 
-// reached is a node's term and applied index under one admission number.
-type reached struct{ admission, term, index uint64 }
+// Reached is a node's term and applied index under one admission number.
+type Reached struct{ admission, term, Index uint64 }
 
 // note records the progress that a node has reported, and forgets former members.
-func (p *progress) note(node string, now reached, members []raft.Server) {
+func (p *Progress) note(node string, now Reached, members []raft.Server) {
 	is := func(id string) bool {
 		return slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == id })
 	}
@@ -54,44 +54,44 @@ func (p *progress) note(node string, now reached, members []raft.Server) {
 		return
 	}
 	if now.admission == before.admission {
-		now.term, now.index = max(now.term, before.term), max(now.index, before.index)
+		now.term, now.Index = max(now.term, before.term), max(now.Index, before.Index)
 	}
 	if p.nodes == nil {
-		p.nodes = map[string]reached{}
+		p.nodes = map[string]Reached{}
 	}
 	p.nodes[node] = now
 }
 
-// of returns the highest known progress of a node under an admission number, or zero.
-func (p *progress) of(node string, admission uint64) reached {
+// Of returns the highest known progress of a node under an admission number, or zero.
+func (p *Progress) Of(node string, admission uint64) Reached {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if known := p.nodes[node]; known.admission == admission {
 		return known
 	}
-	return reached{}
+	return Reached{}
 }
 
-// progressFile stores this node's own term and applied index, as "TERM INDEX".
-const progressFile = "progress"
+// ProgressFile stores this node's own term and applied index, as "TERM INDEX".
+const ProgressFile = "progress"
 
-// progressEvery is how often progressFile is written.
+// progressEvery is how often ProgressFile is written.
 const progressEvery = 5 * time.Second
 
-// watchProgress saves this node's progress regularly, so that the next start notices if Raft's
+// WatchProgress saves this node's progress regularly, so that the next start notices if Raft's
 // files were lost or replaced by older ones. It needs no fsync, because a lost write only
 // understates the progress.
-func (n *Node) watchProgress() {
+func (g *Guard) WatchProgress() {
 	said := ""
-	for pace.Beat(n.core.Ctx, progressEvery) {
-		term := n.core.Raft.CurrentTerm()
-		now := fmt.Sprintf("%d %d\n", term, n.core.View().Index())
+	for pace.Beat(g.core.Ctx, progressEvery) {
+		term := g.core.Raft.CurrentTerm()
+		now := fmt.Sprintf("%d %d\n", term, g.core.View().Index())
 		// Term 1 is that of the founding, which may have to begin again.
 		if now == said || term <= 1 {
 			continue
 		}
-		if err := os.WriteFile(filepath.Join(n.core.Options.DataDir, progressFile), []byte(now), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			n.core.FailToWrite(err)
+		if err := os.WriteFile(filepath.Join(g.core.Options.DataDir, ProgressFile), []byte(now), 0o600); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			g.core.FailToWrite(err)
 		}
 		said = now
 	}
@@ -99,28 +99,28 @@ func (n *Node) watchProgress() {
 
 // savedProgress returns the highest term and index that this directory is known to have reached. It
 // ignores an unreadable progress file.
-func (n *Node) savedProgress() (term, index uint64) {
-	if text, err := os.ReadFile(filepath.Join(n.core.Options.DataDir, progressFile)); err == nil {
+func (g *Guard) savedProgress() (term, index uint64) {
+	if text, err := os.ReadFile(filepath.Join(g.core.Options.DataDir, ProgressFile)); err == nil {
 		if count, err := fmt.Sscanf(string(text), "%d %d\n", &term, &index); err != nil || count != 2 {
 			term, index = 0, 0
 		}
 	}
-	if members := n.core.Identity.MembersIndex(); members > 0 {
+	if members := g.core.Identity.MembersIndex(); members > 0 {
 		term, index = max(term, 1), max(index, members)
 	}
 	return term, index
 }
 
-// refuseOlderData runs before this node votes or acknowledges anything. It compares Raft's stored
+// RefuseOlderData runs before this node votes or acknowledges anything. It compares Raft's stored
 // term and log with the node's saved progress, and with what the other nodes have seen. If the node
 // had got further, the error wraps errRolledBack. Nodes that don't answer in time are ignored.
-func (n *Node) refuseOlderData() error {
-	last, err := n.core.Store.LastIndex()
+func (g *Guard) RefuseOlderData() error {
+	last, err := g.core.Store.LastIndex()
 	if err != nil {
 		return err
 	}
-	addresses := slices.Clone(n.core.Options.Peers)
-	list, err := n.core.Snapshots.List()
+	addresses := slices.Clone(g.core.Options.Peers)
+	list, err := g.core.Snapshots.List()
 	if err != nil {
 		return err
 	}
@@ -130,36 +130,36 @@ func (n *Node) refuseOlderData() error {
 			addresses = append(addresses, string(m.Address))
 		}
 	}
-	term, err := n.core.StoredTerm(core.CurrentTerm)
+	term, err := g.core.StoredTerm(core.CurrentTerm)
 	if err != nil {
 		return err
 	}
-	knownTerm, known := n.savedProgress()
+	knownTerm, known := g.savedProgress()
 	if len(list) > 0 {
 		knownTerm = max(knownTerm, list[0].Term)
 	}
 	if last < known || term < knownTerm {
 		return fmt.Errorf("%w: %s ends with entry %d of term %d, and this node had come to entry %d and term %d. Raft's files were lost, or older ones put in their place; %s",
-			errRolledBack, n.core.Options.DataDir, last, term, known, knownTerm, n.core.ComeBack())
+			errRolledBack, g.core.Options.DataDir, last, term, known, knownTerm, g.core.ComeBack())
 	}
 	if last == 0 {
 		return nil
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.core.Options.Advertise })
-	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == g.core.Options.Advertise })
+	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
-	for _, a := range n.core.Peers.Probe(ctx, addresses, &clusterpb.ProbeRequest{Node: n.core.Options.ID, Admission: n.core.Identity.Admission()}) {
-		if err := n.mustYield(a.Reply); err != nil {
+	for _, a := range g.core.Peers.Probe(ctx, addresses, &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}) {
+		if err := g.mustYield(a.Reply); err != nil {
 			return err
 		}
-		if n.core.Identity.Dropped(a.Reply.Node) {
+		if g.core.Identity.Dropped(a.Reply.Node) {
 			continue // that node is on another fork of the history
 		}
-		if err := n.wasReplaced(a.Reply); err != nil {
-			return errors.Join(err, n.core.Identity.Leave())
+		if err := g.wasReplaced(a.Reply); err != nil {
+			return errors.Join(err, g.core.Identity.Leave())
 		}
-		if err := n.checkProgress(a.Reply, last, term); err != nil {
+		if err := g.checkProgress(a.Reply, last, term); err != nil {
 			return err
 		}
 	}
@@ -168,10 +168,10 @@ func (n *Node) refuseOlderData() error {
 
 // checkProgress returns an error if a probe reply shows that this node was once beyond the given
 // index or term.
-func (n *Node) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error {
-	if cluster, _ := n.core.Identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
+func (g *Guard) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error {
+	if cluster, _ := g.core.Identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
 		return nil
 	}
 	return fmt.Errorf("%w: %s ends with entry %d and term %d, and node %s saw this node at entry %d and term %d. An older copy was put in its place, or its disk lost what it had "+
-		"called written; %s", errRolledBack, n.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, n.core.ComeBack())
+		"called written; %s", errRolledBack, g.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, g.core.ComeBack())
 }

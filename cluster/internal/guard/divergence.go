@@ -1,0 +1,145 @@
+package guard
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/fsm"
+)
+
+// Replicas at the same index must have the same digest (rule D1), and each probe compares two of
+// them. A node that differs stops serving but keeps its vote. Its log may well be right, and a bug
+// that makes all nodes differ must not stop them all.
+
+// comparisons records whether each other member's state matches this node's. It is safe for
+// concurrent use.
+type comparisons struct {
+	mu   sync.Mutex
+	with map[string]comparison
+	// fault says why this node must not serve, or is nil.
+	fault atomic.Pointer[failure.Error]
+}
+
+// comparison is the latest result for one member, under one admission number.
+type comparison struct {
+	admission, index uint64
+	differs          bool
+	// serves is false if the member knows that its own state is suspect.
+	serves bool
+}
+
+// compareWith compares a member's state with this node's, if both remember the same index.
+func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
+	index, theirs := r.AppliedIndex, r.Digest
+	if r.EarlierDigest != "" {
+		index, theirs = r.EarlierIndex, r.EarlierDigest
+	}
+	own := g.core.Replica.Digests.At(index)
+	if own == "" || r.Node == g.core.Options.ID {
+		return
+	}
+	c := &g.comparisons
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	servers, next := g.core.Latest(), map[string]comparison{}
+	for _, m := range servers {
+		id := string(m.ID)
+		_, admission := core.SplitAdmission(m.Address)
+		if id == r.Node && admission == r.Admission {
+			next[id] = comparison{admission, index, own != theirs, !r.Differs}
+		} else if last, ok := c.with[id]; ok && last.admission == admission {
+			next[id] = last
+		}
+	}
+	c.with = next
+	fault := g.oddness(servers, next)
+	switch before := c.fault.Swap(fault); {
+	case fault != nil && before == nil:
+		g.core.Log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.Advice)
+	case fault == nil && before != nil:
+		g.core.Log.Info("this node's state agrees with the cluster's, so it serves again")
+	}
+}
+
+// oddness returns an error if this node's state differs from most voters. It also does so if the
+// state differs from the leader's, unless most voters agree with this node.
+func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *failure.Error {
+	voters, agree, differ, other := 0, 0, 0, ""
+	for _, m := range servers {
+		if m.Suffrage != raft.Voter {
+			continue
+		}
+		voters++
+		switch c, known := with[string(m.ID)]; {
+		case c.differs:
+			differ, other = differ+1, string(m.ID)
+		case known || string(m.ID) == g.core.Options.ID:
+			agree++
+		}
+	}
+	_, leader := g.core.Raft.LeaderWithID()
+	switch {
+	case with[string(leader)].differs && agree <= voters/2:
+		other = string(leader)
+	case differ <= voters/2:
+		return nil
+	}
+	fault := failure.Errorf(failure.NotReady, "Node %s has another state than node %s at index %d.", g.core.Options.ID, other, with[other].index)
+	if fault.Advice = replaceOdd(g.core.Options.ID); g.core.View().Rules() == fsm.RulesOfYears {
+		// A replaced node would replay the log as this one did, and differ again.
+		fault.Advice = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.Advice
+	}
+	return fault
+}
+
+func replaceOdd(id string) string {
+	return "Compare the nodes with `licet status --all`. If " + id + " is the odd one, stop it, keep a copy of its data directory, wipe that, start it and run `licet cluster replace " + id + "`."
+}
+
+// Differs reports whether a probe reply shows that the member's data differs from the cluster's.
+func (g *Guard) Differs(r *clusterpb.ProbeReply) bool {
+	own, _ := g.core.Identity.Cluster()
+	c := &g.comparisons
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := c.with[r.GetNode()]
+	seen := last.differs && r.Formed && last.admission == r.Admission && c.fault.Load() == nil
+	return seen || r.GetDiffers() || identity.OtherCluster(own, r.GetCluster())
+}
+
+// IsOdd reports whether this node's own state is the one that differs.
+func (g *Guard) IsOdd() bool { return g.comparisons.fault.Load() != nil }
+
+// Dispute reports whether any state differs. successor is a voter that differs from this node and
+// still serves, or "".
+func (g *Guard) Dispute() (disputed bool, successor string) {
+	c := &g.comparisons
+	disputed = c.fault.Load() != nil
+	c.mu.Lock()
+	for id, last := range c.with {
+		disputed = disputed || last.differs
+		if _, notVoter := g.core.Voter(id); last.differs && last.serves && notVoter == nil {
+			successor = id
+		}
+	}
+	c.mu.Unlock()
+	return disputed, successor
+}
+
+// CompareWithLeader probes the leader, so that a node notices a different state before it reports
+// ready.
+func (g *Guard) CompareWithLeader(reign context.Context) {
+	ctx, cancel := context.WithTimeout(reign, peers.ProbeTimeout)
+	defer cancel()
+	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
+		g.core.Peers.Probe(ctx, []string{address}, g.core.ProbeRequest())
+	}
+}

@@ -1,0 +1,29 @@
+package guard
+
+import (
+	"fmt"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
+)
+
+// wasLeftBehind returns an error if a probe reply shows that this node's cluster was recovered
+// without it.
+func (g *Guard) wasLeftBehind(r *clusterpb.ProbeReply) error {
+	own, theirs := g.core.Identity.Recovery(), identity.RecoveryOf(r.Recovery)
+	switch {
+	case theirs.AtMs < own.AtMs && r.Removed && r.Leads:
+		return g.core.Identity.Yield(fmt.Errorf("node %s was recovered after the cluster had removed it, says its leader %s; to come back, %s: %w",
+			g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
+	case theirs.AtMs <= own.AtMs:
+		return nil
+	case g.core.Identity.Removed(r.Node):
+		// A removed member's certificate must not be enough to stop the cluster.
+		return nil
+	case r.Member && r.CallerAdmission == g.core.Identity.Admission():
+		// An older version admitted this node, and couldn't tell it about the recovery.
+		return g.core.Identity.Adopt(theirs)
+	}
+	return g.core.Identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, says node %s, and seats could be lent twice. "+
+		"Keep a copy of its data, which may have writes that the cluster lacks. Then %s: %w", g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
+}

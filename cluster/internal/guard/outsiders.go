@@ -1,0 +1,214 @@
+package guard
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/transport"
+)
+
+// A node with an empty disk knows only the peers in its configuration, and those may be empty too.
+// A node that a recovery left behind knows only the former members. Neither can find the cluster,
+// so the cluster probes them every second. They probe back, and decide from the reply what to do.
+
+// maxCallers limits how many nodes can wait to be called back.
+const maxCallers = 32
+
+// Outsiders tracks the nodes from outside this node's cluster. It is safe for concurrent use.
+type Outsiders struct {
+	mu sync.Mutex
+	// callers maps the id of each node to call back to its address. Older versions send no address.
+	callers map[string]string
+	// foreign holds the ids of members whose address is now used by a node of another cluster.
+	foreign sync.Map
+}
+
+func (o *Outsiders) Called(node, address string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.callers == nil {
+		o.callers = map[string]string{}
+	}
+	known, again := o.callers[node]
+	if (again || len(o.callers) < maxCallers) && (address != "" || known == "") {
+		o.callers[node] = address
+	}
+}
+
+// Forget removes a caller that needs no more calls.
+func (o *Outsiders) Forget(node string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.callers, node)
+}
+
+// Names returns the ids of the callers, sorted.
+func (o *Outsiders) Names() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Sorted(maps.Keys(o.callers))
+}
+
+// Addresses returns the addresses that the callers sent.
+func (o *Outsiders) Addresses() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Values(o.callers)), func(a string) bool { return a == "" })
+}
+
+func (o *Outsiders) isForeign(node string) bool {
+	_, is := o.foreign.Load(node)
+	return is
+}
+
+// noteCaller remembers the sender of a probe if this node may belong to the sender's cluster.
+func (g *Guard) noteCaller(caller string, request *clusterpb.ProbeRequest) {
+	own, _ := g.core.Identity.Cluster()
+	switch {
+	case request.Cluster == "" && request.AppliedIndex == 0:
+		// The caller has no data.
+	case own == "", identity.OtherCluster(own, request.Cluster), request.RecoveredMs > g.core.Identity.Recovery().AtMs:
+		g.Outsiders.Called(caller, request.Address)
+	}
+}
+
+// CallOutsiders probes the known addresses that belong to no member, and returns the replies. Each
+// reply is also passed to meet.
+func (g *Guard) CallOutsiders() map[string]peers.Probed {
+	members := g.core.MemberPeers()
+	addresses := slices.DeleteFunc(g.Known(), func(a string) bool { return members[g.core.Locate(a)] })
+	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	// A caller may use a member's address, so always call it back.
+	return g.core.Peers.ProbeBy(ctx, peers.Anybody, append(addresses, g.TakeCallers()...), g.core.ProbeRequest())
+}
+
+// TakeCallers returns the callers' addresses and forgets them. That is safe, because a cluster
+// keeps calling as long as it needs to.
+func (g *Guard) TakeCallers() []string {
+	addresses := g.Outsiders.Addresses()
+	for _, node := range g.Outsiders.Names() {
+		g.Outsiders.Forget(node)
+	}
+	return addresses
+}
+
+// Meet handles every probe reply, and passes on those that come from this node's cluster.
+func (g *Guard) Meet(r *clusterpb.ProbeReply) {
+	if g.core.RunningRaft.Load() == nil {
+		return // during start-up, RefuseOlderData checks the replies
+	}
+	own, _ := g.core.Identity.Cluster()
+	foreign := identity.OtherCluster(own, r.Cluster)
+	if m, member := g.core.Server(r.Node); member && string(m.Address) == r.Address {
+		g.noteForeign(r, foreign)
+	}
+	if err := g.mustYield(r); err != nil {
+		g.core.Fail(err)
+		return
+	}
+	if foreign || g.core.Identity.Dropped(r.Node) && r.Recovery.GetAtMs() < g.core.Identity.Recovery().AtMs {
+		return
+	}
+	g.hear(r)
+	g.compareWith(r)
+}
+
+// noteForeign keeps Raft away from a member's address while another cluster answers there. The
+// greeting does the same, but older versions neither send nor read it.
+func (g *Guard) noteForeign(r *clusterpb.ProbeReply, foreign bool) {
+	if !foreign {
+		g.Outsiders.foreign.Delete(r.Node)
+		return
+	}
+	if _, known := g.Outsiders.foreign.LoadOrStore(r.Node, true); !known {
+		g.core.Log.Error("a node of another cluster answers in the place of a member, and is ignored", "node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
+		g.core.Stream.Drop(g.Outsiders.isForeign)
+	}
+}
+
+// mustYield returns an error if a probe reply shows that the real cluster continues without this
+// node.
+func (g *Guard) mustYield(r *clusterpb.ProbeReply) error {
+	switch own, _ := g.core.Identity.Cluster(); {
+	case own == "" || r.Cluster == "" || !r.Formed || r.Node == g.core.Options.ID:
+		return nil
+	case r.Cluster == own:
+		return g.wasLeftBehind(r)
+	default:
+		return g.foundedAgain(own, r)
+	}
+}
+
+// foundedAgain returns an error if this node founded a second cluster while the first couldn't
+// reach it. Cluster ids start with a timestamp, so the smaller id is the older cluster.
+//
+// A cluster with contracts may be the intended replacement for a lost one. It yields only to a
+// leader that still expects this node, and its directory stays usable.
+func (g *Guard) foundedAgain(own string, r *clusterpb.ProbeReply) error {
+	if r.Cluster > own || !r.Member && !r.Former {
+		return nil
+	}
+	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it from the older cluster %s. To return to that one, %s: %w",
+		g.core.Options.ID, own, r.Node, r.Cluster, g.core.ComeBack(), identity.ErrNotMember)
+	switch view := g.core.View(); {
+	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
+		return g.core.Identity.Yield(err)
+	case r.Leads && !r.Removed:
+		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, g.core.Options.ID)
+	}
+	return nil
+}
+
+// DescribeMembership notes the caller of a probe, and adds to the reply what this node knows of the
+// members and of the caller. The reply must already name this node's cluster.
+func (g *Guard) DescribeMembership(ctx context.Context, request *clusterpb.ProbeRequest, reply *clusterpb.ProbeReply, view *fsm.View) {
+	members, decided := g.core.Latest(), false
+	if len(members) > 0 {
+		decided = g.isDecided(members)
+	}
+	for _, m := range members {
+		reply.Member = reply.Member || string(m.ID) == request.Node
+		if decided {
+			reply.Members = append(reply.Members, string(m.ID))
+		}
+	}
+	if decided {
+		reply.MembersIndex = g.core.Identity.MembersIndex()
+	}
+	if caller, ok := transport.PeerNode(ctx); ok {
+		g.noteCaller(caller, request)
+		reply.Former, reply.Removed = g.core.Identity.Barred(caller), g.core.Identity.Removed(caller)
+		if !identity.OtherCluster(reply.Cluster, request.Cluster) {
+			g.Progress.note(caller, Reached{request.Admission, request.Term, request.AppliedIndex}, members)
+		}
+		seen := g.Progress.Of(caller, request.Admission)
+		reply.SeenIndex, reply.SeenTerm = seen.Index, seen.term
+		// This may come from an uncommitted configuration. That is safe, because the old member's
+		// removal is committed before a new admission starts.
+		reply.CallerAdmission = g.core.AdmissionOf(caller)
+	}
+	reply.Recovery, reply.Differs = g.core.Identity.Recovery().Proto(), g.comparisons.fault.Load() != nil
+	if request.AppliedIndex < view.Index() {
+		reply.EarlierIndex, reply.EarlierDigest = request.AppliedIndex, g.core.Replica.Digests.At(request.AppliedIndex)
+	}
+	reply.Leads = decided && g.core.LeadsTerm.Load() != 0
+}
+
+// Known returns all known node addresses: from the configuration, from gossip, from callers, and of
+// members that a recovery left behind.
+func (g *Guard) Known() []string {
+	list := slices.Concat(g.core.Options.Peers, g.Outsiders.Addresses(), g.core.Identity.DroppedAddresses())
+	if g.core.Gossip != nil {
+		list = append(list, g.core.Gossip.Addresses()...)
+	}
+	slices.Sort(list)
+	return slices.DeleteFunc(slices.Compact(list), func(a string) bool { return a == g.core.Options.Advertise })
+}

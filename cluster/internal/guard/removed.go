@@ -1,0 +1,63 @@
+package guard
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/transport"
+)
+
+// NoteMembers saves a committed configuration, and disconnects the members that it removes. A
+// removed node still has a valid certificate, so it must be barred by id. Unknown ids are not
+// barred, because a lagging node may not know its leader yet. A node that skips the removal by
+// installing a snapshot doesn't learn of it.
+func (g *Guard) NoteMembers(index uint64, servers []raft.Server) {
+	g.committedServers.Store(&servers)
+	members := make([]string, len(servers))
+	for i, m := range servers {
+		members[i] = string(m.ID)
+	}
+	gone, err := g.core.Identity.Follow(index, members)
+	if err != nil {
+		g.core.FailToWrite(err)
+	}
+	if len(gone) > 0 {
+		g.core.Stream.Drop(g.core.Identity.Barred)
+	}
+}
+
+// refuseBarred logs why a barred node is refused, once per node.
+func (g *Guard) refuseBarred(node string) {
+	if _, said := g.refused.LoadOrStore(node, true); said {
+		return
+	}
+	if g.core.Identity.Dropped(node) {
+		g.core.Log.Error("a member that the recovery left behind runs again; wipe its data directory, start it and run `licet cluster replace`", "node", node)
+		return
+	}
+	g.core.Log.Warn("a node that was removed from the cluster, or replaced, is ignored; if it does not stop by itself, its certificate may be stolen", "node", node)
+}
+
+// AdmitCalls is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
+// so that they learn that they were removed.
+func (g *Guard) AdmitCalls(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	caller, _ := transport.PeerNode(ctx)
+	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
+	if !open && g.core.Identity.Barred(caller) {
+		g.refuseBarred(caller)
+		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
+	}
+	own, _ := g.core.Identity.Cluster()
+	if theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
+		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], g.core.Options.ID, own)
+	}
+	return handle(ctx, request)
+}

@@ -1,0 +1,87 @@
+package guard
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/transport"
+)
+
+// If most data directories were moved, there is no leader left to remove the originals. The copies
+// then compare their logs. Once every voter has answered, they replace their originals with all
+// their data, and elect the node with the longest log.
+
+// firstFor limits how long resumed copies wait for the node with the longest log to be elected.
+const firstFor = 30 * time.Second
+
+// Resumption is the decision that some copies continue as originals.
+type Resumption struct {
+	// Copies holds the random numbers that identify the copies' processes.
+	Copies []uint64
+	// First is the voter with the longest log.
+	First string
+	// until is the steady time at which the others stop waiting for first.
+	until time.Time
+}
+
+// Resume makes this node wait for the one with the longest log, for up to firstFor.
+func (g *Guard) Resume(r *Resumption) {
+	r.until = g.core.Clock.Steady().Add(firstFor)
+	g.resumed.Store(r)
+}
+
+// waitsFor returns the only node that a resumed copy accepts Raft messages from, or "". If a copy
+// is older than its original, Raft alone could elect a shorter log and truncate the longer one.
+func (g *Guard) waitsFor() string {
+	if r := g.resumed.Load(); r != nil && g.core.Clock.Steady().Before(r.until) {
+		return r.First
+	}
+	return ""
+}
+
+// EndWaiting lets a resumed copy accept all members again, once there is a leader.
+func (g *Guard) EndWaiting() {
+	if g.waitsFor() != "" {
+		g.resumed.Store(&Resumption{Copies: g.resumed.Load().Copies, First: g.resumed.Load().First})
+	}
+}
+
+// DescribeLog builds the CompareLogs reply for a node with this configuration and log end.
+func DescribeLog(ctx context.Context, own *identity.Identity, servers []raft.Server, end identity.Position, request *clusterpb.CompareLogsRequest) *clusterpb.CompareLogsReply {
+	caller, _ := transport.PeerNode(ctx)
+	cluster, _ := own.Cluster()
+	return &clusterpb.CompareLogsReply{
+		Node: own.Node(), Cluster: cluster, RecoveredMs: own.Recovery().AtMs, Admission: own.Admission(), Term: end.Term, Index: end.Index,
+		Member: slices.ContainsFunc(servers, func(m raft.Server) bool {
+			_, admission := core.SplitAdmission(m.Address)
+			return string(m.ID) == caller && admission == request.Admission
+		}),
+	}
+}
+
+// ServeCompareLogs answers another node's call.
+func (g *Guard) ServeCompareLogs(ctx context.Context, request *clusterpb.CompareLogsRequest) (*clusterpb.CompareLogsReply, error) {
+	snapshots, err := g.core.Snapshots.List()
+	if err != nil {
+		return nil, err
+	}
+	var end identity.Position
+	if len(snapshots) > 0 {
+		end = identity.Position{Term: snapshots[0].Term, Index: snapshots[0].Index}
+	}
+	if last := new(raft.Log); g.core.Logs.GetLog(g.core.Raft.LastIndex(), last) == nil && last.Index > end.Index {
+		end = identity.Position{Term: last.Term, Index: last.Index}
+	}
+	reply := DescribeLog(ctx, g.core.Identity, g.core.Latest(), end, request)
+	reply.Led = g.core.Leader.Address() != ""
+	if r := g.resumed.Load(); r != nil {
+		reply.Resumed, reply.First = r.Copies, r.First
+	}
+	return reply, nil
+}

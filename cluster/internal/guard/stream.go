@@ -1,0 +1,64 @@
+package guard
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/transport"
+)
+
+// guardedStream is a Raft stream layer that drops connections from unwanted nodes. For example, two
+// members removed by a recovery could restart and elect a leader, and Raft would follow it.
+type guardedStream struct {
+	*transport.RaftLayer[raft.ServerAddress]
+	hears func(net.Conn) bool
+	// foreign reports whether a node of another cluster answers at a member's address.
+	foreign func(node string) bool
+}
+
+// Dial implements raft.StreamLayer.
+func (w guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	if node, _, _ := strings.Cut(string(address), "@"); w.foreign(node) {
+		return nil, fmt.Errorf("node %s belongs to another cluster", node)
+	}
+	return w.RaftLayer.Dial(address, timeout)
+}
+
+// Accept implements raft.StreamLayer.
+func (w guardedStream) Accept() (net.Conn, error) {
+	for {
+		conn, err := w.RaftLayer.Accept()
+		if err != nil || w.hears(conn) {
+			return conn, err
+		}
+		_ = conn.Close() // nothing was sent on it
+	}
+}
+
+// Stream returns the node's Raft connections, without the unwanted ones.
+func (g *Guard) Stream() raft.StreamLayer {
+	return guardedStream{g.core.Stream, g.acceptsRaftFrom, g.Outsiders.isForeign}
+}
+
+// nodeOf returns the node id from the peer's verified certificate, and the greeting that it sent as
+// the TLS server name.
+func nodeOf(conn net.Conn) (id, hello string) {
+	secure, ok := conn.(interface{ ConnectionState() tls.ConnectionState })
+	if !ok {
+		return "", ""
+	}
+	state := secure.ConnectionState()
+	if len(state.PeerCertificates) == 0 {
+		return "", ""
+	}
+	holder, err := transport.IdentityOf(state.PeerCertificates[0])
+	if err != nil {
+		return "", ""
+	}
+	return holder.Name, state.ServerName
+}
