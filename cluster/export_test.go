@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 )
@@ -160,8 +161,8 @@ func (n *Node) Confirm(ctx context.Context, term uint64) error {
 
 // SentBy and PrincipalProto convert principals to and from their form between nodes.
 var (
-	SentBy         = sentBy
-	PrincipalProto = principalProto
+	SentBy         = rights.SentBy
+	PrincipalProto = rights.PrincipalProto
 )
 
 // ShareSigningKey distributes a new signing key without adding it to the state, like a leader that

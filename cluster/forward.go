@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -164,7 +165,7 @@ func (n *Node) forward(batch []*proposal) {
 	var last time.Time
 	for i, p := range batch {
 		request.Commands[i] = &clusterpb.Forwarded{
-			Command: p.command, TimeoutMs: time.Until(p.deadline).Milliseconds(), Traceparent: p.sent(len(batch)), Principal: principalProto(p.principal),
+			Command: p.command, TimeoutMs: time.Until(p.deadline).Milliseconds(), Traceparent: p.sent(len(batch)), Principal: rights.PrincipalProto(p.principal),
 			MayWait: p.patient,
 		}
 		last = clock.Later(last, p.deadline)
@@ -236,7 +237,7 @@ func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardReque
 
 // received converts a forwarded command to a proposal.
 func received(n *Node, f *clusterpb.Forwarded, now time.Time) *proposal {
-	p := newProposal(sentBy(f.GetCommand().GetActor(), f.GetPrincipal()), f.GetCommand(), now.Add(time.Duration(f.GetTimeoutMs())*time.Millisecond))
+	p := newProposal(rights.SentBy(f.GetCommand().GetActor(), f.GetPrincipal()), f.GetCommand(), now.Add(time.Duration(f.GetTimeoutMs())*time.Millisecond))
 	p.span, p.patient = n.spanFrom(f.GetTraceparent()), f.GetMayWait()
 	return p
 }

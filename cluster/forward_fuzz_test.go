@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -41,11 +42,11 @@ func tokenState(t testing.TB) *fsm.View {
 		ClusterId: "test", VendorKeys: [][]byte{key}, SigningKey: key,
 	}}})}
 	for i, role := range []fsm.Role{fsm.Operator, fsm.Auditor, fsm.Operator, fsm.Operator} {
-		commands = append(commands, command(t, formerOperator, "make-"+strconv.Itoa(i), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+		commands = append(commands, command(t, rights.FormerOperator, "make-"+strconv.Itoa(i), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 			Name: "t", Role: string(role), Hash: bytes.Repeat([]byte{byte(i + 1)}, 32), ExpiryMs: map[int]int64{3: forwardMs - 1}[i],
 		}}}))
 	}
-	commands = append(commands, command(t, formerOperator, "revoke", &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 3}}}))
+	commands = append(commands, command(t, rights.FormerOperator, "revoke", &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 3}}}))
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: forwardMs - 1000, Commands: commands})
 	if err != nil {
 		t.Fatal(err)
@@ -78,11 +79,11 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 1}}}
 	frames := [][]*clusterpb.Forwarded{
 		{nil, {}},
-		{{Command: command(t, formerOperator, "a", body)}, {Command: command(t, "nobody", "b", body)}},
-		{{Command: &fsmpb.Command{Actor: formerOperator, RequestId: "a", Body: []byte{0xff}}, TimeoutMs: -1 << 63, Traceparent: "00-"}},
+		{{Command: command(t, rights.FormerOperator, "a", body)}, {Command: command(t, "nobody", "b", body)}},
+		{{Command: &fsmpb.Command{Actor: rights.FormerOperator, RequestId: "a", Body: []byte{0xff}}, TimeoutMs: -1 << 63, Traceparent: "00-"}},
 	}
 	for _, p := range []fsm.Principal{
-		{Kind: fsm.ByFile, ID: formerOperator, Role: fsm.Root},
+		{Kind: fsm.ByFile, ID: rights.FormerOperator, Role: fsm.Root},
 		{Kind: fsm.ByProcess, ID: "lyon", Role: fsm.Root},
 		{Kind: "x", ID: "y", Role: fsm.Root},
 		{Kind: fsm.ByToken, ID: "1", Role: fsm.Operator},
@@ -99,7 +100,7 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 		var list []*clusterpb.Forwarded
 		for _, actor := range []string{p.Actor(), "another"} {
 			list = append(list, &clusterpb.Forwarded{
-				Command: command(t, actor, "r-"+strconv.Itoa(len(frames)), body), TimeoutMs: 1000, Principal: principalProto(p),
+				Command: command(t, actor, "r-"+strconv.Itoa(len(frames)), body), TimeoutMs: 1000, Principal: rights.PrincipalProto(p),
 				Traceparent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
 			})
 		}
@@ -123,6 +124,7 @@ func FuzzForward(f *testing.F) {
 		Options: core.Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, Clock: clock.New(stopped{}, time.Second), Replica: replica.New(time.Now, nil),
 	}}
 	n.timekeeper = timekeeper.New(n.core, nil)
+	n.rights = rights.New(n.core, n.timekeeper)
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.Snapshot(&snapshot), n.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
 		f.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -74,13 +75,13 @@ func (n *Node) forgetReplacements() { n.replacing.begin() }
 func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
 	return n.core.OnLeader(ctx, func() *failure.Error { return n.replaceFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: principalProto(who)})
+			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(who)})
 			return reply.GetFault(), err
 		})
 }
 
 func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
-	if err := n.mayAdminister(who); err != nil {
+	if err := n.rights.MayAdminister(who); err != nil {
 		return err
 	}
 	if n.core.LeadsTerm.Load() == 0 {

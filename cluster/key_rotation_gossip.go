@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -75,7 +76,7 @@ func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKe
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			var err error
-			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{Principal: principalProto(who)})
+			reply, err = leader.RotateKeyring(ctx, &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(who)})
 			return reply.GetFault(), err
 		})
 	if err != nil {
@@ -114,7 +115,7 @@ func (n *Node) keyringState() *clusterpb.KeyringState {
 
 // rotateFor rotates the gossip key on the leader. Only one rotation runs at a time.
 func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	if err := n.mayAdminister(who); err != nil {
+	if err := n.rights.MayAdminister(who); err != nil {
 		return nil, err
 	}
 	if n.keyring == nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -45,7 +46,7 @@ func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID 
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			var err error
-			reply, err = leader.RotateSigningKey(ctx, &clusterpb.RotateSigningKeyRequest{Principal: principalProto(p), RequestId: requestID})
+			reply, err = leader.RotateSigningKey(ctx, &clusterpb.RotateSigningKeyRequest{Principal: rights.PrincipalProto(p), RequestId: requestID})
 			return reply.GetFault(), err
 		})
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/pace"
 )
@@ -85,7 +86,7 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) {
 func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
 	return n.core.OnLeader(ctx, func() *failure.Error { return n.removeFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
+			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)})
 			return reply.GetFault(), err
 		})
 }
@@ -96,7 +97,7 @@ func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
 func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error {
 	return n.core.OnLeader(ctx, func() *failure.Error { return n.transferFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			reply, err := leader.Transfer(ctx, &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: principalProto(who)})
+			reply, err := leader.Transfer(ctx, &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)})
 			return reply.GetFault(), err
 		})
 }
@@ -109,7 +110,7 @@ func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", n.core.Options.ID)
 	}
 	if n.core.Raft.State() == raft.Leader {
-		if err := n.mayAdminister(who); err != nil {
+		if err := n.rights.MayAdminister(who); err != nil {
 			return err
 		}
 		if err := n.transferHere("", handover{who.Actor(), "it leaves"}); err != nil {
@@ -128,7 +129,7 @@ func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 
 // removeFor checks the principal's rights and calls removeHere.
 func (n *Node) removeFor(who fsm.Principal, id string) *failure.Error {
-	if err := n.mayAdminister(who); err != nil {
+	if err := n.rights.MayAdminister(who); err != nil {
 		return err
 	}
 	return n.removeHere(id, who.Actor())
@@ -205,7 +206,7 @@ type handover struct{ by, reason string }
 
 // transferFor checks the principal's rights and calls transferHere.
 func (n *Node) transferFor(who fsm.Principal, id string) *failure.Error {
-	if err := n.mayAdminister(who); err != nil {
+	if err := n.rights.MayAdminister(who); err != nil {
 		return err
 	}
 	return n.transferHere(id, handover{who.Actor(), "asked for"})

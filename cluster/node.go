@@ -32,6 +32,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -48,6 +49,7 @@ type Node struct {
 	upgrade    *upgrade.Upgrade
 	timekeeper *timekeeper.Timekeeper
 	guard      *guard.Guard
+	rights     *rights.Checker
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -117,6 +119,7 @@ func newNode(o core.Options) *Node {
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
 	n.guard = guard.New(n.core, n.upgrade)
+	n.rights = rights.New(n.core, n.timekeeper)
 	return n
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/internal/pace"
 )
@@ -199,7 +200,7 @@ func (n *Node) resignAt(ctx context.Context, others *peers.Pool, leader *cluster
 		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
 	}
 	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
-		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.core.Options.ID, Actor: n.core.Self().Actor(), Principal: principalProto(n.core.Self())})
+		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.core.Options.ID, Actor: n.core.Self().Actor(), Principal: rights.PrincipalProto(n.core.Self())})
 		return reply.GetFault(), err
 	})
 	if fault != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/transport"
@@ -88,22 +89,22 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 
 // Remove implements clusterpb.NodeServer.
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
-	return &clusterpb.RemoveReply{Fault: s.node.removeFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.RemoveReply{Fault: s.node.removeFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Transfer implements clusterpb.NodeServer.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
-	return &clusterpb.TransferReply{Fault: s.node.transferFor(sentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.TransferReply{Fault: s.node.transferFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(sentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(rights.SentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // RotateKeyring implements clusterpb.NodeServer.
 func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
-	reply, fault := s.node.rotateFor(ctx, sentBy("", request.GetPrincipal()))
+	reply, fault := s.node.rotateFor(ctx, rights.SentBy("", request.GetPrincipal()))
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
 	}
@@ -112,7 +113,7 @@ func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKey
 
 // RotateSigningKey implements clusterpb.NodeServer.
 func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.RotateSigningKeyRequest) (*clusterpb.RotateSigningKeyReply, error) {
-	reply, fault := s.node.rotateSigningHere(ctx, principalFrom(request.Principal), request.RequestId)
+	reply, fault := s.node.rotateSigningHere(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
 	if fault != nil {
 		return &clusterpb.RotateSigningKeyReply{Fault: fault.Proto()}, nil
 	}

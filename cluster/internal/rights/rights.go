@@ -1,0 +1,101 @@
+// Package rights is the leader's own check of a caller whom this or another node has authenticated.
+package rights
+
+import (
+	"strconv"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/fsm"
+)
+
+// Checker checks principals against the leader's state. It is safe for concurrent use.
+type Checker struct {
+	core       *core.Core
+	timekeeper *timekeeper.Timekeeper
+}
+
+// New returns a Checker.
+func New(core *core.Core, timekeeper *timekeeper.Timekeeper) *Checker {
+	return &Checker{core: core, timekeeper: timekeeper}
+}
+
+// FormerOperator is the only actor in old versions, which forward commands without a principal.
+const FormerOperator = "operator"
+
+func PrincipalProto(p fsm.Principal) *clusterpb.Principal {
+	return &clusterpb.Principal{Kind: string(p.Kind), Id: p.ID, Role: string(p.Role), Scope: p.Scope.Proto()}
+}
+
+// SentBy returns the principal that another node authenticated. Old versions send none, and only
+// know FormerOperator. Any other actor without a principal gets no rights.
+func SentBy(actor string, p *clusterpb.Principal) fsm.Principal {
+	if p == nil {
+		if actor != FormerOperator {
+			return fsm.Principal{}
+		}
+		return fsm.Principal{Kind: fsm.ByFile, ID: FormerOperator, Role: fsm.Root}
+	}
+	return PrincipalFrom(p)
+}
+
+// PrincipalFrom is the reverse of PrincipalProto. For nil it returns a principal without rights.
+func PrincipalFrom(p *clusterpb.Principal) fsm.Principal {
+	return fsm.Principal{Kind: fsm.Proof(p.GetKind()), ID: p.GetId(), Role: fsm.Role(p.GetRole()), Scope: fsm.ScopeFromProto(p.GetScope())}
+}
+
+// VerifiedPrincipal is the leader's own check of a principal that this or another node
+// authenticated. For an API token, it takes the role and scope from the leader's state and ignores
+// the sender's. It refuses revoked or expired tokens, and unknown kinds of authentication.
+func (c *Checker) VerifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.Error) {
+	switch who.Kind {
+	case fsm.ByProcess, fsm.ByFile:
+		return who, nil
+	case fsm.ByToken:
+		if who.Role == fsm.Root {
+			return who, ForbiddenTo(who, "no token has that role")
+		}
+		id, err := strconv.ParseUint(who.ID, 10, 64)
+		token := c.core.View().Token(id)
+		if err != nil || token == nil || token.Expired(c.timekeeper.Wall().UnixMilli()) {
+			return who, ForbiddenTo(who, "its token was revoked, or has ended")
+		}
+		return token.Principal(), nil
+	case fsm.ByLicenseKey:
+		return fsm.LicenseeOf(who.Scope.Instance), nil
+	case fsm.ByCertificate, fsm.ByIssuer:
+		if err := who.Check(); err != nil {
+			return who, ForbiddenTo(who, err.Error())
+		}
+		return who, nil
+	}
+	return who, ForbiddenTo(who, "this node can't verify the caller")
+}
+
+// MayAdminister authorises the operations that are not commands: changes of members, leadership and
+// gossip keys. It fails if this node is not the leader.
+func (c *Checker) MayAdminister(who fsm.Principal) *failure.Error {
+	if c.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", c.core.Options.ID)
+	}
+	is, fault := c.VerifiedPrincipal(who)
+	if fault == nil && !is.Role.Has(fsm.MayAdminister) {
+		fault = ForbiddenTo(is, "it lacks the right "+string(fsm.MayAdminister))
+	}
+	if fault != nil && c.core.LeadsTerm.Load() == 0 {
+		// A new leader may not have applied the caller's token yet, so let the caller retry.
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead yet.", c.core.Options.ID)
+	}
+	return fault
+}
+
+func ForbiddenTo(p fsm.Principal, reason string) *failure.Error {
+	if p.Role == "" {
+		return failure.Errorf(failure.Forbidden, "The caller may not do this (%s).", reason)
+	}
+	return failure.Errorf(failure.Forbidden, "The role %s may not do this (%s).", p.Role, reason)
+}
