@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -18,3 +19,8 @@ func (n *Node) View() *fsm.View { return n.core.View() }
 
 // Wall returns the time that the node uses for dates.
 func (n *Node) Wall() time.Time { return n.timekeeper.Wall() }
+
+// Read returns an immutable view.
+func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
+	return n.reader.Read(ctx, r)
+}

@@ -147,13 +147,13 @@ func (n *Node) Seen(id string) uint64 { return n.guard.Progress.Of(id, n.core.Ad
 // ConfirmationsNeeded returns how many voters this leader must ask before it gives a node a read
 // index. agrees says whether that node is in the leader's term.
 func (n *Node) ConfirmationsNeeded(asking string, agrees bool) int {
-	missing, _ := n.votersToAsk(asking, agrees)
+	missing, _ := n.reader.VotersToAsk(asking, agrees)
 	return missing
 }
 
 // Confirm makes the leader check that there is no leader of a later term.
 func (n *Node) Confirm(ctx context.Context, term uint64) error {
-	if err := n.confirmLeadership(ctx, term, "", 0); err != nil {
+	if err := n.reader.ConfirmLeadership(ctx, term, "", 0); err != nil {
 		return err
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/reader"
 )
 
 // Code says why a request to a node failed.
@@ -110,3 +111,6 @@ type InspectedEntry = inspection.Entry
 
 // InspectedCommand is a command in an entry.
 type InspectedCommand = inspection.Command
+
+// Read says how up to date a view must be.
+type Read = reader.Read

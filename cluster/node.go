@@ -30,6 +30,7 @@ import (
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/reader"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/cluster/internal/rights"
@@ -50,6 +51,7 @@ type Node struct {
 	timekeeper *timekeeper.Timekeeper
 	guard      *guard.Guard
 	rights     *rights.Checker
+	reader     *reader.Reader
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -64,12 +66,9 @@ type Node struct {
 	pilot     *pilot.Pilot
 	proposals *batcher.Batcher[*proposal]
 	forwards  *batcher.Batcher[*proposal]
-	readers   *batcher.Batcher[*waitingRead]
 	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
 	gathered, gatheredForwards *batcher.Batcher[*proposal]
 
-	// lastVouched is the voter whose answer completed the last check of leadership.
-	lastVouched atomic.Pointer[raft.ServerAddress]
 	// rounds passes each round of probe replies to guardMembers.
 	rounds chan map[string]peers.Probed
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
@@ -120,6 +119,7 @@ func newNode(o core.Options) *Node {
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
+	n.reader = reader.New(n.core, n.guard)
 	return n
 }
 
@@ -227,7 +227,7 @@ func (n *Node) run() {
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.connectPilot()
 	n.startWriting()
-	n.startReading()
+	n.reader.Start()
 	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.guard.AdmitCalls),
 		grpc.NumStreamWorkers(callWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
@@ -242,7 +242,7 @@ func (n *Node) run() {
 	n.start(n.timekeeper.WatchContact)
 	n.start(n.watchAnchor)
 	n.start(n.guard.WatchProgress)
-	n.start(n.watchLog)
+	n.start(n.reader.WatchLog)
 	n.start(n.watchSpace)
 	n.start(n.keepHistory)
 	n.start(n.watchSigningKeys)
@@ -276,13 +276,13 @@ func (n *Node) Ready() error {
 	case n.core.Leader.Address() == "":
 		return n.leaderless()
 	}
-	return n.behind()
+	return n.reader.Behind()
 }
 
 // DryRun returns the outcome that a command would have now, without changing anything (rule K7).
 // Errors are *Error.
 func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	view, _, err := n.Read(ctx, Read{})
+	view, _, err := n.reader.Read(ctx, reader.Read{})
 	if err != nil {
 		return nil, err
 	}

@@ -127,7 +127,7 @@ func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest)
 
 // Vouch implements clusterpb.NodeServer.
 func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	return s.node.serveVouch(ctx, request)
+	return s.node.reader.ServeVouch(ctx, request)
 }
 
 // Forward implements clusterpb.NodeServer.
@@ -137,7 +137,7 @@ func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest)
 
 // ReadIndex implements clusterpb.NodeServer.
 func (s *server) ReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
-	return s.node.serveReadIndex(ctx, request)
+	return s.node.reader.ServeReadIndex(ctx, request)
 }
 
 // CompareLogs implements clusterpb.NodeServer.

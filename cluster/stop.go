@@ -83,7 +83,7 @@ func (n *Node) close() error {
 		n.rpc.Stop()
 	}
 	defer n.stopWriting()
-	defer n.stopReading()
+	defer n.reader.Stop()
 	if n.core.Raft != nil {
 		errs = append(errs, n.core.Raft.Shutdown().Error())
 		n.core.Replica.Stop()

@@ -14,13 +14,13 @@ const inRaft = "github.com/hashicorp/raft "
 var mutations = []mutation{
 	// Reads.
 	{name: "a leader that is cut off answers reads", edits: []edit{
-		{"cluster/confirm_leadership.go", "if missing <= 0 {\n\t\treturn nil", "if missing <= 0 || ctx != nil {\n\t\treturn nil"},
+		{"cluster/internal/reader/confirm_leadership.go", "if missing <= 0 {\n\t\treturn nil", "if missing <= 0 || ctx != nil {\n\t\treturn nil"},
 	}},
 	{name: "a read waits for no index", edits: []edit{
-		{"cluster/read.go", "index := n.committed()", "index := uint64(0)"},
+		{"cluster/internal/reader/read.go", "index := rd.committed()", "index := uint64(0)"},
 	}},
 	{name: "a follower asks no leader for a read", edits: []edit{
-		{"cluster/read.go", "address := n.core.Leader.Address()\n", "if view := n.core.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := n.core.Leader.Address()\n"},
+		{"cluster/internal/reader/read.go", "address := rd.core.Leader.Address()\n", "if view := rd.core.View(); view != nil {\n\t\treturn view.Index(), nil\n\t}\n\taddress := rd.core.Leader.Address()\n"},
 	}},
 	{name: "a read is answered one entry early", edits: []edit{
 		{"cluster/internal/replica/replica.go", "if v := r.view.Load(); v.Index() >= index {\n\t\treturn v, nil\n\t}\n\tdone :=", "if v := r.view.Load(); v.Index()+1 >= index {\n\t\treturn v, nil\n\t}\n\tdone :="},
@@ -217,7 +217,7 @@ var mutations = []mutation{
 		{"cluster/gather.go", "n.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds()", "0"},
 	}, test: "./e2e/sim TestLateRenewalsDoNotWait"},
 	{name: "a node is ready as soon as it knows a leader", edits: []edit{
-		{"cluster/node.go", "\treturn n.behind()\n", "\treturn nil\n"},
+		{"cluster/node.go", "\treturn n.reader.Behind()\n", "\treturn nil\n"},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	// Moves and recoveries.
 	{name: "nodes that a recovery left behind go on", edits: []edit{

@@ -1,4 +1,4 @@
-package cluster
+package reader
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 )
 
-// confirmLeadership is the leader's check before it gives out a read index (Raft dissertation,
+// ConfirmLeadership is the leader's check before it gives out a read index (Raft dissertation,
 // section 6.4). It returns nil once a majority of the voters, including the leader, has reported a
 // term no later than the leader's. Each report must come after the call began. Those voters have
 // not voted in a later term, so no other leader can have been elected. The node that wants the read
@@ -23,19 +23,19 @@ import (
 //
 // Raft's VerifyLeader is not enough. It accepts answers to messages from before the call, and a
 // voter may have elected another leader since, for example in a leadership transfer.
-func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *failure.Error {
-	missing, places := n.votersToAsk(asking, at == term)
+func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, asking string, at uint64) *failure.Error {
+	missing, places := rd.VotersToAsk(asking, at == term)
 	if missing <= 0 {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(n.core.Leader.Context(), cancel)
+	stop := context.AfterFunc(rd.core.Leader.Context(), cancel)
 	defer stop()
 	answers := make(chan termReply, len(places))
 	ask := func(places []raft.ServerAddress) {
 		for _, place := range places {
-			go func() { answers <- n.askTerm(ctx, place) }()
+			go func() { answers <- rd.askTerm(ctx, place) }()
 		}
 	}
 	// Asking costs as much as a dozen reads, so the others are asked only if the first ones are slow
@@ -50,7 +50,7 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 		switch {
 		case status.Code(a.err) == codes.Unimplemented:
 			// The voter runs an older version without Vouch, so fall back to Raft's check.
-			if err := n.core.Raft.VerifyLeader().Error(); err != nil {
+			if err := rd.core.Raft.VerifyLeader().Error(); err != nil {
 				return failure.Errorf(failure.NotLeader, "This node does not lead any more: %v.", err)
 			}
 			return nil
@@ -63,30 +63,30 @@ func (n *Node) confirmLeadership(ctx context.Context, term uint64, asking string
 			missing--
 		}
 		if missing == 0 {
-			n.lastVouched.Store(&a.place)
+			rd.lastVouched.Store(&a.place)
 			return nil
 		}
 	}
 	return fault
 }
 
-// votersToAsk returns how many confirmations the leader still needs, and the addresses of the
+// VotersToAsk returns how many confirmations the leader still needs, and the addresses of the
 // voters that can give them, first the one that vouched last. The asking node counts as one
 // confirmation if it is in the leader's term.
-func (n *Node) votersToAsk(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
+func (rd *Reader) VotersToAsk(asking string, agrees bool) (missing int, places []raft.ServerAddress) {
 	voters, sure := 0, 0
-	for _, m := range n.core.Latest() {
+	for _, m := range rd.core.Latest() {
 		switch id := string(m.ID); {
 		case m.Suffrage != raft.Voter:
 			continue
-		case id == n.core.Options.ID || id == asking && agrees:
+		case id == rd.core.Options.ID || id == asking && agrees:
 			sure++
 		default:
 			places = append(places, m.Address)
 		}
 		voters++
 	}
-	if last := n.lastVouched.Load(); last != nil {
+	if last := rd.lastVouched.Load(); last != nil {
 		if i := slices.Index(places, *last); i > 0 {
 			places[0], places[i] = places[i], places[0]
 		}
@@ -101,9 +101,9 @@ type termReply struct {
 	err   error
 }
 
-func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
+func (rd *Reader) askTerm(ctx context.Context, place raft.ServerAddress) termReply {
 	address, admission := core.SplitAdmission(place)
-	client, err := n.core.Peers.At(address)
+	client, err := rd.core.Peers.At(address)
 	if err != nil {
 		return termReply{err: err}
 	}
@@ -111,12 +111,12 @@ func (n *Node) askTerm(ctx context.Context, place raft.ServerAddress) termReply 
 	return termReply{place, reply.GetTerm(), err}
 }
 
-// serveVouch answers another node's call. It returns this node's term. A node that lost its data
+// ServeVouch answers another node's call. It returns this node's term. A node that lost its data
 // refuses, because it has forgotten in which terms it voted. A node with another admission number
 // also refuses.
-func (n *Node) serveVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
-	if n.core.Blank() || request.Admission != n.core.Identity.Admission() {
-		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", n.core.Options.ID)
+func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
+	if rd.core.Blank() || request.Admission != rd.core.Identity.Admission() {
+		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", rd.core.Options.ID)
 	}
-	return &clusterpb.VouchReply{Term: n.core.Raft.CurrentTerm()}, nil
+	return &clusterpb.VouchReply{Term: rd.core.Raft.CurrentTerm()}, nil
 }

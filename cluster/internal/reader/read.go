@@ -1,7 +1,10 @@
-package cluster
+// Package reader answers reads from the node's own state, once that is as up to date as the caller
+// wants. It also tells when the node has caught up with a new leader.
+package reader
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -12,28 +15,44 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
 
+// Reader is the part of a node that answers reads. It is safe for concurrent use.
+type Reader struct {
+	core  *core.Core
+	guard *guard.Guard
+
+	readers *batcher.Batcher[*waitingRead]
+	// lastVouched is the voter whose answer completed the last check of leadership.
+	lastVouched atomic.Pointer[raft.ServerAddress]
+}
+
+// New returns a Reader. It takes reads between Start and Stop.
+func New(core *core.Core, guard *guard.Guard) *Reader {
+	return &Reader{core: core, guard: guard}
+}
+
 // proofsUnderway limits concurrent leadership checks for reads.
 const proofsUnderway = 2
 
-// startReading opens the queue for reads.
-func (n *Node) startReading() {
-	o := n.core.Options
-	n.readers = batcher.New(o.Queue, proofsUnderway, core.Patience, o.Queue, o.Queue, func(*waitingRead) int { return 1 }, n.prove)
+// Start opens the queue for reads.
+func (rd *Reader) Start() {
+	o := rd.core.Options
+	rd.readers = batcher.New(o.Queue, proofsUnderway, core.Patience, o.Queue, o.Queue, func(*waitingRead) int { return 1 }, rd.prove)
 }
 
-// stopReading closes the queue, if it was opened.
-func (n *Node) stopReading() {
-	if n.readers != nil {
-		n.readers.Close()
+// Stop closes the queue, if it was opened.
+func (rd *Reader) Stop() {
+	if rd.readers != nil {
+		rd.readers.Close()
 	}
 }
 
-// waitingReads returns how many reads wait for the leader's confirmation.
-func (n *Node) waitingReads() int { return n.readers.Waiting() }
+// Waiting returns how many reads wait for the leader's confirmation.
+func (rd *Reader) Waiting() int { return rd.readers.Waiting() }
 
 // Read says how up to date a view must be.
 type Read struct {
@@ -52,42 +71,42 @@ type Read struct {
 //
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown. Read is
 // safe for concurrent use.
-func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
-	ctx, cancel := n.core.Bounded(ctx)
+func (rd *Reader) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
+	ctx, cancel := rd.core.Bounded(ctx)
 	defer cancel()
-	if err := n.guard.Unfit(); err != nil {
+	if err := rd.guard.Unfit(); err != nil {
 		return nil, 0, err
 	}
 	if !r.Stale {
-		index, err := n.readIndex(ctx)
+		index, err := rd.readIndex(ctx)
 		if err != nil {
 			return nil, 0, err
 		}
 		// gofail: var beforeReadWaits struct{}
 		r.MinIndex = max(r.MinIndex, index)
 	}
-	view, err := n.core.Replica.Wait(ctx, r.MinIndex)
+	view, err := rd.core.Replica.Wait(ctx, r.MinIndex)
 	if err != nil {
 		return nil, 0, err
 	}
 	if r.Stale {
-		return view, n.age(view), nil
+		return view, rd.Age(view), nil
 	}
 	return view, 0, nil
 }
 
-// age returns the time since the node last heard from a leader.
-func (n *Node) age(v *fsm.View) time.Duration {
-	if n.core.LeadsTerm.Load() != 0 {
+// Age returns the time since the node last heard from a leader.
+func (rd *Reader) Age(v *fsm.View) time.Duration {
+	if rd.core.LeadsTerm.Load() != 0 {
 		return 0
 	}
-	if heard := n.core.Raft.LastContact(); !heard.IsZero() {
+	if heard := rd.core.Raft.LastContact(); !heard.IsZero() {
 		return time.Since(heard)
 	}
 	if v.Clock().WallMs == 0 {
-		return time.Since(n.core.Started)
+		return time.Since(rd.core.Started)
 	}
-	return max(0, n.core.Clock.Wall().Sub(v.Clock().Wall()))
+	return max(0, rd.core.Clock.Wall().Sub(v.Clock().Wall()))
 }
 
 type waitingRead struct {
@@ -102,12 +121,12 @@ type readAnswer struct {
 
 // readIndex gets a confirmed read index from the leader. If the leader changes, it retries until
 // ctx ends.
-func (n *Node) readIndex(ctx context.Context) (uint64, error) {
+func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 	for {
-		changed := n.core.Leader.Changed()
+		changed := rd.core.Leader.Changed()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
-		if !n.readers.Offer(r) {
-			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", n.core.Options.Queue)
+		if !rd.readers.Offer(r) {
+			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.", rd.core.Options.Queue)
 		}
 		select {
 		case a := <-r.done:
@@ -119,45 +138,45 @@ func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 			}
 		case <-ctx.Done():
 			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm itself in time.")
-		case <-n.core.Stopped:
-			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", n.core.Options.ID)
+		case <-rd.core.Stopped:
+			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", rd.core.Options.ID)
 		}
-		if err := n.core.Leader.Wait(ctx, changed); err != nil {
+		if err := rd.core.Leader.Wait(ctx, changed); err != nil {
 			return 0, err
 		}
 	}
 }
 
 // prove is the batcher's flush function for reads. It gets one read index for the whole batch.
-func (n *Node) prove(batch []*waitingRead) {
+func (rd *Reader) prove(batch []*waitingRead) {
 	var last time.Time
 	for _, r := range batch {
 		deadline, _ := r.ctx.Deadline()
 		last = clock.Later(last, deadline)
 	}
-	ctx, cancel := context.WithDeadline(n.core.Leader.Context(), last)
+	ctx, cancel := context.WithDeadline(rd.core.Leader.Context(), last)
 	defer cancel()
 	began := time.Now()
-	index, err := n.confirmedIndex(ctx)
-	n.core.Metrics.ReadIndex.Observe(time.Since(began).Seconds())
+	index, err := rd.confirmedIndex(ctx)
+	rd.core.Metrics.ReadIndex.Observe(time.Since(began).Seconds())
 	for _, r := range batch {
 		r.done <- readAnswer{index, err}
 	}
 }
 
-func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
-	if n.core.LeadsTerm.Load() != 0 {
-		return n.leaderIndex(ctx, "", 0)
+func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
+	if rd.core.LeadsTerm.Load() != 0 {
+		return rd.leaderIndex(ctx, "", 0)
 	}
-	address := n.core.Leader.Address()
-	if address == "" || address == n.core.Options.Advertise {
+	address := rd.core.Leader.Address()
+	if address == "" || address == rd.core.Options.Advertise {
 		return 0, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.core.Peers.At(address)
+	client, err := rd.core.Peers.At(address)
 	if err != nil {
 		return 0, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
-	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: n.core.Raft.CurrentTerm(), Admission: n.core.Identity.Admission()})
+	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: rd.core.Raft.CurrentTerm(), Admission: rd.core.Identity.Admission()})
 	if err != nil {
 		// Reads are always safe to retry.
 		return 0, failure.Errorf(failure.NotLeader, "The leader did not answer: %s.", status.Convert(err).Message())
@@ -169,18 +188,18 @@ func (n *Node) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 // index covers every acknowledged write: those of this term were committed before they were
 // acknowledged, and earlier ones before the term was opened (see lead). asking and at are the id
 // and term of the node that wants the read, if any.
-func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
-	term := n.core.LeadsTerm.Load()
-	index := n.committed()
+func (rd *Reader) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
+	term := rd.core.LeadsTerm.Load()
+	index := rd.committed()
 	// gofail: var beforeProof struct{}
-	if err := n.confirmLeadership(ctx, term, asking, at); err != nil {
+	if err := rd.ConfirmLeadership(ctx, term, asking, at); err != nil {
 		return 0, err
 	}
 	// gofail: var afterProof struct{}
 
 	// The confirmed term must be the opened one. A node that lost leadership and was re-elected may
 	// not have applied the writes in between.
-	if term == 0 || n.core.Raft.CurrentTerm() != term || n.core.LeadsTerm.Load() != term {
+	if term == 0 || rd.core.Raft.CurrentTerm() != term || rd.core.LeadsTerm.Load() != term {
 		return 0, failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
 	return index, nil
@@ -190,23 +209,23 @@ func (n *Node) leaderIndex(ctx context.Context, asking string, at uint64) (uint6
 // is not enough: another node may already have applied the entry and served reads from it, and a
 // later read must not see less. Raft's own entries are skipped, because the state never reaches
 // their index.
-func (n *Node) committed() uint64 {
-	applied := n.core.View().Index()
-	for index := n.core.Raft.CommitIndex(); index > applied; index-- {
+func (rd *Reader) committed() uint64 {
+	applied := rd.core.View().Index()
+	for index := rd.core.Raft.CommitIndex(); index > applied; index-- {
 		var entry raft.Log
-		if err := n.core.Logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
+		if err := rd.core.Logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
 			return index
 		}
 	}
 	return applied
 }
 
-// serveReadIndex answers another node's call.
-func (n *Node) serveReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
+// ServeReadIndex answers another node's call.
+func (rd *Reader) ServeReadIndex(ctx context.Context, request *clusterpb.ReadIndexRequest) (*clusterpb.ReadIndexReply, error) {
 	asking, _ := transport.PeerNode(ctx)
-	if n.core.AdmissionOf(asking) != request.Admission {
+	if rd.core.AdmissionOf(asking) != request.Admission {
 		asking = "" // the caller is not the current voter with this id
 	}
-	index, err := n.leaderIndex(ctx, asking, request.Term)
+	index, err := rd.leaderIndex(ctx, asking, request.Term)
 	return &clusterpb.ReadIndexReply{Index: index, Fault: err.Proto()}, nil
 }

@@ -1,4 +1,4 @@
-package cluster
+package reader
 
 import (
 	"testing"
@@ -16,12 +16,12 @@ import (
 // lost leadership and was re-elected may have missed the writes in between.
 func TestProofOfAnotherTerm(t *testing.T) {
 	r, _ := loneRaft(t)
-	n := &Node{core: &core.Core{Options: core.Options{ID: loneID}, Raft: r, Logs: raft.NewInmemStore(), Replica: replica.New(time.Now, func(error) {})}}
-	n.core.RunningRaft.Store(r)
+	rd := &Reader{core: &core.Core{Options: core.Options{ID: loneID}, Raft: r, Logs: raft.NewInmemStore(), Replica: replica.New(time.Now, func(error) {})}}
+	rd.core.RunningRaft.Store(r)
 	term := r.CurrentTerm()
 	for opened, served := range map[uint64]bool{0: false, term - 1: false, term: true} {
-		n.core.LeadsTerm.Store(opened)
-		_, err := n.leaderIndex(t.Context(), "", 0)
+		rd.core.LeadsTerm.Store(opened)
+		_, err := rd.leaderIndex(t.Context(), "", 0)
 		if served != (err == nil) || err != nil && err.Kind != failure.NotLeader {
 			t.Errorf("with term %d opened and term %d proved: %v", opened, term, err)
 		}
