@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -24,3 +25,12 @@ func (n *Node) Wall() time.Time { return n.timekeeper.Wall() }
 func (n *Node) Read(ctx context.Context, r Read) (*fsm.View, time.Duration, error) {
 	return n.reader.Read(ctx, r)
 }
+
+// Anchor returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
+func (n *Node) Anchor() string { return n.rideout.Name() }
+
+// Extend answers a renewal that could not be committed, from this node's own state (rule S2).
+func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.rideout.Extend(renewal) }
+
+// Riding returns the sites whose seats ride out a cut, as far as this node knows.
+func (n *Node) Riding() (sites []fsm.RidingSite, here bool) { return n.rideout.Riding() }

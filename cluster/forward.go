@@ -47,7 +47,7 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 	}
 	outcome, fault := n.attempts(ctx, p, c, patient)
 	if c.Anchor != "" {
-		n.anchor.Answered(outcome, wall, steady)
+		n.rideout.Anchor.Answered(outcome, wall, steady)
 	}
 	if !patient {
 		n.core.Metrics.Propose.Observe(time.Since(began).Seconds())

@@ -41,7 +41,7 @@ func (n *Node) lead(ctx context.Context) {
 	running.Go(func() { n.guardMembers(ctx, term) })
 	running.Go(func() { n.deliverNotices(ctx, term) })
 	running.Go(func() {
-		duty.ConfirmWhenDue(ctx, n.asLeader(term), duty.Anchors{LeaseMs: n.timekeeper.LeaseNowMs, Ask: n.askAnchor})
+		duty.ConfirmWhenDue(ctx, n.asLeader(term), duty.Anchors{LeaseMs: n.timekeeper.LeaseNowMs, Ask: n.rideout.AskAnchor})
 	})
 	duty.ExpireWhenDue(ctx, n.asLeader(term))
 	running.Wait()

@@ -26,7 +26,7 @@ func (n *Node) Sample() metrics.Sample {
 	if v.Reach != nil {
 		sample.TrailReach, sample.TrailWanted = v.Reach.Expected, v.Reach.Wanted
 	}
-	sites, _ := n.Riding()
+	sites, _ := n.rideout.Riding()
 	for _, x := range sites {
 		sample.RidingSeats += x.Seats
 	}

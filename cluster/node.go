@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/anchor"
 	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
@@ -33,6 +32,7 @@ import (
 	"github.com/licet/licet/cluster/internal/reader"
 	"github.com/licet/licet/cluster/internal/recount"
 	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
@@ -52,12 +52,11 @@ type Node struct {
 	guard      *guard.Guard
 	rights     *rights.Checker
 	reader     *reader.Reader
+	rideout    *rideout.Rideout
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
-	// anchor extends leases while the node is cut off.
-	anchor *anchor.Anchor
 	keeper *history.Keeper
 	rpc    *grpc.Server
 	// keyring is nil if gossip is not encrypted.
@@ -120,6 +119,7 @@ func newNode(o core.Options) *Node {
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
+	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
 	return n
 }
 
@@ -157,7 +157,7 @@ func (n *Node) open() error {
 	if err := n.openRaft(); err != nil {
 		return err
 	}
-	return n.openAnchor()
+	return n.rideout.OpenAnchor()
 }
 
 func (n *Node) openGossip() error {
@@ -240,7 +240,7 @@ func (n *Node) run() {
 	n.start(func() { n.core.Leader.Follow(n.core.Ctx) })
 	n.start(n.duties)
 	n.start(n.timekeeper.WatchContact)
-	n.start(n.watchAnchor)
+	n.start(n.rideout.WatchAnchor)
 	n.start(n.guard.WatchProgress)
 	n.start(n.reader.WatchLog)
 	n.start(n.watchSpace)

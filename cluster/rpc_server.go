@@ -122,7 +122,7 @@ func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.Rotate
 
 // Confirm implements clusterpb.NodeServer.
 func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
-	return s.node.serveConfirm(ctx, request)
+	return s.node.rideout.ServeConfirm(ctx, request)
 }
 
 // Vouch implements clusterpb.NodeServer.

@@ -70,7 +70,7 @@ func (n *Node) Status() Status {
 		Age: n.reader.Age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.guard.LostData() != nil,
 	}
-	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.alone()
+	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.rideout.Alone()
 	s.LeaderHTTP = n.leaderURL(s.Leader)
 	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID

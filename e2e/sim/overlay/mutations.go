@@ -142,13 +142,13 @@ var mutations = []mutation{
 		{"cluster/internal/anchor/clock.go", "return max(ms, c.at(wall, steady)), !c.lost", "return ms, !c.lost"},
 	}, test: "load cuts"},
 	{name: "an anchor lacks its leases after a restart", edits: []edit{
-		{"cluster/anchor.go", "n.core.Replica.ApplyAhead(n.core.Logs, e.Term, e.Index)", "_ = e"},
+		{"cluster/internal/rideout/rideout.go", "r.core.Replica.ApplyAhead(r.core.Logs, e.Term, e.Index)", "_ = e"},
 	}, test: "load cuts"},
 	{name: "an anchor extends after its site was dark", edits: []edit{
 		{"cluster/internal/anchor/clock.go", "surely > p.Owed {", "surely < 0 && p.Owed < 0 {"},
 	}, test: "load cuts"},
 	{name: "an anchor's successor confirms for it", edits: []edit{
-		{"cluster/anchor.go", "node == id && admission == own", "node == id && admission+own != \"\""},
+		{"cluster/internal/rideout/rideout.go", "node == id && admission == own", "node == id && admission+own != \"\""},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed without a confirmation", edits: []edit{
 		{"cluster/internal/duty/anchors.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = asked\n"},

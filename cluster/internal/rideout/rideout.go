@@ -1,0 +1,172 @@
+// Package rideout lets a node extend the leases that are anchored at it while it is cut off, and
+// answers the leader's questions about them (rules S1 to S3).
+package rideout
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/anchor"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Rideout is the part of a node that connects its anchor to the cluster. It is safe for concurrent
+// use.
+type Rideout struct {
+	core       *core.Core
+	timekeeper *timekeeper.Timekeeper
+	guard      *guard.Guard
+
+	// Anchor extends leases while the node is cut off.
+	Anchor *anchor.Anchor
+}
+
+// New returns a Rideout. Call OpenAnchor before anything else.
+func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard) *Rideout {
+	return &Rideout{core: core, timekeeper: timekeeper, guard: guard}
+}
+
+// Name returns the name under which this node anchors leases, for fsmpb.Command (rule S1).
+func (r *Rideout) Name() string {
+	return fsm.AnchorName(r.core.Options.Site, r.core.Options.ID, r.core.Identity.Admission())
+}
+
+// isAnchor reports whether a name stands for this node. Its site may have been renamed since.
+func (r *Rideout) isAnchor(name string) bool {
+	_, node, admission := fsm.SplitAnchor(name)
+	_, id, own := fsm.SplitAnchor(r.Name())
+	return node == id && admission == own
+}
+
+// Extend answers a renewal that could not be committed, from this node's own state (rule S2). It
+// returns nil if the node may not extend the lease. The outcome has no index, because no entry
+// decided it. Extend is safe for concurrent use.
+func (r *Rideout) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
+	if r.guard.Unfit() != nil || r.core.Stopping.Load() || r.core.Broken.Load() || r.core.Removed.Load() {
+		return nil
+	}
+	r.applyKnown()
+	first := !r.Anchor.Extending()
+	o, err := r.Anchor.Extend(renewal, r.Name())
+	if r.anchorFailed(err) {
+		return nil
+	}
+	if o.GetLease() != nil {
+		r.core.Metrics.Extensions.Inc()
+		if first {
+			r.core.Log.Warn("renewals can't be committed, so this node extends the leases that are anchored here")
+		}
+	}
+	return o
+}
+
+// OpenAnchor reads what the node has promised. Raft applies nothing after a restart until there is a
+// leader, so the node applies by itself what it knew to be committed.
+func (r *Rideout) OpenAnchor() (err error) {
+	r.Anchor, err = anchor.Open(r.core.Options.DataDir, anchor.Node{
+		Now: r.core.Clock.Now, Applied: r.core.Replica.LastApplied, Skew: func() time.Duration { return r.core.Clock.Compared().Limit },
+	})
+	if err == nil {
+		r.applyKnown()
+	}
+	return err
+}
+
+func (r *Rideout) applyKnown() {
+	for _, e := range r.Anchor.Committed() {
+		r.core.Replica.ApplyAhead(r.core.Logs, e.Term, e.Index)
+	}
+}
+
+// WatchAnchor saves what the node needs to go on extending leases after a restart.
+func (r *Rideout) WatchAnchor() {
+	for pace.Beat(r.core.Ctx, timekeeper.ContactEvery) {
+		if r.core.Leader.Address() == "" {
+			r.applyKnown()
+		}
+		r.anchorFailed(r.Anchor.Save(false))
+	}
+	r.anchorFailed(r.Anchor.Save(true))
+}
+
+// anchorFailed stops the node if its promises can't be written.
+func (r *Rideout) anchorFailed(err error) bool {
+	if err != nil && r.core.Ctx.Err() == nil {
+		r.core.FailToWrite(err)
+	}
+	return err != nil
+}
+
+// ServeConfirm answers another node's call.
+func (r *Rideout) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRequest) (*clusterpb.ConfirmReply, error) {
+	if fault := r.guard.MemberFault(ctx); fault != nil {
+		return nil, fault
+	}
+	confirmed, err := r.confirmHere(ctx, request.GetAsked())
+	return &clusterpb.ConfirmReply{Confirmed: confirmed}, err
+}
+
+// confirmHere gives up as much of what the leader asks as this node's extensions allow (rule S3).
+func (r *Rideout) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	if !r.isAnchor(asked.GetNode()) || r.core.Blank() {
+		return nil, fmt.Errorf("node %s is not the anchor %q", r.core.Options.ID, asked.GetNode())
+	}
+	if _, err := r.core.Replica.Wait(ctx, asked.Index); err != nil {
+		return nil, err
+	}
+	confirmed, err := r.Anchor.Confirm(asked)
+	r.anchorFailed(err)
+	return confirmed, err
+}
+
+// AskAnchor asks the node behind an anchor's name to confirm.
+func (r *Rideout) AskAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	_, id, _ := fsm.SplitAnchor(asked.Node)
+	if id == r.core.Options.ID {
+		return r.confirmHere(ctx, asked)
+	}
+	member, ok := r.core.Server(id)
+	if !ok {
+		return nil, fmt.Errorf("node %s is not a member", id)
+	}
+	client, err := r.core.Peers.At(string(member.Address))
+	if err != nil {
+		return nil, err
+	}
+	reply, err := client.Confirm(ctx, &clusterpb.ConfirmRequest{Asked: asked})
+	return reply.GetConfirmed(), err
+}
+
+// Alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.
+func (r *Rideout) Alone() time.Duration {
+	if gone := r.core.Leader.Outage(); gone >= leaderwatch.AloneAfter && r.core.Formed() {
+		return gone
+	}
+	return 0
+}
+
+// Riding returns the sites whose seats ride out a cut, as far as this node knows. here is true if
+// it is cut off itself; it then knows only its own seats. Riding is safe for concurrent use.
+func (r *Rideout) Riding() (sites []fsm.RidingSite, here bool) {
+	view := r.core.View()
+	if r.Alone() > 0 || r.Anchor.Extending() {
+		return view.Riding(r.Anchor.LeaseMs(), func(name string, _ bool) bool { return r.isAnchor(name) }), true
+	}
+	if r.core.Leader.Address() == "" {
+		return nil, false
+	}
+	answered := r.core.Clock.Compared().Others
+	return view.Riding(r.timekeeper.LeaseNowMs(), func(name string, overdue bool) bool {
+		_, id, _ := fsm.SplitAnchor(name)
+		_, answers := answered[id]
+		return overdue || answered != nil && !answers && id != r.core.Options.ID
+	}), false
+}
