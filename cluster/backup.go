@@ -191,7 +191,7 @@ func (n *Node) stage(ctx context.Context, term uint64, part *fsmpb.StageRestorat
 	if ctx.Err() != nil {
 		return failure.Errorf(failure.Timeout, "The request ended before the cluster was changed; nothing was.")
 	}
-	o, fault := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
+	o, fault := n.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 	switch {
 	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
 		return failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership before the others had the backup.")
@@ -209,7 +209,7 @@ func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	done, fault := n.commit(term, []*fsmpb.Command{command}, nil)
+	done, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	switch {
 	case fault != nil && fault.Kind == failure.NotLeader:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")

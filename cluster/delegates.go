@@ -34,3 +34,22 @@ func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.rideout.Ex
 
 // Riding returns the sites whose seats ride out a cut, as far as this node knows.
 func (n *Node) Riding() (sites []fsm.RidingSite, here bool) { return n.rideout.Riding() }
+
+// Propose is like ProposeFor, with the node itself as the principal.
+func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return n.writer.Propose(ctx, c)
+}
+
+// ProposeFor sends a principal's command to the leader and returns its outcome.
+func (n *Node) ProposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return n.writer.ProposeFor(ctx, p, c)
+}
+
+// ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry
+// with others.
+func (n *Node) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return n.writer.ProposePatiently(ctx, p, c)
+}
+
+// Note proposes a command on the node's own behalf.
+func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error { return n.writer.Note(ctx, body) }

@@ -110,7 +110,7 @@ func (n *Node) AdoptRulesIfDue() error {
 	if term == 0 {
 		return failure.Errorf(failure.NotLeader, "This node does not lead.")
 	}
-	n.adoptRules(term, n.timekeeper.RulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
+	n.writer.AdoptRules(term, n.timekeeper.RulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
 	return nil
 }
 

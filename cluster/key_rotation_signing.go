@@ -117,7 +117,7 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 		n.core.Log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
 		return nil, fault
 	}
-	done, fault := n.commit(term, []*fsmpb.Command{command}, nil)
+	done, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	if fault != nil {
 		return nil, fault
 	}
@@ -152,7 +152,7 @@ func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requ
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	if fault := n.judge(who, command); fault != nil {
+	if fault := n.writer.Judge(who, command); fault != nil {
 		return nil, fault
 	}
 	o, err := n.core.View().DryRun(command, n.core.Clock.Wall().UnixMilli())

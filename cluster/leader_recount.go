@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"slices"
-
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -32,21 +30,12 @@ func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
 	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !n.upgrade.AwaitsRules(v) {
 		return
 	}
-	switch o, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
+	switch o, err := n.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
 	case err != nil:
 		n.core.Log.Warn("the cluster could not count anew yet", "reason", err)
 	case o.Refusal != nil:
 		n.core.Log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
 	default:
 		n.core.Log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
-	}
-}
-
-// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command
-// of the batch, and all members know better.
-func (n *Node) adoptBeforeMiscount(batch []*proposal) {
-	v := n.core.View()
-	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		n.adoptRules(n.core.LeadsTerm.Load(), adoptAfter)
 	}
 }

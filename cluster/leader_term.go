@@ -63,7 +63,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 	}
 	n.core.Clock.Begin(n.timekeeper.LastLedMs(answers))
 	// gofail: var beforeTermOpens struct{}
-	_, err := n.commit(term, nil, nil)
+	_, err := n.writer.Commit(term, nil, nil)
 	if err == nil {
 		err = n.initialise(term)
 	}
@@ -103,7 +103,7 @@ func (n *Node) initialise(term uint64) *failure.Error {
 	for _, key := range n.core.Options.VendorKeys {
 		body.VendorKeys = append(body.VendorKeys, key)
 	}
-	outcome, err := n.proposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
+	outcome, err := n.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
 	if err != nil {
 		return err
 	}
@@ -114,26 +114,6 @@ func (n *Node) initialise(term uint64) *failure.Error {
 	return nil
 }
 
-// proposeOwn proposes one of the leader's own commands, and returns its outcome.
-func (n *Node) proposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
-	if fault := n.upgrade.Gate().Refuse(body); fault != nil {
-		return nil, fault
-	}
-	c, err := fsm.NewCommand("", "", body)
-	if err != nil {
-		return nil, failure.Errorf(failure.Unsupported, "%v", err)
-	}
-	view := n.core.View()
-	if fault := n.trials.try(term, view, c, n.timekeeper.NowMs(view)); fault != nil {
-		return nil, fault
-	}
-	done, fault := n.commit(term, []*fsmpb.Command{c}, nil)
-	if fault != nil {
-		return nil, fault
-	}
-	return done.Outcomes[0], nil
-}
-
 // guardMembers runs on the leader, and processes the probe replies that autopilot collects every
 // second. It compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts
 // new rules, mends wrong counts, and keeps the members' gossip and signing keys in sync.
@@ -141,7 +121,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 	for {
 		select {
 		case answers := <-n.probeRounds():
-			n.adoptRules(term, n.timekeeper.RulesKnownFor(answers))
+			n.writer.AdoptRules(term, n.timekeeper.RulesKnownFor(answers))
 			n.mendCounts(term, answers)
 			n.noteSeen(answers)
 			n.checkClock(answers)
@@ -155,7 +135,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 // asLeader returns the interface to this node that the duties use during a term.
 func (n *Node) asLeader(term uint64) duty.Leader {
 	return duty.Leader{Log: n.core.Log, View: n.core.View, NowMs: n.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
-		if _, fault := n.proposeOwn(term, body); fault != nil {
+		if _, fault := n.writer.ProposeOwn(term, body); fault != nil {
 			return fault
 		}
 		return nil

@@ -16,7 +16,6 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/cluster/internal/batcher"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
@@ -36,6 +35,7 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/transport"
 )
@@ -53,6 +53,7 @@ type Node struct {
 	rights     *rights.Checker
 	reader     *reader.Reader
 	rideout    *rideout.Rideout
+	writer     *writer.Writer
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -62,18 +63,12 @@ type Node struct {
 	// keyring is nil if gossip is not encrypted.
 	keyring *gossip.Keyring
 
-	pilot     *pilot.Pilot
-	proposals *batcher.Batcher[*proposal]
-	forwards  *batcher.Batcher[*proposal]
-	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
-	gathered, gatheredForwards *batcher.Batcher[*proposal]
+	pilot *pilot.Pilot
 
 	// rounds passes each round of probe replies to guardMembers.
 	rounds chan map[string]peers.Probed
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
-	// stamping is held while the leader stamps an entry and hands it to Raft.
-	stamping core.ChanMutex
 	// forming is held while the node makes a promise or founds a cluster.
 	forming core.ChanMutex
 	// changing is held while the leader changes Raft's configuration.
@@ -84,7 +79,6 @@ type Node struct {
 	rotating sync.Mutex
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
-	trials    trials
 
 	running sync.WaitGroup
 	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
@@ -120,6 +114,7 @@ func newNode(o core.Options) *Node {
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
 	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
+	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
 	return n
 }
 
@@ -226,7 +221,7 @@ func (n *Node) run() {
 	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.TellLeader)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.connectPilot()
-	n.startWriting()
+	n.writer.Start()
 	n.reader.Start()
 	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.guard.AdmitCalls),
 		grpc.NumStreamWorkers(callWorkers),
@@ -286,13 +281,13 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	if err != nil {
 		return nil, err
 	}
-	if err := n.checkCommand(c); err != nil {
+	if err := n.writer.CheckCommand(c); err != nil {
 		return nil, err
 	}
 	if err := n.upgrade.Gate().RefuseEncoded(c); err != nil {
 		return nil, err
 	}
-	return n.dryRun(view, c)
+	return n.writer.DryRun(view, c)
 }
 
 // ID returns the node's id.

@@ -132,7 +132,7 @@ func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*c
 
 // Forward implements clusterpb.NodeServer.
 func (s *server) Forward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
-	return s.node.serveForward(ctx, request)
+	return s.node.writer.ServeForward(ctx, request)
 }
 
 // ReadIndex implements clusterpb.NodeServer.

@@ -67,7 +67,7 @@ func (n *Node) Status() Status {
 		ID: o.ID, Site: o.Site, Version: o.Version, Address: o.Advertise, HTTPAddress: o.HTTPAdvertise, Started: n.core.Started,
 		Role: roles[n.core.Raft.State()], Leader: n.core.Leader.ID(),
 		Term: n.core.Raft.CurrentTerm(), LastIndex: n.core.Raft.LastIndex(), CommitIndex: n.core.Raft.CommitIndex(), SnapshotIndex: n.core.NewestSnapshot().Index,
-		Age: n.reader.Age(view), Waiting: n.waitingProposals() + n.waitingForwards(), QueueLimit: o.Queue,
+		Age: n.reader.Age(view), Waiting: n.writer.WaitingProposals() + n.writer.WaitingForwards(), QueueLimit: o.Queue,
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.guard.LostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.rideout.Alone()

@@ -82,7 +82,7 @@ func (n *Node) close() error {
 	if n.rpc != nil {
 		n.rpc.Stop()
 	}
-	defer n.stopWriting()
+	defer n.writer.Stop()
 	defer n.reader.Stop()
 	if n.core.Raft != nil {
 		errs = append(errs, n.core.Raft.Shutdown().Error())

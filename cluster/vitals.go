@@ -56,7 +56,7 @@ type Peer struct {
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
 		Leads: n.core.LeadsTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
-		Proposals: n.waitingProposals(), Forwards: n.waitingForwards(), Reads: n.reader.Waiting(),
+		Proposals: n.writer.WaitingProposals(), Forwards: n.writer.WaitingForwards(), Reads: n.reader.Waiting(),
 		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.keeper.Last(), Reach: n.reach(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 	}

@@ -33,10 +33,10 @@ var mutations = []mutation{
 		{"fsm/audit_write.go", "return t.clock.WallMs - int64(t.meta.Settings.RequestTTL)*1000", "return t.clock.WallMs - min(int64(t.meta.Settings.RequestTTL)*1000, 500)"},
 	}},
 	{name: "an entry's outcomes go to each other's callers", edits: []edit{
-		{"cluster/proposer.go", "p.done <- answer{outcome: done.Outcomes[i]}", "p.done <- answer{outcome: done.Outcomes[len(done.Outcomes)-1-i]}"},
+		{"cluster/internal/writer/proposer.go", "p.done <- answer{outcome: done.Outcomes[i]}", "p.done <- answer{outcome: done.Outcomes[len(done.Outcomes)-1-i]}"},
 	}},
 	{name: "an entry is not waited for", edits: []edit{
-		{"cluster/proposer.go", "done, err := replica.AppliedOf(future)\n", "done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: n.core.View().Index()}\n\t}\n"},
+		{"cluster/internal/writer/proposer.go", "done, err := replica.AppliedOf(future)\n", "done, err := &replica.Applied{Outcomes: make([]*fsmpb.Outcome, len(entry.Commands))}, error(nil)\n\tfor i := range done.Outcomes {\n\t\tdone.Outcomes[i] = &fsmpb.Outcome{Index: w.core.View().Index()}\n\t}\n"},
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
@@ -67,7 +67,7 @@ var mutations = []mutation{
 		{"fsm/audit_write.go", "until != 0 && t.clock.LeaseMs() < until", "until < 0"},
 	}},
 	{name: "the leader's next stamp undoes a setback", edits: []edit{
-		{"cluster/cluster_time.go", "\tn.core.Clock.Begin(done.View.Clock().WallMs)\n", ""},
+		{"cluster/internal/writer/set_clock.go", "\tw.core.Clock.Begin(done.View.Clock().WallMs)\n", ""},
 	}},
 	{name: "a setback takes the lease clock along", edits: []edit{
 		{"fsm/clock_set.go", "PauseMs: toMs - from.LeaseMs()", "PauseMs: from.PauseMs"},
@@ -167,7 +167,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
-		{"cluster/backup.go", "\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.core.Replica.Show(early.View())\n\t}\n\tdone, fault := n.commit(term, []*fsmpb.Command{command}, nil)\n"},
+		{"cluster/backup.go", "\tdone, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.core.Replica.Show(early.View())\n\t}\n\tdone, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)\n"},
 		{"cluster/internal/replica/replica.go", "func (r *Replica) View() ", "func (r *Replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *Replica) View() "},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
@@ -214,7 +214,7 @@ var mutations = []mutation{
 		{"cluster/internal/raftnet/transport.go", "late: 2 * o.Repeat,", "late: longestRest,"},
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
 	{name: "a renewal waits in its lease's last second", edits: []edit{
-		{"cluster/gather.go", "n.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds()", "0"},
+		{"cluster/internal/writer/gather.go", "w.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds()", "0"},
 	}, test: "./e2e/sim TestLateRenewalsDoNotWait"},
 	{name: "a node is ready as soon as it knows a leader", edits: []edit{
 		{"cluster/node.go", "\treturn n.reader.Behind()\n", "\treturn nil\n"},

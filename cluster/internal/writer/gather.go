@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"context"
@@ -24,22 +24,22 @@ const (
 
 // ProposePatiently is like ProposeFor, but a renewal may wait up to a second to share its entry with
 // others. Any other command goes at once, and so does a renewal whose time is short.
-func (n *Node) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return n.proposeFor(ctx, p, c, true)
+func (w *Writer) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return w.proposeFor(ctx, p, c, true)
 }
 
 // canWait reports whether a command is a renewal with time to spare.
-func (n *Node) canWait(body *fsmpb.Body, deadline time.Time) bool {
+func (w *Writer) canWait(body *fsmpb.Body, deadline time.Time) bool {
 	renewal := body.GetRenew()
 	return renewal != nil && time.Until(deadline) >= requestToSpare &&
-		n.core.View().LastsUntil(renewal.Lease, n.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds())
+		w.core.View().LastsUntil(renewal.Lease, w.timekeeper.LeaseNowMs()+leaseToSpare.Milliseconds())
 }
 
 // proposeGathered commits the renewals that have waited at the leader. Rights are checked after the
 // wait, so that a token that was revoked meanwhile renews nothing.
-func (n *Node) proposeGathered(batch []*proposal) {
-	n.propose(slices.DeleteFunc(batch, func(p *proposal) bool {
-		fault := n.mayCommit(p)
+func (w *Writer) proposeGathered(batch []*proposal) {
+	w.propose(slices.DeleteFunc(batch, func(p *proposal) bool {
+		fault := w.mayCommit(p)
 		if fault != nil {
 			p.done <- answer{err: fault}
 		}

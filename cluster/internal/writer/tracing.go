@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"context"
@@ -33,8 +33,8 @@ const (
 const traceparent = "traceparent"
 
 // spanOf returns the caller's span, or nil if the request is not traced.
-func (n *Node) spanOf(ctx context.Context) trace.Span {
-	if n.core.Options.Tracer == nil {
+func (w *Writer) spanOf(ctx context.Context) trace.Span {
+	if w.core.Options.Tracer == nil {
 		return nil
 	}
 	if span := trace.SpanFromContext(ctx); span.SpanContext().IsSampled() {
@@ -45,18 +45,18 @@ func (n *Node) spanOf(ctx context.Context) trace.Span {
 
 // spanFrom returns the span for another node's traceparent, or nil if that is empty, invalid or not
 // sampled.
-func (n *Node) spanFrom(named string) trace.Span {
-	if n.core.Options.Tracer == nil || named == "" {
+func (w *Writer) spanFrom(named string) trace.Span {
+	if w.core.Options.Tracer == nil || named == "" {
 		return nil
 	}
-	return n.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: named}))
+	return w.spanOf(propagation.TraceContext{}.Extract(context.Background(), propagation.MapCarrier{traceparent: named}))
 }
 
 // traceForward wraps sendToLeader in a span.
-func (n *Node) traceForward(ctx context.Context, p *proposal) answer {
-	_, p.span = n.core.Options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
-		trace.WithAttributes(attribute.String("licet.leader", n.core.Leader.ID())))
-	a := n.sendToLeader(ctx, p)
+func (w *Writer) traceForward(ctx context.Context, p *proposal) answer {
+	_, p.span = w.core.Options.Tracer.Start(ctx, spanForward, trace.WithSpanKind(trace.SpanKindClient),
+		trace.WithAttributes(attribute.String("licet.leader", w.core.Leader.ID())))
+	a := w.sendToLeader(ctx, p)
 	endSpan(p.span, a.err)
 	return a
 }
@@ -80,13 +80,13 @@ func (p *proposal) context() context.Context {
 
 // traceWait records how long each command waited for its batch, including those that have timed
 // out.
-func (n *Node) traceWait(batch []*proposal) {
-	if n.core.Options.Tracer == nil {
+func (w *Writer) traceWait(batch []*proposal) {
+	if w.core.Options.Tracer == nil {
 		return
 	}
 	for _, p := range batch {
 		if p.span != nil {
-			_, span := n.core.Options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queued))
+			_, span := w.core.Options.Tracer.Start(p.context(), spanBatch, trace.WithTimestamp(p.queued))
 			span.End()
 		}
 	}
@@ -103,8 +103,8 @@ type entryTrace struct {
 }
 
 // traceEntry starts a span for each traced command of an entry.
-func (n *Node) traceEntry(batch []*proposal) *entryTrace {
-	if n.core.Options.Tracer == nil {
+func (w *Writer) traceEntry(batch []*proposal) *entryTrace {
+	if w.core.Options.Tracer == nil {
 		return nil
 	}
 	var e *entryTrace
@@ -113,7 +113,7 @@ func (n *Node) traceEntry(batch []*proposal) *entryTrace {
 			continue
 		}
 		if e == nil {
-			e = &entryTrace{tracer: n.core.Options.Tracer, began: time.Now()}
+			e = &entryTrace{tracer: w.core.Options.Tracer, began: time.Now()}
 		}
 		e.begin(p, len(batch))
 	}

@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"github.com/licet/licet/cluster/internal/core"
@@ -7,25 +7,25 @@ import (
 )
 
 // count updates the metrics with the outcome of a command that was submitted to this node.
-func (n *Node) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
+func (w *Writer) count(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
-		n.core.Metrics.GaveUp(string(err.Kind))
+		w.core.Metrics.GaveUp(string(err.Kind))
 		return
 	case o.GetRepeated():
 		return
 	}
 	bulk, items := o.GetBulk().GetOutcomes(), body.GetBulk().GetItems()
-	n.decided(body, o)
+	w.decided(body, o)
 	if len(bulk) != len(items) {
 		return
 	}
 	for i, item := range items {
-		n.decided(item, bulk[i])
+		w.decided(item, bulk[i])
 	}
 }
 
-func (n *Node) decided(body *fsmpb.Body, o *fsmpb.Outcome) {
+func (w *Writer) decided(body *fsmpb.Body, o *fsmpb.Outcome) {
 	outcome := "ok"
 	switch {
 	case o.GetRefusal() != nil:
@@ -33,5 +33,5 @@ func (n *Node) decided(body *fsmpb.Body, o *fsmpb.Outcome) {
 	case body.GetCheckout() != nil && o.GetTicket() != nil:
 		outcome = "queued"
 	}
-	n.core.Metrics.Decided(core.KindOf(body), outcome)
+	w.core.Metrics.Decided(core.KindOf(body), outcome)
 }

@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 )
 
 // Propose is like ProposeFor, with the node itself as the principal.
-func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return n.ProposeFor(ctx, n.core.Self(), c)
+func (w *Writer) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return w.ProposeFor(ctx, w.core.Self(), c)
 }
 
 // ProposeFor sends a principal's command to the leader and returns its outcome. The leader checks
@@ -27,32 +27,32 @@ func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, e
 //
 // Errors are *Error. OutcomeUnknown means that the command may have been committed, and any other
 // code means that it was not. ProposeFor is safe for concurrent use.
-func (n *Node) ProposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	return n.proposeFor(ctx, p, c, false)
+func (w *Writer) ProposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	return w.proposeFor(ctx, p, c, false)
 }
 
-func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, error) {
-	body, fault := n.decodeCommand(c)
+func (w *Writer) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, error) {
+	body, fault := w.decodeCommand(c)
 	if fault != nil {
 		return nil, fault
 	}
-	ctx, cancel := n.core.Bounded(ctx)
+	ctx, cancel := w.core.Bounded(ctx)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	patient = patient && n.canWait(body, deadline)
+	patient = patient && w.canWait(body, deadline)
 	began := time.Now()
 	var wall, steady time.Time
 	if c.Anchor != "" {
-		wall, steady = n.core.Clock.Now()
+		wall, steady = w.core.Clock.Now()
 	}
-	outcome, fault := n.attempts(ctx, p, c, patient)
+	outcome, fault := w.attempts(ctx, p, c, patient)
 	if c.Anchor != "" {
-		n.rideout.Anchor.Answered(outcome, wall, steady)
+		w.rideout.Anchor.Answered(outcome, wall, steady)
 	}
 	if !patient {
-		n.core.Metrics.Propose.Observe(time.Since(began).Seconds())
+		w.core.Metrics.Propose.Observe(time.Since(began).Seconds())
 	}
-	n.count(body, outcome, fault)
+	w.count(body, outcome, fault)
 	if fault != nil {
 		return nil, fault
 	}
@@ -61,11 +61,11 @@ func (n *Node) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Command
 
 // attempts sends the command until it gets an outcome, an error that a retry can't fix, or runs out
 // of time. Only the first attempt is patient.
-func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
+func (w *Writer) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
 	unknown := (*failure.Error)(nil)
 	for ; ; patient = false {
-		changed := n.core.Leader.Changed()
-		a := n.attempt(ctx, who, c, patient)
+		changed := w.core.Leader.Changed()
+		a := w.attempt(ctx, who, c, patient)
 		switch {
 		case a.err == nil && fsm.Code(a.outcome.Refusal.GetCode()) != fsm.Superseded:
 			return a.outcome, nil
@@ -74,7 +74,7 @@ func (n *Node) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command
 		case a.err != nil && a.err.Kind != failure.NotLeader:
 			return nil, firstError(unknown, a.err)
 		}
-		if err := n.core.Leader.Wait(ctx, changed); err != nil {
+		if err := w.core.Leader.Wait(ctx, changed); err != nil {
 			return nil, firstError(unknown, err)
 		}
 	}
@@ -90,62 +90,62 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 }
 
 // attempt sends the command once, to the current leader.
-func (n *Node) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) answer {
-	if n.core.Stopping.Load() {
-		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.core.Options.ID)}
+func (w *Writer) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) answer {
+	if w.core.Stopping.Load() {
+		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", w.core.Options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
-	p.span, p.patient = n.spanOf(ctx), patient
-	if err := n.guard.Unfit(); err != nil {
+	p.span, p.patient = w.spanOf(ctx), patient
+	if err := w.guard.Unfit(); err != nil {
 		return answer{err: err}
 	}
-	if n.core.Raft.State() == raft.Leader {
-		if err := n.queue(p); err != nil {
+	if w.core.Raft.State() == raft.Leader {
+		if err := w.queue(p); err != nil {
 			return answer{err: err}
 		}
-		return n.await(ctx, p)
+		return w.await(ctx, p)
 	}
-	if address := n.core.Leader.Address(); address == "" || address == n.core.Options.Advertise {
+	if address := w.core.Leader.Address(); address == "" || address == w.core.Options.Advertise {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {
-		return n.traceForward(ctx, p)
+		return w.traceForward(ctx, p)
 	}
-	return n.sendToLeader(ctx, p)
+	return w.sendToLeader(ctx, p)
 }
 
 // sendToLeader queues a command for the next frame to the leader, and waits for the answer.
-func (n *Node) sendToLeader(ctx context.Context, p *proposal) answer {
-	if p.patient && n.gatheredForwards.Offer(p) {
-		return n.await(ctx, p)
+func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
+	if p.patient && w.gatheredForwards.Offer(p) {
+		return w.await(ctx, p)
 	}
 	// The leader would hold the whole frame back.
 	p.patient = false
-	if !n.forwards.Offer(p) {
-		return answer{err: failure.Errorf(failure.Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", n.core.Options.Queue)}
+	if !w.forwards.Offer(p) {
+		return answer{err: failure.Errorf(failure.Overloaded, "%d writes are waiting to be forwarded, which is the maximum.", w.core.Options.Queue)}
 	}
-	return n.await(ctx, p)
+	return w.await(ctx, p)
 }
 
-// checkCommand keeps commands that replicas can't read out of the log.
-func (n *Node) checkCommand(c *fsmpb.Command) *failure.Error {
-	_, err := n.decodeCommand(c)
+// CheckCommand keeps commands that replicas can't read out of the log.
+func (w *Writer) CheckCommand(c *fsmpb.Command) *failure.Error {
+	_, err := w.decodeCommand(c)
 	return err
 }
 
-func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
+func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	if len(c.GetBody()) > fsm.MaxBody {
 		return nil, failure.Errorf(failure.Unsupported, "A command of %d bytes is longer than %d.", len(c.GetBody()), fsm.MaxBody)
 	}
 	// Unknown fields in a forwarded command would end up in the log entry, and every replica would
 	// stop there.
 	if unknown := c.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", n.core.Options.ID, n.core.Options.Version, len(unknown))
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", w.core.Options.ID, w.core.Options.Version, len(unknown))
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
-		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.", n.core.Options.ID, n.core.Options.Version, err)
+		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %v.", w.core.Options.ID, w.core.Options.Version, err)
 	}
 	// A restore can carry rows that replicas can't read. Only Restore may propose one, because it
 	// has read the backup on the leader.
@@ -157,8 +157,8 @@ func (n *Node) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 
 // forward is the batcher's flush function on a follower. It sends one batch to the leader as a
 // frame, which is a single Forward call.
-func (n *Node) forward(batch []*proposal) {
-	if batch = n.begin(batch, n.core.Metrics.Frame); len(batch) == 0 {
+func (w *Writer) forward(batch []*proposal) {
+	if batch = w.begin(batch, w.core.Metrics.Frame); len(batch) == 0 {
 		return
 	}
 	request := &clusterpb.ForwardRequest{Commands: make([]*clusterpb.Forwarded, len(batch))}
@@ -172,9 +172,9 @@ func (n *Node) forward(batch []*proposal) {
 	}
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same
 	// request ids (rule E1).
-	ctx, cancel := context.WithDeadline(n.core.Leader.Context(), last)
+	ctx, cancel := context.WithDeadline(w.core.Leader.Context(), last)
 	defer cancel()
-	reply, err := n.sendForward(ctx, request)
+	reply, err := w.sendForward(ctx, request)
 	if err != nil {
 		failAll(batch, err)
 		return
@@ -185,12 +185,12 @@ func (n *Node) forward(batch []*proposal) {
 	}
 }
 
-func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
-	address := n.core.Leader.Address()
+func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, *failure.Error) {
+	address := w.core.Leader.Address()
 	if address == "" {
 		return nil, failure.Errorf(failure.NotLeader, "No leader is known.")
 	}
-	client, err := n.core.Peers.At(address)
+	client, err := w.core.Peers.At(address)
 	if err != nil {
 		return nil, failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
@@ -199,7 +199,7 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 	reply, err := client.Forward(ctx, request)
 	// gofail: var afterForward struct{}
 	if !request.Commands[0].MayWait {
-		n.core.Metrics.Forward.Observe(time.Since(began).Seconds())
+		w.core.Metrics.Forward.Observe(time.Since(began).Seconds())
 	}
 	if err != nil {
 		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
@@ -210,25 +210,25 @@ func (n *Node) sendForward(ctx context.Context, request *clusterpb.ForwardReques
 	return reply, nil
 }
 
-// serveForward answers another node's call. It adds another node's commands to this leader's
+// ServeForward answers another node's call. It adds another node's commands to this leader's
 // batches, and never forwards them again.
-func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
-	if len(request.Commands) > n.core.Options.Queue {
-		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), n.core.Options.Queue)
+func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
+	if len(request.Commands) > w.core.Options.Queue {
+		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), w.core.Options.Queue)
 	}
 	// gofail: var forwardReceived struct{}
 	now := time.Now()
 	proposals := make([]*proposal, len(request.Commands))
 	for i, f := range request.Commands {
-		p := received(n, f, now)
+		p := received(w, f, now)
 		proposals[i] = p
-		if err := n.accept(p); err != nil {
+		if err := w.accept(p); err != nil {
 			p.done <- answer{err: err}
 		}
 	}
 	reply := &clusterpb.ForwardReply{Results: make([]*clusterpb.ForwardResult, len(proposals))}
 	for i, p := range proposals {
-		a := n.await(ctx, p)
+		a := w.await(ctx, p)
 		reply.Results[i] = &clusterpb.ForwardResult{Outcome: a.outcome, Fault: a.err.Proto()}
 	}
 	// gofail: var beforeForwardReply struct{}
@@ -236,21 +236,31 @@ func (n *Node) serveForward(ctx context.Context, request *clusterpb.ForwardReque
 }
 
 // received converts a forwarded command to a proposal.
-func received(n *Node, f *clusterpb.Forwarded, now time.Time) *proposal {
+func received(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
 	p := newProposal(rights.SentBy(f.GetCommand().GetActor(), f.GetPrincipal()), f.GetCommand(), now.Add(time.Duration(f.GetTimeoutMs())*time.Millisecond))
-	p.span, p.patient = n.spanFrom(f.GetTraceparent()), f.GetMayWait()
+	p.span, p.patient = w.spanFrom(f.GetTraceparent()), f.GetMayWait()
 	return p
 }
 
 // accept validates and queues a command from another node.
-func (n *Node) accept(p *proposal) *failure.Error {
+func (w *Writer) accept(p *proposal) *failure.Error {
 	if p.command == nil {
 		return failure.Errorf(failure.Unsupported, "The frame has an empty command.")
 	}
-	body, err := n.decodeCommand(p.command)
+	body, err := w.decodeCommand(p.command)
 	if err != nil {
 		return err
 	}
-	p.patient = p.patient && n.canWait(body, p.deadline)
-	return n.queue(p)
+	p.patient = p.patient && w.canWait(body, p.deadline)
+	return w.queue(p)
+}
+
+// Note proposes a command on the node's own behalf. Errors are *Error. It is safe for concurrent
+// use.
+func (w *Writer) Note(ctx context.Context, body *fsmpb.Body) error {
+	c, err := fsm.NewCommand("", "", body)
+	if err == nil {
+		_, err = w.Propose(ctx, c)
+	}
+	return err
 }

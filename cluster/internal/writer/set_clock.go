@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"time"
@@ -12,49 +12,49 @@ import (
 // itself.
 func setsClock(c *fsmpb.Command) bool { return fsm.CommandName(c) == "set_clock" }
 
-// dryRun returns the outcome that a command would have in a view.
-func (n *Node) dryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+// DryRun returns the outcome that a command would have in a view.
+func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	if !setsClock(c) {
-		return view.DryRun(c, n.timekeeper.Wall().UnixMilli())
+		return view.DryRun(c, w.timekeeper.Wall().UnixMilli())
 	}
-	now := n.timekeeper.ClusterTime()
-	return view.At(clock.Later(now, n.timekeeper.Wall()).UnixMilli()).DryRun(c, n.core.Clock.Wall().UnixMilli())
+	now := w.timekeeper.ClusterTime()
+	return view.At(clock.Later(now, w.timekeeper.Wall()).UnixMilli()).DryRun(c, w.core.Clock.Wall().UnixMilli())
 }
 
 // setClock commits a SetClock in its own entry, stamped with the wall clock (rule D5).
-func (n *Node) setClock(term uint64, c *fsmpb.Command) answer {
-	body, fault := n.decodeCommand(c)
+func (w *Writer) setClock(term uint64, c *fsmpb.Command) answer {
+	body, fault := w.decodeCommand(c)
 	if fault == nil {
 		// Commit an empty entry first, so that the lease clock advances by the time since the last
 		// entry. An earlier stamp wouldn't do that.
-		_, fault = n.commit(term, nil, nil)
+		_, fault = w.Commit(term, nil, nil)
 	}
 	if fault != nil {
 		return answer{err: fault}
 	}
 	// Block all other stamps until the outcome is known, because an entry with the old time would
 	// undo the command.
-	n.stamping.Lock()
-	defer n.stamping.Unlock()
+	w.stamping.Lock()
+	defer w.stamping.Unlock()
 	entry := &fsmpb.Entry{Term: term, Commands: []*fsmpb.Command{c}}
-	if entry.WallMs, entry.PauseMs, fault = n.core.Clock.Stamp(); fault != nil {
+	if entry.WallMs, entry.PauseMs, fault = w.core.Clock.Stamp(); fault != nil {
 		return answer{err: fault}
 	}
-	if jump := n.core.Clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
+	if jump := w.core.Clock.Wall().UnixMilli() - entry.WallMs; (jump > 0) == body.GetSetClock().GetForward() {
 		entry.WallMs, entry.PauseMs = entry.WallMs+jump, entry.PauseMs+max(0, jump)
 	}
-	future, fault := n.apply(entry)
+	future, fault := w.apply(entry)
 	if fault != nil {
 		return answer{err: fault}
 	}
-	done, fault := n.awaitEntry(entry, future, nil)
+	done, fault := w.awaitEntry(entry, future, nil)
 	if fault != nil {
 		return answer{err: fault}
 	}
-	n.core.Clock.Begin(done.View.Clock().WallMs)
+	w.core.Clock.Begin(done.View.Clock().WallMs)
 	o := done.Outcomes[0]
 	if x := o.GetClockSet(); x.GetFromMs() != x.GetToMs() && !o.Repeated {
-		n.core.Log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
+		w.core.Log.Warn("the cluster's time was set", "from", time.UnixMilli(x.FromMs).UTC(), "to", time.UnixMilli(x.ToMs).UTC(), "actor", c.Actor)
 	}
 	return answer{outcome: o}
 }

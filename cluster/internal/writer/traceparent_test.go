@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"context"
@@ -23,9 +23,9 @@ const someTraceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
 
 // A valid traceparent from another node is used. An invalid one is ignored without an error.
 func TestTraceparentOfAnotherNode(t *testing.T) {
-	n := &Node{core: &core.Core{}}
-	n.core.Options.Tracer = sdk.NewTracerProvider().Tracer("test")
-	if s := n.spanFrom(someTraceparent); s == nil || s.SpanContext().SpanID().String() != "00f067aa0ba902b7" || !s.SpanContext().IsRemote() {
+	w := &Writer{core: &core.Core{}}
+	w.core.Options.Tracer = sdk.NewTracerProvider().Tracer("test")
+	if s := w.spanFrom(someTraceparent); s == nil || s.SpanContext().SpanID().String() != "00f067aa0ba902b7" || !s.SpanContext().IsRemote() {
 		t.Errorf("%s is read as %v", someTraceparent, s)
 	}
 	for _, bad := range []string{
@@ -33,7 +33,7 @@ func TestTraceparentOfAnotherNode(t *testing.T) {
 		someTraceparent[:40], "ff" + someTraceparent[2:], someTraceparent + "-x",
 		"00-00000000000000000000000000000000-00f067aa0ba902b7-01", "00-4bf92f3577b34da6a3ce929d0e0e4736-0000000000000000-01", string(make([]byte, 1<<20)),
 	} {
-		if s := n.spanFrom(bad); s != nil {
+		if s := w.spanFrom(bad); s != nil {
 			t.Errorf("%.60q is read as %v", bad, s.SpanContext())
 		}
 	}
@@ -77,14 +77,14 @@ func TestTraceparentIsPassedBy(t *testing.T) {
 
 // Without a tracer, the tracing code allocates nothing, even if the client is tracing.
 func TestNoTracingAllocatesNothing(t *testing.T) {
-	n := &Node{core: &core.Core{}}
+	w := &Writer{core: &core.Core{}}
 	_, span := sdk.NewTracerProvider().Tracer("test").Start(context.Background(), "request")
 	ctx := trace.ContextWithSpan(context.Background(), span)
 	batch := []*proposal{newProposal(fsm.Principal{}, &fsmpb.Command{}, time.Time{}), newProposal(fsm.Principal{}, &fsmpb.Command{}, time.Time{})}
 	if n := testing.AllocsPerRun(100, func() {
-		batch[0].span, batch[1].span = n.spanOf(ctx), n.spanFrom(someTraceparent)
-		n.traceWait(batch)
-		entry := n.traceEntry(batch)
+		batch[0].span, batch[1].span = w.spanOf(ctx), w.spanFrom(someTraceparent)
+		w.traceWait(batch)
+		entry := w.traceEntry(batch)
 		entry.applied(1, 1, nil)
 		entry.end(nil)
 		if batch[0].sent(2) != "" {

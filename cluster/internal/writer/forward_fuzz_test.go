@@ -1,4 +1,4 @@
-package cluster
+package writer
 
 import (
 	"bytes"
@@ -120,13 +120,13 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 // must not stop a replica.
 func FuzzForward(f *testing.F) {
 	view := tokenState(f)
-	n := &Node{core: &core.Core{
+	w := &Writer{core: &core.Core{
 		Options: core.Options{ID: "lyon", Tracer: noop.NewTracerProvider().Tracer("")}, Clock: clock.New(stopped{}, time.Second), Replica: replica.New(time.Now, nil),
 	}}
-	n.timekeeper = timekeeper.New(n.core, nil)
-	n.rights = rights.New(n.core, n.timekeeper)
+	w.timekeeper = timekeeper.New(w.core, nil)
+	w.rights = rights.New(w.core, w.timekeeper)
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.Snapshot(&snapshot), n.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.Snapshot(&snapshot), w.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
 		f.Fatal(err)
 	}
 	for _, seed := range forwardSeeds(f) {
@@ -139,8 +139,8 @@ func FuzzForward(f *testing.F) {
 		}
 		var taken []*fsmpb.Command
 		for _, sent := range request.Commands {
-			p := received(n, sent, time.Now())
-			if p.command == nil || n.checkCommand(p.command) != nil || n.judge(p.principal, p.command) != nil {
+			p := received(w, sent, time.Now())
+			if p.command == nil || w.CheckCommand(p.command) != nil || w.Judge(p.principal, p.command) != nil {
 				continue
 			}
 			checkTaken(t, view, p)

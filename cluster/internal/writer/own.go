@@ -1,0 +1,81 @@
+package writer
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// ProposeOwn proposes one of the leader's own commands, and returns its outcome.
+func (w *Writer) ProposeOwn(term uint64, body *fsmpb.Body) (*fsmpb.Outcome, *failure.Error) {
+	if fault := w.upgrade.Gate().Refuse(body); fault != nil {
+		return nil, fault
+	}
+	c, err := fsm.NewCommand("", "", body)
+	if err != nil {
+		return nil, failure.Errorf(failure.Unsupported, "%v", err)
+	}
+	view := w.core.View()
+	if fault := w.trials.try(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
+		return nil, fault
+	}
+	done, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
+	if fault != nil {
+		return nil, fault
+	}
+	return done.Outcomes[0], nil
+}
+
+// trials keeps a leader from writing another broken entry. For example, if ending a lease hit a
+// bug, that lease is still due after a recovery. So in each term, the leader first tries each kind
+// of its own commands on a copy of the state, until one completes all its work. It is safe for
+// concurrent use.
+type trials struct {
+	// passed maps a command kind to the last term in which its trial succeeded.
+	passed sync.Map
+}
+
+func (t *trials) try(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
+	name := fsm.CommandName(c)
+	if last, _ := t.passed.Load(name); last == term {
+		return nil
+	}
+	defer func() {
+		if p := recover(); p != nil {
+			fault = failure.Errorf(failure.Unsupported, "The leader's command %s hits a bug in this version and is held back: %v. See docs/recovery.md.", name, p)
+		}
+	}()
+	if o, err := v.DryRun(c, nowMs); err == nil && !o.GetExpired().GetMore() {
+		t.passed.Store(name, term)
+	}
+	return nil
+}
+
+// adoptAfter is how long all members must support newer rules before the cluster adopts them. Until
+// then the upgrade can be rolled back.
+const adoptAfter = 24 * time.Hour
+
+// AdoptRules proposes the newest rules once all members have supported them for adoptAfter.
+func (w *Writer) AdoptRules(term uint64, known time.Duration) {
+	if known < adoptAfter || !w.upgrade.AwaitsRules(w.core.View()) {
+		return
+	}
+	if _, err := w.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: fsm.Rules}}}); err != nil {
+		w.core.Log.Warn("the newest rules could not be adopted yet", "reason", err)
+		return
+	}
+	w.core.Log.Info("newest rules adopted: no older version can join from here on", "rules", fsm.Rules)
+}
+
+// adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command
+// of the batch, and all members know better.
+func (w *Writer) adoptBeforeMiscount(batch []*proposal) {
+	v := w.core.View()
+	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
+		w.AdoptRules(w.core.LeadsTerm.Load(), adoptAfter)
+	}
+}

@@ -1,0 +1,333 @@
+// Package writer takes commands and returns their outcomes. A follower forwards them, and the
+// leader puts those that wait into one stamped Raft entry.
+package writer
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/licet/licet/cluster/internal/batcher"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/replica"
+	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/names"
+)
+
+// Writer is the part of a node that gets commands into the log. It is safe for concurrent use.
+type Writer struct {
+	core       *core.Core
+	upgrade    *upgrade.Upgrade
+	timekeeper *timekeeper.Timekeeper
+	guard      *guard.Guard
+	rights     *rights.Checker
+	rideout    *rideout.Rideout
+
+	proposals *batcher.Batcher[*proposal]
+	forwards  *batcher.Batcher[*proposal]
+	// gathered and gatheredForwards are like proposals and forwards, for renewals that may wait.
+	gathered, gatheredForwards *batcher.Batcher[*proposal]
+	// stamping is held while the leader stamps an entry and hands it to Raft.
+	stamping core.ChanMutex
+	trials   trials
+}
+
+// New returns a Writer. It takes commands between Start and Stop.
+func New(core *core.Core, upgrade *upgrade.Upgrade, timekeeper *timekeeper.Timekeeper, guard *guard.Guard, rights *rights.Checker, rideout *rideout.Rideout) *Writer {
+	return &Writer{core: core, upgrade: upgrade, timekeeper: timekeeper, guard: guard, rights: rights, rideout: rideout}
+}
+
+const (
+	// entriesUnderway is how many of the leader's batches are in Raft at a time on a fast network.
+	// The next batch fills up meanwhile.
+	entriesUnderway = 1
+	// framesUnderway is how many frames a follower has in flight to the leader. The leader commits
+	// one entry at a time, so a second frame would mostly wait, and both would be half the size.
+	framesUnderway = 1
+)
+
+// Start opens the queues for writes.
+func (w *Writer) Start() {
+	o := w.core.Options
+	w.proposals = batcher.New(o.Queue, entriesUnderway, core.Patience, o.BatchCommands, o.BatchBytes, (*proposal).size, w.propose)
+	w.forwards = batcher.New(o.Queue, framesUnderway, core.Patience, o.BatchCommands, o.BatchBytes, (*proposal).size, w.forward)
+	w.gathered = batcher.NewLingering(o.Queue, gatherAtLeader, min(o.BatchCommands, gatherMost), o.BatchBytes, (*proposal).size, w.proposeGathered)
+	w.gatheredForwards = batcher.NewLingering(o.Queue, gatherAtFollower, min(o.BatchCommands, o.Queue, gatherMost), o.BatchBytes, (*proposal).size, w.forward)
+}
+
+// Stop closes the queues, if they were opened.
+func (w *Writer) Stop() {
+	for _, b := range []*batcher.Batcher[*proposal]{w.gatheredForwards, w.gathered, w.forwards, w.proposals} {
+		if b != nil {
+			b.Close()
+		}
+	}
+}
+
+// WaitingProposals returns how many writes wait for an entry on the leader.
+func (w *Writer) WaitingProposals() int { return w.proposals.Waiting() }
+
+// WaitingForwards returns how many writes wait to be sent to the leader.
+func (w *Writer) WaitingForwards() int { return w.forwards.Waiting() }
+
+// proposal is a command in flight, with the channel on which its caller waits.
+type proposal struct {
+	command *fsmpb.Command
+	// principal is the caller. The leader checks its rights.
+	principal fsm.Principal
+	deadline  time.Time
+	// patient is set for a renewal that waits for others. Metrics of speed leave it out.
+	patient bool
+	// queued is when the proposal was created.
+	queued time.Time
+	// span is the caller's span or the forwarding span. It is nil if the command is not traced.
+	span trace.Span
+	// done receives the answer. It is buffered, so that sending doesn't block if the caller has
+	// gone.
+	done chan answer
+}
+
+// answer is an outcome or an error.
+type answer struct {
+	outcome *fsmpb.Outcome
+	err     *failure.Error
+}
+
+func newProposal(p fsm.Principal, c *fsmpb.Command, deadline time.Time) *proposal {
+	return &proposal{principal: p, command: c, deadline: deadline, queued: time.Now(), done: make(chan answer, 1)}
+}
+
+func (p *proposal) size() int {
+	return len(p.command.Body) + len(p.command.Actor) + len(p.command.RequestId) + 16
+}
+
+func failAll(batch []*proposal, err *failure.Error) {
+	for _, p := range batch {
+		p.done <- answer{err: err}
+	}
+}
+
+// propose is the batcher's flush function on the leader. It commits one batch as one Raft entry,
+// and sends each caller its outcome.
+func (w *Writer) propose(batch []*proposal) {
+	w.traceWait(batch)
+	batch = w.dropUnreadable(w.begin(batch, w.core.Metrics.Entry))
+	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
+		alone := setsClock(p.command)
+		if alone {
+			p.done <- w.setClock(w.core.LeadsTerm.Load(), p.command)
+		}
+		return alone
+	})
+	if len(batch) == 0 {
+		return
+	}
+	w.adoptBeforeMiscount(batch)
+	commands := make([]*fsmpb.Command, len(batch))
+	for i, p := range batch {
+		commands[i] = p.command
+	}
+	told := w.traceEntry(batch)
+	done, err := w.Commit(w.core.LeadsTerm.Load(), commands, told)
+	told.end(err)
+	if err != nil {
+		failAll(batch, err)
+		return
+	}
+	for i, p := range batch {
+		p.done <- answer{outcome: done.Outcomes[i]}
+	}
+}
+
+// begin drops the expired proposals from a batch, and records the batch's size and waiting times.
+func (w *Writer) begin(batch []*proposal, size interface{ Observe(float64) }) []*proposal {
+	batch = dropLate(batch)
+	if len(batch) == 0 {
+		return nil
+	}
+	now := time.Now()
+	for _, p := range batch {
+		if !p.patient {
+			w.core.Metrics.QueueWait.Observe(now.Sub(p.queued).Seconds())
+		}
+	}
+	size.Observe(float64(len(batch)))
+	return batch
+}
+
+// dropLate fails the proposals whose deadline passed in the queue, and returns the rest.
+func dropLate(batch []*proposal) []*proposal {
+	now := time.Now()
+	kept := batch[:0]
+	for _, p := range batch {
+		if p.deadline.Before(now) {
+			p.done <- answer{err: failure.Errorf(failure.Timeout, "The command waited in the queue until its time ran out; nothing was done.")}
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+// Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node
+// leads, or 0 if it leads none. commit returns once the entry is on disk on a majority and applied
+// here (rule E3), or once that can no longer be known (rule E2). It reports the timing to told.
+func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*replica.Applied, *failure.Error) {
+	if term == 0 {
+		return nil, failure.Errorf(failure.NotLeader, "This node does not lead.")
+	}
+	entry := &fsmpb.Entry{Term: term, Commands: commands}
+	future, fault := w.stampAndApply(entry)
+	if fault != nil {
+		return nil, fault
+	}
+	done, fault := w.awaitEntry(entry, future, told)
+	if fault == nil && done.View.Clock().WallMs > entry.WallMs {
+		// A restored backup can bring a later time, and leases would stand still until the stamps
+		// reach it.
+		w.stamping.Lock()
+		defer w.stamping.Unlock()
+		w.core.Clock.KeepUp(w.core.View().Clock().WallMs)
+	}
+	return done, fault
+}
+
+// awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
+func (w *Writer) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*replica.Applied, *failure.Error) {
+	began := time.Now()
+	if err := future.Error(); err != nil {
+		w.core.Clock.Retell(entry.PauseMs)
+		return nil, failure.FromRaft(err)
+	}
+	// gofail: var afterCommit struct{}
+	w.core.Metrics.Commit.Observe(time.Since(began).Seconds())
+	done, err := replica.AppliedOf(future)
+	if err != nil {
+		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while it applied the entry: %v", err)
+	}
+	told.applied(future.Index(), entry.Term, done)
+	// Record this here and not in Apply, which runs on every node and again after a restart.
+	for _, ms := range done.Waits {
+		w.core.Metrics.TicketWait.Observe(float64(ms) / 1000)
+	}
+	return done, nil
+}
+
+// stampAndApply stamps an entry and hands it to Raft. The lock keeps entries in the order of their
+// stamps. That matters after a clock jump: the first entry after it reports the jump, so no earlier
+// entry may carry the new time. Encoding under the lock delays little, because usually only one
+// batch is in flight.
+func (w *Writer) stampAndApply(entry *fsmpb.Entry) (future raft.ApplyFuture, fault *failure.Error) {
+	w.stamping.Lock()
+	defer w.stamping.Unlock()
+	if entry.WallMs, entry.PauseMs, fault = w.core.Clock.Stamp(); fault != nil {
+		return nil, fault
+	}
+	return w.apply(entry)
+}
+
+// apply hands a stamped entry to Raft. The caller holds w.stamping.
+func (w *Writer) apply(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Error) {
+	data, err := fsm.EncodeEntry(entry)
+	if err != nil {
+		return nil, failure.Errorf(failure.Unsupported, "The entry can't be encoded: %v", err)
+	}
+	w.core.Metrics.EntryBytes.Observe(float64(len(data)))
+	// gofail: var beforePropose struct{}
+	return w.core.Raft.Apply(data, w.core.Options.RequestTimeout), nil
+}
+
+// queue hands a command to one of the leader's batchers. It never forwards.
+func (w *Writer) queue(p *proposal) *failure.Error {
+	if p.patient && w.core.LeadsTerm.Load() != 0 && w.gathered.Offer(p) {
+		return nil
+	}
+	if fault := w.mayCommit(p); fault != nil {
+		return fault
+	}
+	if !w.proposals.Offer(p) {
+		return failure.Errorf(failure.Overloaded, "%d writes are waiting, which is the maximum.", w.core.Options.Queue)
+	}
+	return nil
+}
+
+// mayCommit checks that this node can commit a command, and that its principal has the right.
+func (w *Writer) mayCommit(p *proposal) *failure.Error {
+	if fault := w.core.Clock.Suspect(); fault != nil && w.core.Raft.State() == raft.Leader {
+		return fault
+	}
+	if w.core.LeadsTerm.Load() == 0 || w.core.Stopping.Load() {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", w.core.Options.ID)
+	}
+	return w.Judge(p.principal, p.command)
+}
+
+// await waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
+// first.
+func (w *Writer) await(ctx context.Context, p *proposal) answer {
+	select {
+	case a := <-p.done:
+		return a
+	case <-ctx.Done():
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "No outcome came in time.")}
+	case <-w.core.Stopped:
+		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", w.core.Options.ID)}
+	}
+}
+
+// dropUnreadable refuses the proposals that some voter can't read, and returns the others.
+func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
+	g := w.upgrade.Gate()
+	if g == nil {
+		return batch
+	}
+	kept := batch[:0]
+	for _, p := range batch {
+		if fault := g.RefuseEncoded(p.command); fault != nil {
+			p.done <- answer{err: fault}
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+// Judge checks on the leader that a principal may run a command. The leader's state is
+// final here, so unknown objects are treated as missing. The command's actor must match the
+// principal, except for the nodes' own commands.
+func (w *Writer) Judge(who fsm.Principal, command *fsmpb.Command) *failure.Error {
+	if who.Kind == fsm.ByProcess {
+		return nil
+	}
+	if command.GetActor() != who.Actor() {
+		return rights.ForbiddenTo(who, "the command names another caller")
+	}
+	who, fault := w.rights.VerifiedPrincipal(who)
+	if fault != nil {
+		return fault
+	}
+	if who.Role == fsm.Root {
+		return nil
+	}
+	body, fault := w.decodeCommand(command)
+	if fault != nil {
+		return fault
+	}
+	if who.Scope.User != "" {
+		who.Users = names.Spellings(who.Scope.User)
+	}
+	if verdict, reason := w.core.View().Judge(who, body); verdict != fsm.Granted {
+		return rights.ForbiddenTo(who, reason)
+	}
+	return nil
+}
