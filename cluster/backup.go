@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster/internal/failure"
-	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -19,7 +18,7 @@ import (
 // Backup writes a backup of a view, signed with the cluster's key. If withKey is set, the backup
 // includes the private key. It doesn't block other work. Errors are *Error or come from w.
 func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
-	key, fault := n.signingKey(v)
+	key, fault := n.keys.SigningKey(v)
 	if fault != nil {
 		return fault
 	}
@@ -108,24 +107,6 @@ func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 	return fault
 }
 
-// takeSigningKey distributes the backup's private key to the members, so that the cluster can sign
-// with it. It returns nil if the backup has no key, or if the cluster already knows that key.
-func (n *Node) takeSigningKey(ctx context.Context, b *backup.Backup, present *fsm.View) (ed25519.PublicKey, *failure.Error) {
-	if b.SigningKey == nil {
-		return nil, nil
-	}
-	public := signingkey.PublicOf(b.SigningKey)
-	for _, known := range slices.Concat(present.SigningKeys(), present.RetiredKeys()) {
-		if public.Equal(known) {
-			return nil, nil
-		}
-	}
-	n.rotating.Lock()
-	defer n.rotating.Unlock()
-	_, _, fault := n.shareSigningKey(ctx, b.SigningKey)
-	return public, fault
-}
-
 // replace stages a backup and then makes it the state.
 func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
 	term, present := n.core.LeadsTerm.Load(), n.core.View()
@@ -133,7 +114,7 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	if done != nil || fault != nil {
 		return done, failure.AsError(fault)
 	}
-	takes, fault := n.takeSigningKey(ctx, b, present)
+	takes, fault := n.keys.TakeSigningKey(ctx, b, present)
 	if fault != nil {
 		return nil, fault
 	}

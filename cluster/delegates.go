@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"context"
+	"crypto"
 	"time"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/pace"
 )
 
@@ -53,3 +55,48 @@ func (n *Node) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.C
 
 // Note proposes a command on the node's own behalf.
 func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error { return n.writer.Note(ctx, body) }
+
+// GossipKeys asks all members which gossip keys they have.
+func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
+	return n.keys.GossipKeys(ctx)
+}
+
+// RotateGossipKey asks the leader to switch all members to a new gossip key and drop the old one.
+func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
+	return n.keys.RotateGossipKey(ctx, who)
+}
+
+// RotateSigningKey asks the leader to switch the cluster to a new signing key.
+func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID string) (SigningKeyRotation, error) {
+	return n.keys.RotateSigningKey(ctx, p, requestID)
+}
+
+// SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
+// id.
+func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
+	return n.keys.SigningKeyHolders(ctx)
+}
+
+// TokenSecret derives the secret for the API token that a request creates.
+func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
+	return n.keys.TokenSecret(actor, requestID)
+}
+
+// Handle derives the secret handle for one item of a request (rule K6).
+func (n *Node) Handle(actor, requestID string, item int) (string, error) {
+	return n.keys.Handle(actor, requestID, item)
+}
+
+// Sign calls sign with the signing key that is current in v, so that the signature matches the
+// proof chain in the same view.
+func (n *Node) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error) {
+	return n.keys.Sign(v, sign)
+}
+
+// SignBorrow signs a borrow token with the cluster's key, which every member has (rule K4).
+func (n *Node) SignBorrow(b *signed.Borrow) (string, error) { return n.keys.SignBorrow(b) }
+
+// SignLicenseKey signs a license key with the cluster's key, which every member has.
+func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
+	return n.keys.SignLicenseKey(k)
+}

@@ -61,12 +61,12 @@ func (n *Node) Successor() string {
 func (n *Node) GossipSees() []string { return n.core.Gossip.Alive() }
 
 // GossipKey returns the key that the node encrypts gossip with.
-func (n *Node) GossipKey() []byte { return n.keyring.Current().Primary }
+func (n *Node) GossipKey() []byte { return n.keys.Keyring.Current().Primary }
 
 // RotateGossipKeyAlone rotates only this node's key, as if the others had missed a rotation.
 func (n *Node) RotateGossipKeyAlone() error {
 	for range 3 {
-		if _, err := n.keyring.Replace(gossip.NextStep(n.keyring.Current()), true); err != nil {
+		if _, err := n.keys.Keyring.Replace(gossip.NextStep(n.keys.Keyring.Current()), true); err != nil {
 			return err
 		}
 	}
@@ -168,7 +168,7 @@ var (
 // ShareSigningKey distributes a new signing key without adding it to the state, like a leader that
 // dies in mid-rotation.
 func (n *Node) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey) error {
-	if _, _, fault := n.shareSigningKey(ctx, key); fault != nil {
+	if _, _, fault := n.keys.ShareSigningKey(ctx, key); fault != nil {
 		return fault
 	}
 	return nil

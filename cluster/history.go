@@ -22,7 +22,7 @@ func (n *Node) openHistory() (err error) {
 	o := n.core.Options
 	n.keeper, err = history.Start(audit.Options{
 		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
-		Key: n.heldSigningKey, Removed: func(upTo uint64) {
+		Key: n.keys.HeldSigningKey, Removed: func(upTo uint64) {
 			n.core.Log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
 	}, n.core.Log.Named("trail"), n.core.Fail, n.signTrail)
@@ -77,7 +77,7 @@ func (n *Node) Erased() uint64 { return n.keeper.Erased() }
 // yet.
 func (n *Node) signTrail(end history.End) (string, error) {
 	cluster, _ := n.core.Identity.Cluster()
-	key := n.heldSigningKey(n.core.View())
+	key := n.keys.HeldSigningKey(n.core.View())
 	if cluster == "" || key == nil {
 		return "", nil
 	}

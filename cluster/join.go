@@ -144,7 +144,7 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 		return refuse(failure.Errorf(failure.MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
 	v := n.core.View()
-	signing, fault := n.signingKey(v)
+	signing, fault := n.keys.SigningKey(v)
 	if fault != nil {
 		return refuse(fault)
 	}

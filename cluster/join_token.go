@@ -14,7 +14,7 @@ import (
 // concurrent use.
 func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
 	v := n.core.View()
-	signing, fault := n.signingKey(v)
+	signing, fault := n.keys.SigningKey(v)
 	if fault != nil {
 		return "", time.Time{}, fault
 	}

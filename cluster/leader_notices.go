@@ -22,7 +22,7 @@ func (n *Node) deliverNotices(ctx context.Context, term uint64) {
 	duty.DeliverNotices(ctx, n.asLeader(term), duty.Post{
 		LostOrBack: n.lostOrBack, Certificates: n.endingCertificates,
 		Deliver: func(ctx context.Context, v *fsm.View, l *fsm.Letter) fsm.Attempt {
-			return n.core.Options.Deliver(ctx, l, n.heldSigningKey(v))
+			return n.core.Options.Deliver(ctx, l, n.keys.HeldSigningKey(v))
 		},
 	})
 }

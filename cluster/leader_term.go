@@ -125,7 +125,7 @@ func (n *Node) guardMembers(ctx context.Context, term uint64) {
 			n.mendCounts(term, answers)
 			n.noteSeen(answers)
 			n.checkClock(answers)
-			n.spreadKeys(ctx, answers)
+			n.keys.SpreadKeys(ctx, answers)
 		case <-ctx.Done():
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
+	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/reader"
 )
@@ -114,3 +115,15 @@ type InspectedCommand = inspection.Command
 
 // Read says how up to date a view must be.
 type Read = reader.Read
+
+// GossipKey describes a gossip key without revealing it.
+type GossipKey = keys.GossipKey
+
+// MemberKeys holds the ids of one member's gossip keys.
+type MemberKeys = keys.MemberKeys
+
+// SigningKeyRotation is the result of rotating the cluster's signing key.
+type SigningKeyRotation = keys.SigningKeyRotation
+
+// SigningKeyHolder lists the private signing keys that one member has.
+type SigningKeyHolder = keys.SigningKeyHolder

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
@@ -54,14 +55,13 @@ type Node struct {
 	reader     *reader.Reader
 	rideout    *rideout.Rideout
 	writer     *writer.Writer
+	keys       *keys.Keys
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
 	keeper *history.Keeper
 	rpc    *grpc.Server
-	// keyring is nil if gossip is not encrypted.
-	keyring *gossip.Keyring
 
 	pilot *pilot.Pilot
 
@@ -75,8 +75,6 @@ type Node struct {
 	changing core.ChanMutex
 	// replacing holds the nodes that operators have allowed to rejoin.
 	replacing replacements
-	// rotating is held while the leader changes gossip or signing keys.
-	rotating sync.Mutex
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
 
@@ -115,6 +113,7 @@ func newNode(o core.Options) *Node {
 	n.reader = reader.New(n.core, n.guard)
 	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
+	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	return n
 }
 
@@ -157,11 +156,11 @@ func (n *Node) open() error {
 
 func (n *Node) openGossip() error {
 	o := n.core.Options
-	err := n.openKeyring()
+	err := n.keys.OpenKeyring()
 	if err != nil {
 		return err
 	}
-	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keyring, n.libraries[1])
+	n.core.Gossip, err = gossip.Start(gossip.Self{ID: o.ID, Site: o.Site, Address: o.Advertise}, *o.Gossip, n.keys.Keyring, n.libraries[1])
 	return err
 }
 
@@ -240,7 +239,7 @@ func (n *Node) run() {
 	n.start(n.reader.WatchLog)
 	n.start(n.watchSpace)
 	n.start(n.keepHistory)
-	n.start(n.watchSigningKeys)
+	n.start(n.keys.WatchSigningKeys)
 	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)
 	n.start(func() {

@@ -29,7 +29,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Cluster: cluster, Formed: n.core.Formed(), Expect: uint32(n.core.Options.Expect), //nolint:gosec // G115: it was held to its bounds when it was read
 		WallMs: n.core.Clock.Wall().UnixMilli(), ContactMs: -1,
 		LastTerm: n.core.Raft.CurrentTerm(), LastIndex: n.core.Raft.LastIndex(), AppliedIndex: view.Index(), Digest: view.Digest().String(),
-		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.core.Leader.Address(), Keyring: n.keyringState(),
+		Kinds: own.Kinds, Words: own.Features, SnapshotVersion: own.Snapshot, LeaderAddress: n.core.Leader.Address(), Keyring: n.keys.KeyringState(),
 		SigningKeys: n.core.Identity.SigningKeys().IDs(), Admission: n.core.Identity.Admission(), Admissions: own.Admissions,
 	}
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
@@ -104,7 +104,7 @@ func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (
 
 // RotateKeyring implements clusterpb.NodeServer.
 func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKeyringRequest) (*clusterpb.RotateKeyringReply, error) {
-	reply, fault := s.node.rotateFor(ctx, rights.SentBy("", request.GetPrincipal()))
+	reply, fault := s.node.keys.RotateFor(ctx, rights.SentBy("", request.GetPrincipal()))
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil
 	}
@@ -113,7 +113,7 @@ func (s *server) RotateKeyring(ctx context.Context, request *clusterpb.RotateKey
 
 // RotateSigningKey implements clusterpb.NodeServer.
 func (s *server) RotateSigningKey(ctx context.Context, request *clusterpb.RotateSigningKeyRequest) (*clusterpb.RotateSigningKeyReply, error) {
-	reply, fault := s.node.rotateSigningHere(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
+	reply, fault := s.node.keys.RotateSigningHere(ctx, rights.PrincipalFrom(request.Principal), request.RequestId)
 	if fault != nil {
 		return &clusterpb.RotateSigningKeyReply{Fault: fault.Proto()}, nil
 	}
@@ -152,20 +152,20 @@ func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest)
 
 // GetKeyring implements clusterpb.NodeServer.
 func (s *server) GetKeyring(ctx context.Context, request *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
-	return s.node.serveGetKeyring(ctx, request)
+	return s.node.keys.ServeGetKeyring(ctx, request)
 }
 
 // PutKeyring implements clusterpb.NodeServer.
 func (s *server) PutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
-	return s.node.servePutKeyring(ctx, request)
+	return s.node.keys.ServePutKeyring(ctx, request)
 }
 
 // GetSigningKey implements clusterpb.NodeServer.
 func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
-	return s.node.serveGetSigningKey(ctx, request)
+	return s.node.keys.ServeGetSigningKey(ctx, request)
 }
 
 // PutSigningKey implements clusterpb.NodeServer.
 func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
-	return s.node.servePutSigningKey(ctx, request)
+	return s.node.keys.ServePutSigningKey(ctx, request)
 }

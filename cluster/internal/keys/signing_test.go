@@ -1,4 +1,4 @@
-package cluster
+package keys
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 
 // K6: all members derive the same handle for a request, and a different one for any other request.
 func TestHandle(t *testing.T) {
-	with := func(seed byte) *Node {
+	with := func(seed byte) *Keys {
 		keys, err := signingkey.New(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{seed}, ed25519.SeedSize)), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -31,12 +31,12 @@ func TestHandle(t *testing.T) {
 		if err := own.Bind("test", "", 0, keys); err != nil {
 			t.Fatal(err)
 		}
-		return &Node{core: &core.Core{Identity: own}}
+		return &Keys{core: &core.Core{Identity: own}}
 	}
 	one, other, stranger := with(7), with(7), with(8)
-	handle := func(n *Node, actor, id string, item int) string {
+	handle := func(ks *Keys, actor, id string, item int) string {
 		t.Helper()
-		h, err := n.Handle(actor, id, item)
+		h, err := ks.Handle(actor, id, item)
 		if err != nil || len(h) != 32 {
 			t.Fatalf("%q, %v", h, err)
 		}
@@ -60,12 +60,12 @@ func TestHandle(t *testing.T) {
 
 // A node without a key reports that it is not ready.
 func TestHandleWithoutKey(t *testing.T) {
-	n := &Node{core: &core.Core{Identity: &identity.Identity{}, Replica: replica.New(time.Now, nil)}}
-	n.guard = guard.New(n.core, nil)
-	if _, err := n.Handle("operator", "id-1", 0); !saysNotReady(err) {
+	ks := &Keys{core: &core.Core{Identity: &identity.Identity{}, Replica: replica.New(time.Now, nil)}}
+	ks.guard = guard.New(ks.core, nil)
+	if _, err := ks.Handle("operator", "id-1", 0); !saysNotReady(err) {
 		t.Errorf("handle: %v", err)
 	}
-	if _, err := n.SignBorrow(&signed.Borrow{}); !saysNotReady(err) {
+	if _, err := ks.SignBorrow(&signed.Borrow{}); !saysNotReady(err) {
 		t.Errorf("borrow: %v", err)
 	}
 }

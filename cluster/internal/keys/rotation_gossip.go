@@ -1,4 +1,4 @@
-package cluster
+package keys
 
 import (
 	"context"
@@ -28,20 +28,20 @@ type GossipKey struct {
 
 // GossipKeys asks all members which gossip keys they have. Errors are *Error. It is safe for
 // concurrent use.
-func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
-	if !n.core.Formed() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
+func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
+	if !ks.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
-	own := n.keyringState()
-	answers := n.core.ProbeMembers(ctx, 0)
+	own := ks.KeyringState()
+	answers := ks.core.ProbeMembers(ctx, 0)
 	var list []MemberKeys
-	for _, m := range n.core.Members() {
+	for _, m := range ks.core.Members() {
 		keys, a := MemberKeys{ID: string(m.ID)}, answers[string(m.Address)]
 		state := a.Reply.GetKeyring()
-		if string(m.ID) == n.core.Options.ID {
+		if string(m.ID) == ks.core.Options.ID {
 			state = own
 		}
-		keys.Answered = string(m.ID) == n.core.Options.ID || a.Reply != nil
+		keys.Answered = string(m.ID) == ks.core.Options.ID || a.Reply != nil
 		keys.Generation, keys.Key, keys.Other = state.GetGeneration(), state.GetPrimary(), state.GetOther()
 		list = append(list, keys)
 	}
@@ -66,12 +66,12 @@ type MemberKeys struct {
 //
 // Errors are *Error. RotationIncomplete means that a reachable member couldn't take a step. Gossip
 // keeps working then, and a retry is safe. RotateGossipKey is safe for concurrent use.
-func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
+func (ks *Keys) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
 	var reply *clusterpb.RotateKeyringReply
-	err := n.core.OnLeader(ctx,
+	err := ks.core.OnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
-			reply, fault = n.rotateFor(ctx, who)
+			reply, fault = ks.RotateFor(ctx, who)
 			return fault
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
@@ -89,81 +89,81 @@ func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKe
 	return key, nil
 }
 
-// openKeyring reads the gossip keys, if gossip is encrypted.
-func (n *Node) openKeyring() error {
-	o := n.core.Options
+// OpenKeyring reads the gossip keys, if gossip is encrypted.
+func (ks *Keys) OpenKeyring() error {
+	o := ks.core.Options
 	if first := o.Gossip.Key; first != nil {
 		keys, superseded, err := gossip.OpenKeyring(o.DataDir, first)
 		if err != nil {
 			return raftstore.Advise(err)
 		}
 		if superseded {
-			n.core.Log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
+			ks.core.Log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
 		}
-		n.keyring = keys
+		ks.Keyring = keys
 	}
 	return nil
 }
 
-// keyringState describes the node's gossip keys. It returns nil if gossip is not encrypted.
-func (n *Node) keyringState() *clusterpb.KeyringState {
-	if n.keyring == nil {
+// KeyringState describes the node's gossip keys. It returns nil if gossip is not encrypted.
+func (ks *Keys) KeyringState() *clusterpb.KeyringState {
+	if ks.Keyring == nil {
 		return nil
 	}
-	return gossip.Describe(n.keyring.Current())
+	return gossip.Describe(ks.Keyring.Current())
 }
 
-// rotateFor rotates the gossip key on the leader. Only one rotation runs at a time.
-func (n *Node) rotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	if err := n.rights.MayAdminister(who); err != nil {
+// RotateFor rotates the gossip key on the leader. Only one rotation runs at a time.
+func (ks *Keys) RotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.RotateKeyringReply, *failure.Error) {
+	if err := ks.rights.MayAdminister(who); err != nil {
 		return nil, err
 	}
-	if n.keyring == nil {
-		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", n.core.Options.ID)
+	if ks.Keyring == nil {
+		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", ks.core.Options.ID)
 	}
-	n.rotating.Lock()
-	defer n.rotating.Unlock()
+	ks.rotating.Lock()
+	defer ks.rotating.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
-	if err := n.core.Raft.VerifyLeader().Error(); err != nil {
+	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
-	reply, fault := n.rotator().RotateGossipKey(ctx, who.Actor())
+	reply, fault := ks.rotator().RotateGossipKey(ctx, who.Actor())
 	return reply, rotationFault(fault)
 }
 
-// serveGetKeyring answers another node's call.
-func (n *Node) serveGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
-	if fault := n.keyringFault(ctx); fault != nil {
+// ServeGetKeyring answers another node's call.
+func (ks *Keys) ServeGetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+	if fault := ks.keyringFault(ctx); fault != nil {
 		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
 	}
-	return &clusterpb.GetKeyringReply{Keyring: n.keyring.Current()}, nil
+	return &clusterpb.GetKeyringReply{Keyring: ks.Keyring.Current()}, nil
 }
 
-// servePutKeyring answers another node's call.
-func (n *Node) servePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
-	fault := n.keyringFault(ctx)
+// ServePutKeyring answers another node's call.
+func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) (*clusterpb.PutKeyringReply, error) {
+	fault := ks.keyringFault(ctx)
 	if fault == nil {
 		caller, _ := transport.PeerNode(ctx)
-		before := n.keyringState()
-		done, err := n.keyring.Replace(request.Keyring, caller == n.core.Leader.ID())
+		before := ks.KeyringState()
+		done, err := ks.Keyring.Replace(request.Keyring, caller == ks.core.Leader.ID())
 		switch {
 		case err != nil:
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
 		case !done:
-			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", n.core.Options.ID, before.Generation)
+			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", ks.core.Options.ID, before.Generation)
 		case before.Primary != gossip.KeyID(request.Keyring.Primary):
-			n.core.Log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
+			ks.core.Log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
 		}
 	}
 	return &clusterpb.PutKeyringReply{Fault: fault.Proto()}, nil
 }
 
-func (n *Node) keyringFault(ctx context.Context) *failure.Error {
-	if fault := n.guard.MemberFault(ctx); fault != nil {
+func (ks *Keys) keyringFault(ctx context.Context) *failure.Error {
+	if fault := ks.guard.MemberFault(ctx); fault != nil {
 		return fault
 	}
-	if n.keyring == nil {
-		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", n.core.Options.ID)
+	if ks.Keyring == nil {
+		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", ks.core.Options.ID)
 	}
 	return nil
 }

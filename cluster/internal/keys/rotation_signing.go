@@ -1,4 +1,4 @@
-package cluster
+package keys
 
 import (
 	"context"
@@ -36,12 +36,12 @@ type SigningKeyRotation struct {
 // Errors are *Error. RotationIncomplete means that a reachable member couldn't store the key, and
 // SigningKeyLimitReached that there are too many keys. In both cases the old key stays current, and
 // a retry is safe. RotateSigningKey is safe for concurrent use.
-func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID string) (SigningKeyRotation, error) {
+func (ks *Keys) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID string) (SigningKeyRotation, error) {
 	var reply *clusterpb.RotateSigningKeyReply
-	err := n.core.OnLeader(ctx,
+	err := ks.core.OnLeader(ctx,
 		func() *failure.Error {
 			var fault *failure.Error
-			reply, fault = n.rotateSigningHere(ctx, p, requestID)
+			reply, fault = ks.RotateSigningHere(ctx, p, requestID)
 			return fault
 		},
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
@@ -70,19 +70,19 @@ type SigningKeyHolder struct {
 
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
 // id. Errors are *Error. It is safe for concurrent use.
-func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
-	if !n.core.Formed() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
+func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
+	if !ks.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
 	}
-	answers := n.core.ProbeMembers(ctx, 0)
+	answers := ks.core.ProbeMembers(ctx, 0)
 	var list []SigningKeyHolder
-	for _, m := range n.core.Members() {
+	for _, m := range ks.core.Members() {
 		holder := SigningKeyHolder{ID: string(m.ID)}
 		if a, ok := answers[string(m.Address)]; ok {
 			holder.Answered, holder.Keys = true, a.Reply.SigningKeys
 		}
-		if holder.ID == n.core.Options.ID {
-			holder.Answered, holder.Keys = true, n.core.Identity.SigningKeys().IDs()
+		if holder.ID == ks.core.Options.ID {
+			holder.Answered, holder.Keys = true, ks.core.Identity.SigningKeys().IDs()
 		}
 		list = append(list, holder)
 	}
@@ -90,34 +90,34 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 	return list, nil
 }
 
-// rotateSigningHere rotates the signing key on the leader, one rotation at a time. The members save
+// RotateSigningHere rotates the signing key on the leader, one rotation at a time. The members save
 // the private key before the public key goes into the state. If the leader dies in between, that
 // key is never used, and the next rotation creates another.
-func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, requestID string) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
-	n.rotating.Lock()
-	defer n.rotating.Unlock()
-	term := n.core.LeadsTerm.Load()
+func (ks *Keys) RotateSigningHere(ctx context.Context, who fsm.Principal, requestID string) (*clusterpb.RotateSigningKeyReply, *failure.Error) {
+	ks.rotating.Lock()
+	defer ks.rotating.Unlock()
+	term := ks.core.LeadsTerm.Load()
 	if term == 0 {
-		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
+		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", ks.core.Options.ID)
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
-	if err := n.core.Raft.VerifyLeader().Error(); err != nil {
+	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return nil, failure.Errorf(failure.StorageFailed, "No key could be made: %v.", err)
 	}
-	command, fault := n.signingKeyCommand(key, who, requestID)
+	command, fault := ks.signingKeyCommand(key, who, requestID)
 	if fault != nil {
 		return nil, fault
 	}
-	reached, missed, fault := n.shareSigningKey(ctx, key)
+	reached, missed, fault := ks.ShareSigningKey(ctx, key)
 	if fault != nil {
-		n.core.Log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
+		ks.core.Log.Warn("rotation of the signing key stopped", "key", signed.KeyID(signingkey.PublicOf(key)), "reason", fault)
 		return nil, fault
 	}
-	done, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)
+	done, fault := ks.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	if fault != nil {
 		return nil, fault
 	}
@@ -125,37 +125,37 @@ func (n *Node) rotateSigningHere(ctx context.Context, who fsm.Principal, request
 		return nil, refusedHere(r)
 	}
 	reply := &clusterpb.RotateSigningKeyReply{Key: signed.KeyID(signingkey.PublicOf(key)), Reached: reached, Missed: missed}
-	n.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", who.Actor())
+	ks.core.Log.Info("signing key rotated", "key", reply.Key, "nodes", reached, "missed", len(missed), "by", who.Actor())
 	return reply, nil
 }
 
 // signingKeyCommand builds the command that adds a signing key. It checks the feature gate and the
 // caller's rights, and does a dry run.
-func (n *Node) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
+func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, requestID string) (*fsmpb.Command, *failure.Error) {
 	add := &fsmpb.AddSigningKey{Key: signingkey.PublicOf(key)}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_AddSigningKey{AddSigningKey: add}}
-	if current := n.heldSigningKey(n.core.View()); current != nil {
+	if current := ks.HeldSigningKey(ks.core.View()); current != nil {
 		var err error
 		if add.Successor, err = (&signed.Successor{Key: hex.EncodeToString(add.Key)}).Sign(current); err != nil {
 			return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 		}
-		if n.upgrade.Gate().Refuse(body) != nil {
+		if ks.upgrade.Gate().Refuse(body) != nil {
 			// Older versions can't read the successor statement. They don't need it, because they
 			// have no cluster-bound contracts.
 			add.Successor = ""
 		}
 	}
-	if fault := n.upgrade.Gate().Refuse(body); fault != nil {
+	if fault := ks.upgrade.Gate().Refuse(body); fault != nil {
 		return nil, fault
 	}
 	command, err := fsm.NewCommand(who.Actor(), requestID, body)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	if fault := n.writer.Judge(who, command); fault != nil {
+	if fault := ks.writer.Judge(who, command); fault != nil {
 		return nil, fault
 	}
-	o, err := n.core.View().DryRun(command, n.core.Clock.Wall().UnixMilli())
+	o, err := ks.core.View().DryRun(command, ks.core.Clock.Wall().UnixMilli())
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
@@ -176,42 +176,42 @@ func refusedHere(r *fsmpb.Refusal) *failure.Error {
 // forgetEvery is how often a node checks for obsolete private keys.
 const forgetEvery = time.Second
 
-// watchSigningKeys deletes the private keys that the cluster no longer signs with.
-func (n *Node) watchSigningKeys() {
-	for pace.Beat(n.core.Ctx, forgetEvery) {
-		forgotten, err := n.core.Identity.ForgetFormerKeys(n.core.View())
+// WatchSigningKeys deletes the private keys that the cluster no longer signs with.
+func (ks *Keys) WatchSigningKeys() {
+	for pace.Beat(ks.core.Ctx, forgetEvery) {
+		forgotten, err := ks.core.Identity.ForgetFormerKeys(ks.core.View())
 		if err != nil {
-			n.core.FailToWrite(err)
+			ks.core.FailToWrite(err)
 			return
 		}
 		if len(forgotten) > 0 {
-			n.core.Log.Info("former signing keys forgotten", "keys", forgotten)
+			ks.core.Log.Info("former signing keys forgotten", "keys", forgotten)
 		}
 	}
 }
 
-// serveGetSigningKey answers another node's call.
-func (n *Node) serveGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
-	if fault := n.guard.MemberFault(ctx); fault != nil {
+// ServeGetSigningKey answers another node's call.
+func (ks *Keys) ServeGetSigningKey(ctx context.Context, request *clusterpb.GetSigningKeyRequest) (*clusterpb.GetSigningKeyReply, error) {
+	if fault := ks.guard.MemberFault(ctx); fault != nil {
 		return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 	}
-	for _, key := range n.core.Identity.SigningKeys().Private {
+	for _, key := range ks.core.Identity.SigningKeys().Private {
 		if signed.KeyID(signingkey.PublicOf(key)) == request.Key {
 			text, err := signed.EncodePrivateKey(key)
 			return &clusterpb.GetSigningKeyReply{SigningKey: text}, err
 		}
 	}
-	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", n.core.Options.ID, request.Key)
+	fault := failure.Errorf(failure.NotReady, "Node %s does not have signing key %.40q.", ks.core.Options.ID, request.Key)
 	return &clusterpb.GetSigningKeyReply{Fault: fault.Proto()}, nil
 }
 
-// servePutSigningKey answers another node's call.
-func (n *Node) servePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
-	fault := n.guard.MemberFault(ctx)
+// ServePutSigningKey answers another node's call.
+func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
+	fault := ks.guard.MemberFault(ctx)
 	if fault == nil {
 		key, err := signed.ParsePrivateKey(request.SigningKey)
 		if err == nil {
-			err = n.core.Identity.KeepSigningKey(key, n.core.View())
+			err = ks.core.Identity.KeepSigningKey(key, ks.core.View())
 		}
 		if err != nil {
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)

@@ -1,0 +1,115 @@
+// Package keys signs with the cluster's key, derives secrets from it, and rotates the signing and
+// gossip keys.
+package keys
+
+import (
+	"crypto"
+	"crypto/ed25519"
+	"sync"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Keys is the part of a node that uses and changes the cluster's keys. It is safe for concurrent
+// use.
+type Keys struct {
+	core    *core.Core
+	upgrade *upgrade.Upgrade
+	guard   *guard.Guard
+	rights  *rights.Checker
+	writer  *writer.Writer
+
+	// Keyring is nil if gossip is not encrypted.
+	Keyring *gossip.Keyring
+	// rotating is held while the leader changes gossip or signing keys.
+	rotating sync.Mutex
+}
+
+// New returns the Keys of a node.
+func New(core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, writer *writer.Writer) *Keys {
+	return &Keys{core: core, upgrade: upgrade, guard: guard, rights: rights, writer: writer}
+}
+
+// Handle derives the secret handle for one item of a request (rule K6). The derivation key comes
+// from the cluster's first signing key, and only members have it. A retry through any node
+// therefore gets the same handle (rule E1), and handles are never stored.
+func (ks *Keys) Handle(actor, requestID string, item int) (string, error) {
+	handle, ok := ks.core.Identity.SigningKeys().Handle(actor, requestID, item)
+	if !ok {
+		return "", ks.keyless()
+	}
+	return handle, nil
+}
+
+// Sign calls sign with the signing key that is current in v, so that the signature matches the
+// proof chain in the same view.
+func (ks *Keys) Sign(v *fsm.View, sign func(crypto.Signer) (string, error)) (string, error) {
+	key, fault := ks.SigningKey(v)
+	if fault != nil {
+		return "", fault
+	}
+	return sign(key)
+}
+
+// SignBorrow signs a borrow token with the cluster's key, which every member has (rule K4).
+func (ks *Keys) SignBorrow(b *signed.Borrow) (string, error) {
+	key, fault := ks.SigningKey(ks.core.View())
+	if fault != nil {
+		return "", fault
+	}
+	return b.Sign(key)
+}
+
+// SignLicenseKey signs a license key with the cluster's key, which every member has.
+func (ks *Keys) SignLicenseKey(k *signed.LicenseKey) (string, error) {
+	key, fault := ks.SigningKey(ks.core.View())
+	if fault != nil {
+		return "", fault
+	}
+	return k.Sign(key)
+}
+
+// TokenSecret derives the secret for the API token that a request creates. As with a lease's
+// handle, a retry through any node gets the same secret (rule E1), and it is never stored.
+func (ks *Keys) TokenSecret(actor, requestID string) ([]byte, error) {
+	secret, ok := ks.core.Identity.SigningKeys().TokenSecret(actor, requestID)
+	if !ok {
+		return nil, ks.keyless()
+	}
+	return secret, nil
+}
+
+// keyless explains why the node can't sign: it has lost its data, or hasn't received the key from
+// the leader yet.
+func (ks *Keys) keyless() *failure.Error {
+	if err := ks.guard.LostData(); err != nil {
+		return err
+	}
+	return failure.Errorf(failure.NotReady, "Node %s does not have the cluster's signing key yet.", ks.core.Options.ID)
+}
+
+// SigningKey returns the private key that is current in v. A node that missed a rotation returns an
+// error until the leader has sent it the key.
+func (ks *Keys) SigningKey(v *fsm.View) (ed25519.PrivateKey, *failure.Error) {
+	if key := ks.HeldSigningKey(v); key != nil {
+		return key, nil
+	}
+	return nil, ks.keyless()
+}
+
+// HeldSigningKey is like SigningKey, but returns nil if the node doesn't have the key.
+func (ks *Keys) HeldSigningKey(v *fsm.View) ed25519.PrivateKey {
+	current := v.SigningKeys()
+	if len(current) == 0 {
+		return nil
+	}
+	return ks.core.Identity.SigningKeys().Of(current[0])
+}
