@@ -100,3 +100,33 @@ func (n *Node) SignBorrow(b *signed.Borrow) (string, error) { return n.keys.Sign
 func (n *Node) SignLicenseKey(k *signed.LicenseKey) (string, error) {
 	return n.keys.SignLicenseKey(k)
 }
+
+// Replace lets an empty node join with the id of a current or former member, within the next 30
+// seconds.
+func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
+	return n.members.Replace(ctx, id, who)
+}
+
+// SignJoinToken returns a token that lets the node with this id join for a limited time.
+func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
+	return n.members.SignJoinToken(node, lasts)
+}
+
+// Members lists the members, and probes each for its status.
+func (n *Node) Members(ctx context.Context) ([]Member, error) { return n.members.Members(ctx) }
+
+// Remove asks the leader to remove a member.
+func (n *Node) Remove(ctx context.Context, id string, who fsm.Principal) error {
+	return n.members.Remove(ctx, id, who)
+}
+
+// Transfer hands leadership to a voter.
+func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error {
+	return n.members.Transfer(ctx, id, who)
+}
+
+// Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
+// mistake.
+func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
+	return n.members.Leave(ctx, who)
+}

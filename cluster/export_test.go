@@ -44,7 +44,7 @@ func (n *Node) Hold() (release func()) { return n.core.Replica.Hold() }
 
 // Move sends this node the request of a member that has moved to a new address.
 func (n *Node) Move(id, address, cluster string) error {
-	if err := n.move(&clusterpb.JoinRequest{Node: id, Address: address, Cluster: cluster}); err != nil {
+	if err := n.members.Move(&clusterpb.JoinRequest{Node: id, Address: address, Cluster: cluster}); err != nil {
 		return err
 	}
 	return nil
@@ -53,7 +53,7 @@ func (n *Node) Move(id, address, cluster string) error {
 // Successor returns the id of the node that this leader would hand over to, or "" if Raft would
 // choose.
 func (n *Node) Successor() string {
-	s, _ := n.pilot.Successor()
+	s, _ := n.members.Pilot.Successor()
 	return string(s.ID)
 }
 
@@ -79,11 +79,11 @@ func (n *Node) CloseStore() error { return n.core.Store.Close() }
 // RemoveSilent asks the leader to remove a member, as autopilot does for one that seems dead.
 func (n *Node) RemoveSilent(id string) {
 	m, _ := n.core.Server(id)
-	n.pilot.RemoveFailedServer(&autopilot.Server{ID: m.ID, Address: m.Address})
+	n.members.Pilot.RemoveFailedServer(&autopilot.Server{ID: m.ID, Address: m.Address})
 }
 
-// Handed exposes awaitTransfer, which waits for a leadership transfer.
-func (n *Node) Handed(change raft.Future) error { return n.awaitTransfer(change) }
+// Handed exposes AwaitTransfer, which waits for a leadership transfer.
+func (n *Node) Handed(change raft.Future) error { return n.members.AwaitTransfer(change) }
 
 // Announce makes the node pose as an older version until it restarts. It claims not to know the
 // given command kinds and features, and to read snapshots only up to the given version.

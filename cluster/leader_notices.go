@@ -40,7 +40,7 @@ func (n *Node) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 		if id == n.core.Options.ID {
 			continue
 		}
-		heard, silent := n.pilot.Said(m.ID)
+		heard, silent := n.members.Pilot.Said(m.ID)
 		switch known := told[id]; {
 		case silent >= lostAfter && !known && !n.core.AnswersAs(string(m.Address), id):
 			list = append(list, &fsmpb.NodeSubject{Node: id, LostMs: n.timekeeper.NowMs(view) - silent.Milliseconds()})
@@ -67,7 +67,7 @@ func (n *Node) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubj
 		ends[id] = 0 // stays 0 for a former member
 	}
 	for _, m := range n.core.Members() {
-		heard, _ := n.pilot.Said(m.ID)
+		heard, _ := n.members.Pilot.Said(m.ID)
 		switch id := string(m.ID); {
 		case id == n.core.Options.ID:
 			ends[id] = n.core.CertificateEndsMs()

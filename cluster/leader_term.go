@@ -24,7 +24,7 @@ func (n *Node) lead(ctx context.Context) {
 	term := n.core.Raft.CurrentTerm()
 	defer n.core.LeadsTerm.Store(0)
 	defer n.seen.Store(nil)
-	n.forgetReplacements()
+	n.members.ForgetReplacements()
 	for !n.openTerm(ctx, term) {
 		if !pace.Sleep(ctx, duty.Retry) || n.core.Raft.State() != raft.Leader || n.core.Raft.CurrentTerm() != term {
 			return
@@ -32,11 +32,11 @@ func (n *Node) lead(ctx context.Context) {
 	}
 	n.core.Log.Info("leading", "term", term)
 	select {
-	case <-n.probeRounds(): // drop answers from an earlier term
+	case <-n.members.ProbeRounds(): // drop answers from an earlier term
 	default:
 	}
-	n.pilot.Start(ctx)
-	defer n.pilot.Stop()
+	n.members.Pilot.Start(ctx)
+	defer n.members.Pilot.Stop()
 	var running sync.WaitGroup
 	running.Go(func() { n.guardMembers(ctx, term) })
 	running.Go(func() { n.deliverNotices(ctx, term) })
@@ -58,7 +58,7 @@ func (n *Node) openTerm(ctx context.Context, term uint64) bool {
 		return false
 	}
 	answers := n.core.ProbeMembers(ctx, term)
-	if !n.checkClock(answers) {
+	if !n.members.CheckClock(answers) {
 		return false
 	}
 	n.core.Clock.Begin(n.timekeeper.LastLedMs(answers))
@@ -120,11 +120,11 @@ func (n *Node) initialise(term uint64) *failure.Error {
 func (n *Node) guardMembers(ctx context.Context, term uint64) {
 	for {
 		select {
-		case answers := <-n.probeRounds():
+		case answers := <-n.members.ProbeRounds():
 			n.writer.AdoptRules(term, n.timekeeper.RulesKnownFor(answers))
 			n.mendCounts(term, answers)
 			n.noteSeen(answers)
-			n.checkClock(answers)
+			n.members.CheckClock(answers)
 			n.keys.SpreadKeys(ctx, answers)
 		case <-ctx.Done():
 			return

@@ -48,7 +48,7 @@ func (n *Node) watchMembership() {
 			n.guard.EndWaiting()
 			n.joinAgain()
 			outside = n.guard.CallOutsiders()
-			n.settleDifference()
+			n.members.SettleDifference()
 		case n.wasRemoved():
 			return
 		default:
@@ -60,7 +60,7 @@ func (n *Node) watchMembership() {
 			warned = true
 		}
 		if n.core.LeadsTerm.Load() == 0 && n.core.Clock.Since(compared) >= compareClocksEvery {
-			n.checkClock(n.core.ProbeMembers(n.core.Ctx, 0))
+			n.members.CheckClock(n.core.ProbeMembers(n.core.Ctx, 0))
 			compared = n.core.Clock.Steady()
 		}
 	}
@@ -159,10 +159,4 @@ func (n *Node) probeLeader() []*clusterpb.ProbeReply {
 	}
 	n.core.UpdateOverrides(ours)
 	return replies
-}
-
-// hasTwin reports whether a second process with the requester's id answers at the address.
-func (n *Node) hasTwin(address string, request *clusterpb.JoinRequest) bool {
-	r := n.core.Ask(address)
-	return r.GetNode() == request.Node && r.GetAddress() != request.Address
 }

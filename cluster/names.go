@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/inspection"
 	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/reader"
 )
@@ -127,3 +128,9 @@ type SigningKeyRotation = keys.SigningKeyRotation
 
 // SigningKeyHolder lists the private signing keys that one member has.
 type SigningKeyHolder = keys.SigningKeyHolder
+
+// Member describes one node of the cluster, as this node sees it.
+type Member = members.Member
+
+// Rollback says whether the cluster can go back to the version before its last upgrade.
+type Rollback = members.Rollback

@@ -25,8 +25,8 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/reader"
@@ -56,6 +56,7 @@ type Node struct {
 	rideout    *rideout.Rideout
 	writer     *writer.Writer
 	keys       *keys.Keys
+	members    *members.Roster
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -63,18 +64,10 @@ type Node struct {
 	keeper *history.Keeper
 	rpc    *grpc.Server
 
-	pilot *pilot.Pilot
-
-	// rounds passes each round of probe replies to guardMembers.
-	rounds chan map[string]peers.Probed
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
 	// forming is held while the node makes a promise or founds a cluster.
 	forming core.ChanMutex
-	// changing is held while the leader changes Raft's configuration.
-	changing core.ChanMutex
-	// replacing holds the nodes that operators have allowed to rejoin.
-	replacing replacements
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
 
@@ -114,6 +107,7 @@ func newNode(o core.Options) *Node {
 	n.rideout = rideout.New(n.core, n.timekeeper, n.guard)
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
+	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	return n
 }
 
@@ -219,7 +213,7 @@ func (n *Node) run() {
 	o := n.core.Options
 	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, 3*(o.HeartbeatTimeout+o.ElectionTimeout), n.core.TellLeader)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
-	n.connectPilot()
+	n.members.ConnectPilot()
 	n.writer.Start()
 	n.reader.Start()
 	n.rpc = grpc.NewServer(grpc.Creds(transport.ServerCredentials()), grpc.MaxRecvMsgSize(peers.MaxFrame), grpc.UnaryInterceptor(n.guard.AdmitCalls),
@@ -237,7 +231,7 @@ func (n *Node) run() {
 	n.start(n.rideout.WatchAnchor)
 	n.start(n.guard.WatchProgress)
 	n.start(n.reader.WatchLog)
-	n.start(n.watchSpace)
+	n.start(n.members.WatchSpace)
 	n.start(n.keepHistory)
 	n.start(n.keys.WatchSigningKeys)
 	n.start(n.upgrade.WatchRollback)

@@ -84,22 +84,22 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Node {
 		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused, "Node %s asks in the name of %s.", caller, request.Node).Proto()}, nil
 	}
-	return s.node.admit(ctx, request)
+	return s.node.members.Admit(ctx, request)
 }
 
 // Remove implements clusterpb.NodeServer.
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
-	return &clusterpb.RemoveReply{Fault: s.node.removeFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.RemoveReply{Fault: s.node.members.RemoveFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Transfer implements clusterpb.NodeServer.
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
-	return &clusterpb.TransferReply{Fault: s.node.transferFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.TransferReply{Fault: s.node.members.TransferFor(rights.SentBy(request.GetActor(), request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // Replace implements clusterpb.NodeServer.
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	return &clusterpb.ReplaceReply{Fault: s.node.replaceFor(rights.SentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
+	return &clusterpb.ReplaceReply{Fault: s.node.members.ReplaceFor(rights.SentBy("", request.GetPrincipal()), request.Node).Proto()}, nil
 }
 
 // RotateKeyring implements clusterpb.NodeServer.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/members"
 )
 
 // stopTimeout limits how long a graceful stop may take.
@@ -59,7 +60,9 @@ func (n *Node) handOver(ctx context.Context) {
 		return
 	}
 	done := make(chan *failure.Error, 1)
-	go func() { done <- n.transferHere("", handover{nodeItself(n.core.Options.ID), "it stops"}) }()
+	go func() {
+		done <- n.members.TransferHere("", members.Handover{By: members.NodeItself(n.core.Options.ID), Reason: "it stops"})
+	}()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()
 	reason := context.DeadlineExceeded

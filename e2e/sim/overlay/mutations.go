@@ -196,7 +196,7 @@ var mutations = []mutation{
 		{"cluster/internal/guard/progress.go", "r.SeenIndex <= last && r.SeenTerm <= term {", "r.SeenIndex < 1<<62 {"},
 	}},
 	{name: "a node is taken in whose removal is not decided yet", edits: []edit{
-		{"cluster/join.go", "\tn.changing.Lock()\n\tdefer n.changing.Unlock()\n", ""},
+		{"cluster/internal/members/join.go", "\tro.changing.Lock()\n\tdefer ro.changing.Unlock()\n", ""},
 	}, test: "./cluster TestRemovalIsNotOvertakenByAJoin"},
 	{name: "the former disk of a replaced node votes for the present one", edits: []edit{
 		{"cluster/internal/guard/server_id.go", "\tcase to != own:\n", "\tcase to != own && own == 1<<62:\n"},

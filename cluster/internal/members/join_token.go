@@ -1,4 +1,4 @@
-package cluster
+package members
 
 import (
 	"time"
@@ -12,50 +12,50 @@ import (
 // works for replacing a member that has lost its data. The token is signed with the cluster's key
 // and not stored. The node still needs its certificate. Errors are *Error. It is safe for
 // concurrent use.
-func (n *Node) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
-	v := n.core.View()
-	signing, fault := n.keys.SigningKey(v)
+func (ro *Roster) SignJoinToken(node string, lasts time.Duration) (token string, expiry time.Time, err error) {
+	v := ro.core.View()
+	signing, fault := ro.keys.SigningKey(v)
 	if fault != nil {
 		return "", time.Time{}, fault
 	}
-	if m, member := n.core.Server(node); member && (node == n.core.Options.ID || n.core.Ask(string(m.Address)).GetFormed()) {
+	if m, member := ro.core.Server(node); member && (node == ro.core.Options.ID || ro.core.Ask(string(m.Address)).GetFormed()) {
 		return "", time.Time{}, failure.Errorf(failure.MemberRefused, "Node id %s belongs to a member that has its data; it needs no token.", node)
 	}
-	expiry = n.core.Clock.Wall().Add(lasts).UTC().Truncate(time.Second)
+	expiry = ro.core.Clock.Wall().Add(lasts).UTC().Truncate(time.Second)
 	j := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
 	if token, err = j.Sign(signing); err != nil {
 		return "", time.Time{}, err
 	}
-	n.core.Log.Info("join token issued", "for", node, "expiry", expiry)
+	ro.core.Log.Info("join token issued", "for", node, "expiry", expiry)
 	return token, expiry, nil
 }
 
 // checkJoinToken verifies the join token if the policy requires one. Its errors never quote the
 // token.
-func (n *Node) checkJoinToken(r *clusterpb.JoinRequest) *failure.Error {
-	if !n.core.Policy.Load().RequireJoinToken {
+func (ro *Roster) checkJoinToken(r *clusterpb.JoinRequest) *failure.Error {
+	if !ro.core.Policy.Load().RequireJoinToken {
 		return nil
 	}
-	return n.verifyJoinToken(r)
+	return ro.verifyJoinToken(r)
 }
 
 // verifyJoinToken checks that the request has an unexpired token for this cluster and node.
-func (n *Node) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
+func (ro *Roster) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if r.Token == "" {
 		return failure.Errorf(failure.JoinRefused, "Node %s has no join token, and this cluster requires one.", r.Node)
 	}
-	j, err := signed.VerifyJoinToken(r.Token, n.core.View().SigningKeys())
+	j, err := signed.VerifyJoinToken(r.Token, ro.core.View().SigningKeys())
 	if err != nil {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s is not one of this cluster.", r.Node)
 	}
-	cluster, _ := n.core.Identity.Cluster()
+	cluster, _ := ro.core.Identity.Cluster()
 	switch {
 	case j.Cluster != cluster:
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s is one of cluster %s.", r.Node, j.Cluster)
 	case j.Node != r.Node:
 		return failure.Errorf(failure.JoinRefused, "Node %s came with the join token of node %s.", r.Node, j.Node)
 	}
-	if late := n.core.Clock.Wall().Sub(j.Expiry); late >= 0 {
+	if late := ro.core.Clock.Wall().Sub(j.Expiry); late >= 0 {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s ended %s ago.", r.Node, late.Round(time.Second))
 	}
 	return nil

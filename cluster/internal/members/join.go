@@ -1,4 +1,4 @@
-package cluster
+package members
 
 import (
 	"context"
@@ -67,49 +67,49 @@ func (r *replacements) begin() {
 	clear(r.nodes)
 }
 
-// forgetReplacements drops the permissions to rejoin from earlier terms.
-func (n *Node) forgetReplacements() { n.replacing.begin() }
+// ForgetReplacements drops the permissions to rejoin from earlier terms.
+func (ro *Roster) ForgetReplacements() { ro.replacing.begin() }
 
 // Replace lets an empty node join with the id of a current or former member, within the next 30
 // seconds. The leader checks the caller's rights. Errors are *Error. It is safe for concurrent use.
-func (n *Node) Replace(ctx context.Context, id string, who fsm.Principal) error {
-	return n.core.OnLeader(ctx, func() *failure.Error { return n.replaceFor(who, id) },
+func (ro *Roster) Replace(ctx context.Context, id string, who fsm.Principal) error {
+	return ro.core.OnLeader(ctx, func() *failure.Error { return ro.ReplaceFor(who, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Replace(ctx, &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(who)})
 			return reply.GetFault(), err
 		})
 }
 
-func (n *Node) replaceFor(who fsm.Principal, id string) *failure.Error {
-	if err := n.rights.MayAdminister(who); err != nil {
+func (ro *Roster) ReplaceFor(who fsm.Principal, id string) *failure.Error {
+	if err := ro.rights.MayAdminister(who); err != nil {
 		return err
 	}
-	if n.core.LeadsTerm.Load() == 0 {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
+	if ro.core.LeadsTerm.Load() == 0 {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
 	}
-	m, member := n.core.Server(id)
+	m, member := ro.core.Server(id)
 	switch {
-	case id == n.core.Options.ID:
+	case id == ro.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused, "Node %s leads, so it has its data.", id)
-	case !member && !n.core.Identity.Barred(id):
-		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, n.core.Options.ID)
+	case !member && !ro.core.Identity.Barred(id):
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, ro.core.Options.ID)
 	}
-	if err := n.checkAdmissions(id); err != nil {
+	if err := ro.checkAdmissions(id); err != nil {
 		return err
 	}
-	if member && n.guard.Differs(n.core.Ask(string(m.Address))) {
+	if member && ro.guard.Differs(ro.core.Ask(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		n.replacing.want(id, replacement{by: who.Actor(), until: n.core.Clock.Steady().Add(replaceTime)})
+		ro.replacing.want(id, replacement{by: who.Actor(), until: ro.core.Clock.Steady().Add(replaceTime)})
 	}
 	return nil
 }
 
 // checkAdmissions refuses to reuse a node id while some voter can't tell the new node from the old
 // one.
-func (n *Node) checkAdmissions(id string) *failure.Error {
-	if behind := n.upgrade.VotersWithoutAdmissions(id); len(behind) > 0 {
+func (ro *Roster) checkAdmissions(id string) *failure.Error {
+	if behind := ro.upgrade.VotersWithoutAdmissions(id); len(behind) > 0 {
 		return failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name before every voter can tell it from the former one; to be upgraded: %s.", id, strings.Join(behind, ", "))
 	}
 	return nil
@@ -118,33 +118,33 @@ func (n *Node) checkAdmissions(id string) *failure.Error {
 // wanted reports whether a node may rejoin with its old id, and on whose authority. It may if an
 // operator allowed it, if the policy allows rejoining without a token, or if it has a valid join
 // token.
-func (n *Node) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
-	if by := n.replacing.wanted(request.Node, n.core.Clock.Steady()); by != "" {
+func (ro *Roster) wanted(request *clusterpb.JoinRequest) (by string, ok bool) {
+	if by := ro.replacing.wanted(request.Node, ro.core.Clock.Steady()); by != "" {
 		return by, true
 	}
-	if p := n.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
-		return nodeItself(request.Node), true
+	if p := ro.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
+		return NodeItself(request.Node), true
 	}
-	return nodeItself(request.Node), request.Token != "" && n.verifyJoinToken(request) == nil
+	return NodeItself(request.Node), request.Token != "" && ro.verifyJoinToken(request) == nil
 }
 
-// admit adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
+// Admit adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has
 // lost its data is removed first, because no majority may rely on it.
-func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
+func (ro *Roster) Admit(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
 	}
-	if n.core.Raft.State() != raft.Leader {
-		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID))
+	if ro.core.Raft.State() != raft.Leader {
+		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID))
 	}
 	if request.Cluster != "" {
-		return refuse(n.move(request))
+		return refuse(ro.Move(request))
 	}
-	if m, member := n.core.Server(request.Node); member && string(m.Address) != request.Address && n.hasTwin(string(m.Address), request) {
+	if m, member := ro.core.Server(request.Node); member && string(m.Address) != request.Address && ro.hasTwin(string(m.Address), request) {
 		return refuse(failure.Errorf(failure.MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
 	}
-	v := n.core.View()
-	signing, fault := n.keys.SigningKey(v)
+	v := ro.core.View()
+	signing, fault := ro.keys.SigningKey(v)
 	if fault != nil {
 		return refuse(fault)
 	}
@@ -152,27 +152,27 @@ func (n *Node) admit(ctx context.Context, request *clusterpb.JoinRequest) (*clus
 	if err != nil {
 		return nil, err
 	}
-	n.changing.Lock()
-	defer n.changing.Unlock()
+	ro.changing.Lock()
+	defer ro.changing.Unlock()
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // the caller gave up and will ask again
 	}
-	number, fault := n.takeIn(request)
+	number, fault := ro.takeIn(request)
 	if fault != nil {
 		return &clusterpb.JoinReply{Fault: fault.Proto(), Admission: number, Lost: fault.Lost}, nil
 	}
-	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: n.core.Identity.SigningKeys().Derivation(), Admission: number, Recovery: n.core.Identity.Recovery().Proto()}, nil
+	return &clusterpb.JoinReply{Cluster: v.ClusterID(), SigningKey: key, Derivation: ro.core.Identity.SigningKeys().Derivation(), Admission: number, Recovery: ro.core.Identity.Recovery().Proto()}, nil
 }
 
 // takeIn admits a node and returns its admission number. With NumberOffered, it returns the number
-// to ask again with. The caller holds n.changing, so this leader's own membership changes are
+// to ask again with. The caller holds ro.changing, so this leader's own membership changes are
 // applied. Earlier leaders' changes are applied once the term is open.
-func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
-	term := n.core.LeadsTerm.Load()
+func (ro *Roster) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
+	term := ro.core.LeadsTerm.Load()
 	if term == 0 {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", n.core.Options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
 	}
-	servers := n.core.Latest()
+	servers := ro.core.Latest()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
 	var address string
 	if i >= 0 {
@@ -182,22 +182,22 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *fai
 	if again && number != 0 && number == request.Admission {
 		return number, nil // a retry after a lost reply
 	}
-	by, fault := n.mayJoin(request, i >= 0, again)
+	by, fault := ro.mayJoin(request, i >= 0, again)
 	if fault != nil {
 		return 0, fault
 	}
-	if number, fault = n.newAdmission(request); fault != nil {
+	if number, fault = ro.newAdmission(request); fault != nil {
 		return number, fault
 	}
 	if i >= 0 && servers[i].Suffrage == raft.Voter {
-		if fault := n.removeMember(servers[i], by); fault != nil {
+		if fault := ro.removeMember(servers[i], by); fault != nil {
 			return 0, fault
 		}
 	}
-	if n.core.LeadsTerm.Load() != term {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", n.core.Options.ID)
+	if ro.core.LeadsTerm.Load() != term {
+		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", ro.core.Options.ID)
 	}
-	if fault := n.addMember(request, number, by); fault != nil {
+	if fault := ro.addMember(request, number, by); fault != nil {
 		return 0, fault
 	}
 	return number, nil
@@ -205,57 +205,57 @@ func (n *Node) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *fai
 
 // newAdmission accepts the admission number in the request if it is still fresh, and otherwise
 // offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
-func (n *Node) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
-	if !request.Admissions || len(n.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
+func (ro *Roster) newAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
+	if !request.Admissions || len(ro.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
 		return 0, nil
 	}
 	// Every earlier admission number is below the log index of its own entry, so a number at or
 	// above the last membership change is unused.
-	if last := n.core.Raft.LastIndex(); request.Admission < n.guard.ChangedAt() || request.Admission > last {
+	if last := ro.core.Raft.LastIndex(); request.Admission < ro.guard.ChangedAt() || request.Admission > last {
 		return last, failure.Errorf(failure.NumberOffered, "Admission %d is offered.", last)
 	}
 	return request.Admission, nil
 }
 
-func (n *Node) addMember(request *clusterpb.JoinRequest, number uint64, by string) *failure.Error {
+func (ro *Roster) addMember(request *clusterpb.JoinRequest, number uint64, by string) *failure.Error {
 	id, place := core.RaftServer(request.Node, request.Address, number)
 	// gofail: var beforeAdmission struct{}
-	if err := n.core.Raft.AddNonvoter(id, place, 0, core.MemberTimeout).Error(); err != nil {
+	if err := ro.core.Raft.AddNonvoter(id, place, 0, core.MemberTimeout).Error(); err != nil {
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
-	n.replacing.forget(request.Node)
-	n.core.Log.Info("node admitted as non-voter", "node", request.Node, "address", request.Address, "by", by)
+	ro.replacing.forget(request.Node)
+	ro.core.Log.Info("node admitted as non-voter", "node", request.Node, "address", request.Address, "by", by)
 	return nil
 }
 
 // mayJoin checks whether a node may join, and returns on whose authority. It logs a missing or
 // invalid token. again is set for a non-voter that repeats its request.
-func (n *Node) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	by, fault = n.checkJoin(request, member, again)
+func (ro *Roster) mayJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
+	by, fault = ro.checkJoin(request, member, again)
 	if fault == nil {
-		fault = n.checkAddress(request)
+		fault = ro.checkAddress(request)
 	}
 	if fault != nil && fault.Kind == failure.JoinRefused {
-		n.core.Log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
+		ro.core.Log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
 	}
 	return by, fault
 }
 
-func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
-	former := n.core.Identity.Barred(request.Node)
+func (ro *Roster) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by string, fault *failure.Error) {
+	former := ro.core.Identity.Barred(request.Node)
 	switch {
 	case again:
-		return nodeItself(request.Node), nil
+		return NodeItself(request.Node), nil
 	case !member && !former:
-		return nodeItself(request.Node), n.checkJoinToken(request)
+		return NodeItself(request.Node), ro.checkJoinToken(request)
 	}
-	by, wanted := n.wanted(request)
+	by, wanted := ro.wanted(request)
 	switch {
 	case wanted && !request.Admissions:
 		return "", failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name with this version of licet; upgrade it.", request.Node)
 	case wanted:
-		return by, n.checkAdmissions(request.Node)
+		return by, ro.checkAdmissions(request.Node)
 	}
 	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, and has lost its data.", request.Node)
 	if !member {
@@ -263,4 +263,10 @@ func (n *Node) checkJoin(request *clusterpb.JoinRequest, member, again bool) (by
 	}
 	fault.Lost = true
 	return "", fault
+}
+
+// hasTwin reports whether a second process with the requester's id answers at the address.
+func (ro *Roster) hasTwin(address string, request *clusterpb.JoinRequest) bool {
+	r := ro.core.Ask(address)
+	return r.GetNode() == request.Node && r.GetAddress() != request.Address
 }

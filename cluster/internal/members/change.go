@@ -1,0 +1,156 @@
+// Package members changes who belongs to the cluster and who leads it. It admits, moves and removes
+// members, and hands leadership over.
+package members
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/pilot"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Roster is the part of a node that changes Raft's configuration and leader. It is safe for
+// concurrent use.
+type Roster struct {
+	core    *core.Core
+	upgrade *upgrade.Upgrade
+	guard   *guard.Guard
+	rights  *rights.Checker
+	keys    *keys.Keys
+
+	Pilot *pilot.Pilot
+	// rounds passes each round of probe replies to guardMembers.
+	rounds chan map[string]peers.Probed
+	// changing is held while the leader changes Raft's configuration.
+	changing core.ChanMutex
+	// replacing holds the nodes that operators have allowed to rejoin.
+	replacing replacements
+}
+
+// New returns a Roster. Call ConnectPilot once Raft runs.
+func New(core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, keys *keys.Keys) *Roster {
+	return &Roster{core: core, upgrade: upgrade, guard: guard, rights: rights, keys: keys}
+}
+
+// Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters
+// would not be a majority. It checks the caller's rights and logs who asked. Errors are *Error.
+// Remove is safe for concurrent use.
+func (ro *Roster) Remove(ctx context.Context, id string, who fsm.Principal) error {
+	return ro.core.OnLeader(ctx, func() *failure.Error { return ro.RemoveFor(who, id) },
+		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+			reply, err := leader.Remove(ctx, &clusterpb.RemoveRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)})
+			return reply.GetFault(), err
+		})
+}
+
+// Leave removes this node from the cluster, and marks its data directory so that it can't rejoin by
+// mistake. The caller then stops the node. The leader checks the caller's rights and logs who
+// asked. Errors are *Error.
+func (ro *Roster) Leave(ctx context.Context, who fsm.Principal) error {
+	if len(ro.core.Members()) < 2 {
+		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", ro.core.Options.ID)
+	}
+	if ro.core.Raft.State() == raft.Leader {
+		if err := ro.rights.MayAdminister(who); err != nil {
+			return err
+		}
+		if err := ro.TransferHere("", Handover{who.Actor(), "it leaves"}); err != nil {
+			return err
+		}
+	}
+	if err := ro.Remove(ctx, ro.core.Options.ID, who); err != nil {
+		return err
+	}
+	ro.core.Removed.Store(true)
+	if err := ro.core.Identity.Leave(); err != nil {
+		return fmt.Errorf("node %s left, but its data directory could not be marked: %w", ro.core.Options.ID, err)
+	}
+	return nil
+}
+
+// RemoveFor checks the principal's rights and calls removeHere.
+func (ro *Roster) RemoveFor(who fsm.Principal, id string) *failure.Error {
+	if err := ro.rights.MayAdminister(who); err != nil {
+		return err
+	}
+	return ro.removeHere(id, who.Actor())
+}
+
+// removeHere removes a member, on the leader. The leader refuses to remove itself. It must hand
+// over leadership first, so that there is a leader to answer.
+func (ro *Roster) removeHere(id, by string) *failure.Error {
+	if ro.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+	}
+	ro.changing.Lock()
+	defer ro.changing.Unlock()
+	servers := ro.core.Latest()
+	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == id })
+	switch {
+	case i < 0:
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
+	case id == ro.core.Options.ID:
+		return failure.Errorf(failure.MemberRefused, "Node %s leads; `licet cluster transfer` first, or let it leave.", id)
+	}
+	return ro.removeMember(servers[i], by)
+}
+
+// removeMember removes a server from Raft's configuration. The caller holds ro.changing.
+func (ro *Roster) removeMember(m raft.Server, by string) *failure.Error {
+	if m.Suffrage == raft.Voter {
+		if err := ro.checkQuorumWithout(string(m.ID)); err != nil {
+			return err
+		}
+	}
+	if err := ro.core.Raft.RemoveServer(m.ID, 0, core.MemberTimeout).Error(); err != nil {
+		return failure.FromRaft(err)
+	}
+	ro.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", by)
+	return nil
+}
+
+// checkQuorumWithout refuses to remove a voter if the remaining voters that follow this leader
+// would not be a majority. Neither the removal nor any later write could be committed then. It
+// retries briefly, because voters may not know the leader yet just after an election.
+func (ro *Roster) checkQuorumWithout(id string) *failure.Error {
+	const looks = 10
+	for look := 1; ; look++ {
+		voters, well := ro.votersBut(id)
+		need := voters/2 + 1
+		if well >= need {
+			return nil
+		}
+		if look == looks || !pace.Sleep(ro.core.Ctx, ro.core.Options.HeartbeatTimeout/looks) {
+			return failure.Errorf(failure.MemberRefused, "Without %s there are %d voters, of which %d are healthy and %d are needed; bring another one up first.", id, voters, well, need)
+		}
+	}
+}
+
+// votersBut counts the voters other than id, and how many of those follow this leader.
+func (ro *Roster) votersBut(id string) (voters, well int) {
+	answers := ro.core.ProbeMembers(ro.core.Ctx, 0)
+	for _, m := range ro.core.Members() {
+		if m.Suffrage != raft.Voter || string(m.ID) == id {
+			continue
+		}
+		voters++
+		a, ok := answers[string(m.Address)]
+		if string(m.ID) == ro.core.Options.ID || ok && a.Reply.LeaderAddress == ro.core.Options.Advertise {
+			well++
+		}
+	}
+	return voters, well
+}

@@ -1,0 +1,45 @@
+package members
+
+import (
+	"path/filepath"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/internal/pace"
+)
+
+const (
+	// spaceEvery is how often the free disk space is checked.
+	spaceEvery = time.Second
+	// minSpace is the free space below which a disk counts as almost full. It covers a few minutes
+	// of writes and a snapshot of a medium-sized state.
+	minSpace = 64 << 20
+)
+
+// WatchSpace transfers leadership when the disk is almost full, before it fills up and stops the
+// node. It does so once per shortage, so that nodes with full disks don't pass leadership round for
+// ever.
+func (ro *Roster) WatchSpace() {
+	low, gave := false, false
+	for pace.Beat(ro.core.Ctx, spaceEvery) {
+		free, err := ro.core.Options.FreeSpace(ro.core.Options.DataDir)
+		switch {
+		case err != nil:
+			ro.core.Log.Debug("the free space is not known", "reason", err)
+			continue
+		case free < minSpace && !low:
+			ro.core.Log.Error("the disk is almost full: make room, or the node will end", "free_bytes", free, "directory", filepath.Clean(ro.core.Options.DataDir))
+		case free >= minSpace && low:
+			ro.core.Log.Info("there is room on the disk again", "free_bytes", free)
+		}
+		low = free < minSpace
+		if gave = gave && low; gave || !low || ro.core.Raft.State() != raft.Leader {
+			continue
+		}
+		gave = true
+		if err := ro.TransferHere("", Handover{NodeItself(ro.core.Options.ID), "its disk is almost full"}); err != nil {
+			ro.core.Log.Warn("leadership could not be given away", "reason", err)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/fsm"
+)
+
+// Transfer hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
+// most preferred site (see Policy). The leader checks the caller's rights and logs who asked.
+// Errors are *Error. Transfer is safe for concurrent use.
+func (ro *Roster) Transfer(ctx context.Context, id string, who fsm.Principal) error {
+	return ro.core.OnLeader(ctx, func() *failure.Error { return ro.TransferFor(who, id) },
+		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+			reply, err := leader.Transfer(ctx, &clusterpb.TransferRequest{Node: id, Actor: who.Actor(), Principal: rights.PrincipalProto(who)})
+			return reply.GetFault(), err
+		})
+}
+
+// Handover records who requested a leadership transfer, and why.
+type Handover struct{ By, Reason string }
+
+// TransferFor checks the principal's rights and calls TransferHere.
+func (ro *Roster) TransferFor(who fsm.Principal, id string) *failure.Error {
+	if err := ro.rights.MayAdminister(who); err != nil {
+		return err
+	}
+	return ro.TransferHere(id, Handover{who.Actor(), "asked for"})
+}
+
+func (ro *Roster) TransferHere(id string, why Handover) *failure.Error {
+	if ro.core.Raft.State() != raft.Leader {
+		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+	}
+	if id == ro.core.Options.ID {
+		return nil
+	}
+	to := id
+	var err error
+	target, fault := ro.core.Voter(id)
+	switch {
+	case id != "" && fault != nil:
+		return fault
+	case id != "":
+		err = ro.AwaitTransfer(ro.handTo(target.ID))
+	default:
+		to, err = ro.handToBest()
+	}
+	if err != nil {
+		return failure.Errorf(failure.MemberRefused, "Leadership could not be handed over: %v.", err)
+	}
+	ro.noteHandover(to, why)
+	return nil
+}
+
+// noteHandover logs a leadership transfer on the former leader.
+func (ro *Roster) noteHandover(to string, why Handover) {
+	if to == "" {
+		to = "whoever has most of the log"
+	}
+	ro.core.Log.Info("leadership handed over", "to", to, "by", why.By, "reason", why.Reason)
+}
+
+// NodeItself returns the actor name for something that a node does on its own initiative.
+func NodeItself(id string) string { return "node " + id }
+
+// handToBest transfers leadership to the pilot's successor, and returns its id. If there is none or
+// the transfer fails, it lets Raft choose and returns "". That is only a fallback, because in an
+// idle cluster Raft may pick a node that is down.
+func (ro *Roster) handToBest() (to string, err error) {
+	if s, ok := ro.Pilot.Successor(); ok {
+		if err := ro.AwaitTransfer(ro.handTo(s.ID)); err == nil {
+			return string(s.ID), nil
+		}
+	}
+	return "", ro.AwaitTransfer(ro.core.Raft.LeadershipTransfer())
+}
+
+// AwaitTransfer waits for a leadership transfer, or until the node stops. Raft v1.7.3 may never
+// resolve the future if it is shutting down.
+func (ro *Roster) AwaitTransfer(change raft.Future) error {
+	mayRest := ro.core.Transport.StayAwake()
+	defer mayRest()
+	done := make(chan error, 1)
+	go func() { done <- change.Error() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ro.core.Ctx.Done():
+		return raft.ErrRaftShutdown
+	}
+}
+
+// knownFuture is a Raft future whose result is already known.
+type knownFuture struct{ err error }
+
+func (f knownFuture) Error() error { return f.err }
+
+func (knownFuture) Index() uint64 { return 0 }
+
+// handTo starts a leadership transfer to a member.
+func (ro *Roster) handTo(node raft.ServerID) raft.Future {
+	for _, m := range ro.core.Latest() {
+		if m.ID == node {
+			return ro.core.Raft.LeadershipTransferToServer(m.ID, m.Address)
+		}
+	}
+	return knownFuture{errors.New("it is no longer a member")}
+}
+
+// CheckClock compares this node's clock with the probe replies, and reports whether it is trusted.
+// A leader hands over leadership if most nodes disagree with it.
+func (ro *Roster) CheckClock(answers map[string]peers.Probed) bool {
+	differences := make(map[string]time.Duration, len(answers))
+	for _, a := range answers {
+		// Skip slow replies, because it is unclear when their clock was read.
+		if a.Replied.Sub(a.Asked) <= peers.ProbeTimeout {
+			differences[a.Reply.Node] = a.Difference(ro.core.Clock)
+		}
+	}
+	if len(differences) == 0 && len(ro.core.Members()) > 1 {
+		return ro.core.Clock.Suspect() == nil
+	}
+	before := ro.core.Clock.Suspect()
+	disagree, fault := ro.core.Clock.Compare(differences)
+	switch {
+	case fault == nil && before != nil:
+		ro.core.Log.Info("this node's clock is trusted again")
+		fallthrough
+	case fault == nil:
+		return true
+	case before == nil:
+		ro.core.Log.Error("this node's clock is not trusted, so it accepts no writes as leader", "reason", fault)
+	}
+	if ro.core.Raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
+		if err := ro.AwaitTransfer(ro.core.Raft.LeadershipTransfer()); err != nil {
+			ro.core.Log.Warn("leadership could not be handed over", "reason", err)
+		} else {
+			ro.noteHandover("", Handover{NodeItself(ro.core.Options.ID), "its clock is not believed"})
+		}
+	}
+	return false
+}
+
+// SettleDifference probes all members while any state differs, to find out which node is wrong. If
+// that is this leader, it hands over to a voter that still serves.
+func (ro *Roster) SettleDifference() {
+	disputed, successor := ro.guard.Dispute()
+	if ro.guard.IsOdd() && successor != "" && ro.core.Raft.State() == raft.Leader {
+		if err := ro.TransferHere(successor, Handover{NodeItself(ro.core.Options.ID), "its state differs"}); err != nil {
+			ro.core.Log.Warn("leadership could not be handed over", "reason", err)
+		}
+	}
+	if disputed {
+		ro.core.ProbeMembers(ro.core.Ctx, 0)
+	}
+}

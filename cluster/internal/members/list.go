@@ -1,0 +1,105 @@
+package members
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/peers"
+)
+
+// Member describes one node of the cluster, as this node sees it.
+type Member struct {
+	ID, Address, HTTPAddress, Site, Version string
+	// Voter is set if the member counts towards a majority. A node that has just joined doesn't
+	// yet.
+	Voter bool
+	// Replica is set if the member never votes (Options.Nonvoter).
+	Replica bool
+	Leader  bool
+	// Reachable is false if the member didn't answer. The fields below are then unset.
+	Reachable bool
+	// Differs is set if the member's data belongs to another cluster, or its state differs from
+	// this cluster's.
+	Differs bool
+	// Miscounted names the counts that the member has found wrong, until the cluster has counted anew.
+	Miscounted []string
+	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
+	LastIndex, AppliedIndex uint64
+	Digest                  string
+	// Contact is the time since the member last heard from a leader. It is negative if it never
+	// has.
+	Contact time.Duration
+	// ClockDifference is how far the member's clock is ahead of this node's.
+	ClockDifference time.Duration
+	// CertificateEnds, Safeguards and Rollback are unset if the member doesn't report them.
+	CertificateEnds time.Time
+	Safeguards      *core.Safeguards
+	Rollback        *Rollback
+}
+
+// takeUpkeep fills in what a member says about its certificates, backups and last upgrade.
+func (m *Member) takeUpkeep(r *clusterpb.ProbeReply) {
+	m.CertificateEnds = timeAt(r.CertificateEndsMs)
+	if s := r.Safeguards; s != nil {
+		m.Safeguards = &core.Safeguards{
+			Backup: timeAt(s.BackupMs), BackupEvery: time.Duration(s.BackupEveryMs) * time.Millisecond, BackupFault: s.BackupFault,
+			RecoveryFile: timeAt(s.RecoveryFileMs), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
+		}
+	}
+	if x := r.Rollback; x != nil {
+		m.Rollback = &Rollback{Version: x.Version, ClosedBy: x.ClosedBy, Closed: timeAt(x.ClosedMs)}
+	}
+}
+
+// Members lists the members, and probes each for its status. Errors are *Error. It is safe for
+// concurrent use.
+func (ro *Roster) Members(ctx context.Context) ([]Member, error) {
+	if !ro.core.Formed() {
+		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ro.core.Options.ID)
+	}
+	servers := ro.core.Members()
+	addresses := make([]string, len(servers))
+	for i, m := range servers {
+		addresses[i] = string(m.Address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	defer cancel()
+	request := ro.core.ProbeRequest()
+	request.Thorough = true
+	answers := ro.core.Peers.Probe(ctx, addresses, request)
+	leader := ro.core.Leader.ID()
+	list := make([]Member, len(servers))
+	for i, m := range servers {
+		list[i] = Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader}
+		if a, ok := answers[string(m.Address)]; ok {
+			list[i].Reachable, list[i].Replica, list[i].Differs = true, a.Reply.Nonvoter, ro.guard.Differs(a.Reply)
+			list[i].HTTPAddress, list[i].Site, list[i].Version = a.Reply.HttpAddress, a.Reply.Site, a.Reply.Version
+			list[i].LastIndex, list[i].AppliedIndex, list[i].Digest = a.Reply.LastIndex, a.Reply.AppliedIndex, a.Reply.Digest
+			list[i].Contact = time.Duration(a.Reply.ContactMs) * time.Millisecond
+			list[i].ClockDifference = a.Difference(ro.core.Clock)
+			list[i].Miscounted = a.Reply.Miscounted
+			list[i].takeUpkeep(a.Reply)
+		}
+	}
+	return list, nil
+}
+
+// Rollback says whether the cluster can go back to the version before its last upgrade.
+type Rollback struct {
+	Version string
+	// ClosedBy says what closed the way back. It is empty while the way is open.
+	ClosedBy string
+	Closed   time.Time
+}
+
+func timeAt(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}
