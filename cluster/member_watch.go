@@ -46,13 +46,13 @@ func (n *Node) watchMembership() {
 		case n.core.Leader.Address() != "":
 			n.reached.Store(nil)
 			n.guard.EndWaiting()
-			n.joinAgain()
+			n.joining.JoinAgain()
 			outside = n.guard.CallOutsiders()
 			n.members.SettleDifference()
 		case n.wasRemoved():
 			return
 		default:
-			n.joinAgain()
+			n.joining.JoinAgain()
 		}
 		n.followAddress()
 		if own, _ := n.core.Server(n.core.Options.ID); n.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
@@ -63,21 +63,6 @@ func (n *Node) watchMembership() {
 			n.members.CheckClock(n.core.ProbeMembers(n.core.Ctx, 0))
 			compared = n.core.Clock.Steady()
 		}
-	}
-}
-
-// joinAgain repeats the join for a node that has log entries but no cluster id. That happens if the
-// leader died while admitting it. If the admission was not committed, the node would wait for a
-// leader for ever. If it was, the node is a member without the cluster's id and signing key.
-func (n *Node) joinAgain() {
-	if cluster, _ := n.core.Identity.Cluster(); cluster != "" {
-		return
-	}
-	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
-	answers := n.core.Peers.Probe(ctx, n.guard.Known(), n.core.ProbeRequest())
-	cancel()
-	if _, formed, conflict := n.classifyPeers(answers); formed != nil && conflict == "" {
-		n.core.Log.Info("joining again, as the leader that took this node in has not answered", "state", n.join(n.core.Ctx, *formed))
 	}
 }
 

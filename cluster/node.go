@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/joining"
 	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/members"
@@ -57,6 +58,7 @@ type Node struct {
 	writer     *writer.Writer
 	keys       *keys.Keys
 	members    *members.Roster
+	joining    *joining.Joiner
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -66,8 +68,6 @@ type Node struct {
 
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
-	// forming is held while the node makes a promise or founds a cluster.
-	forming core.ChanMutex
 	// restoring is held while a backup is read and restored.
 	restoring sync.Mutex
 
@@ -108,6 +108,7 @@ func newNode(o core.Options) *Node {
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.rideout)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
+	n.joining = joining.New(n.core, n.guard)
 	return n
 }
 
@@ -115,7 +116,7 @@ func newNode(o core.Options) *Node {
 func (n *Node) open() error {
 	o := n.core.Options
 	if o.Policy.Rejoin {
-		if err := n.rejoin(); err != nil {
+		if err := n.joining.Rejoin(); err != nil {
 			return err
 		}
 	}
@@ -165,7 +166,7 @@ func (n *Node) openRaft() error {
 	if n.core.Snapshots, err = raftstore.OpenSnapshots(o.DataDir, log, n.core.Fail); err != nil {
 		return err
 	}
-	if err := n.resumeFounding(); err != nil {
+	if err := n.joining.ResumeFounding(); err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}
 	if err := n.guard.RefuseOlderData(); err != nil {
@@ -237,7 +238,7 @@ func (n *Node) run() {
 	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)
 	n.start(func() {
-		n.form(n.core.Ctx)
+		n.joining.Form(n.core.Ctx)
 		n.watchMembership()
 	})
 }

@@ -2,13 +2,10 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/rights"
-	"github.com/licet/licet/cluster/internal/signingkey"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/transport"
 )
 
@@ -40,42 +37,6 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		reply.Safeguards, reply.Rollback = n.core.Safeguards(), n.upgrade.Rollback()
 	}
 	return reply, nil
-}
-
-// servePromise answers another node's call. An empty node promises itself to one founder at a time
-// and saves the promise, so two founders can't both collect enough.
-func (n *Node) servePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
-	n.forming.Lock()
-	defer n.forming.Unlock()
-	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s asks in the name of %s", caller, request.Founder)}, nil
-	}
-	cluster, founder := n.core.Identity.Cluster()
-	switch {
-	case n.core.Formed():
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", n.core.Options.ID, cluster)}, nil
-	case n.core.Options.Expect == 0:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s only joins clusters", n.core.Options.ID)}, nil
-	case founder != "" && founder != request.Founder:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", n.core.Options.ID, founder)}, nil
-	case request.Release:
-		return &clusterpb.PromiseReply{}, n.core.Identity.Release(request.Cluster)
-	case n.calledByCluster() != "":
-		return &clusterpb.PromiseReply{Reason: n.calledByCluster()}, nil
-	}
-	key, err := signed.ParsePrivateKey(request.SigningKey)
-	if err != nil {
-		return nil, err
-	}
-	keys, err := signingkey.New(key, nil)
-	if err != nil {
-		return nil, err
-	}
-	if err := n.core.Identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
-		n.core.FailToWrite(err)
-		return nil, err
-	}
-	return &clusterpb.PromiseReply{Promised: true}, nil
 }
 
 // Join implements clusterpb.NodeServer. The node id in the request must match the caller's
@@ -147,7 +108,7 @@ func (s *server) CompareLogs(ctx context.Context, request *clusterpb.CompareLogs
 
 // Promise implements clusterpb.NodeServer.
 func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
-	return s.node.servePromise(ctx, request)
+	return s.node.joining.ServePromise(ctx, request)
 }
 
 // GetKeyring implements clusterpb.NodeServer.

@@ -184,7 +184,7 @@ var mutations = []mutation{
 		{"cluster/internal/leaderwatch/watch.go", "func (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n", "var former = map[*Watch]string{}\n\nfunc (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n"},
 	}},
 	{name: "a node whose admission died with the leader does not ask again", edits: []edit{
-		{"cluster/member_watch.go", "default:\n\t\t\tn.joinAgain()", "default:"},
+		{"cluster/member_watch.go", "default:\n\t\t\tn.joining.JoinAgain()", "default:"},
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
 		{"cluster/internal/guard/server_id.go", "\tcase g.core.Blank():\n", "\tcase g.core.Blank() && own == 1<<62:\n"},
@@ -224,10 +224,10 @@ var mutations = []mutation{
 		{"cluster/internal/guard/left_behind.go", "case theirs.AtMs <= own.AtMs:", "case theirs.AtMs < 1<<62:"},
 	}},
 	{name: "rejoin deletes a log that has more than the recovered one", edits: []edit{
-		{"cluster/rejoin.go", "case forked && end.Compare(theirs.End) > 0:", "case forked && end.Compare(theirs.End) > 1:"},
+		{"cluster/internal/joining/rejoin.go", "case forked && end.Compare(theirs.End) > 0:", "case forked && end.Compare(theirs.End) > 1:"},
 	}},
 	{name: "moved directories wait for a leader that can't come", edits: []edit{
-		{"cluster/resume.go", "originals > voters/2 ||", "originals >= 0 ||"},
+		{"cluster/internal/joining/resume.go", "originals > voters/2 ||", "originals >= 0 ||"},
 	}},
 	{name: "moved directories elect a shorter log", edits: []edit{
 		{"cluster/internal/guard/server_id.go", `case first != "" && node != first:`, `case first == "?":`},

@@ -1,4 +1,4 @@
-package cluster
+package joining
 
 import (
 	"cmp"
@@ -29,12 +29,12 @@ import (
 // rejoinWithin is how long a rejoining node looks for the others before it gives up.
 const rejoinWithin = 15 * time.Second
 
-// rejoin prepares a directory that must not vote as it is: a copy, or that of a former member. A
+// Rejoin prepares a directory that must not vote as it is: a copy, or that of a former member. A
 // copy may be older than its original, and the original may start again. So the cluster must first
 // remove the member that both claim to be, and only then does rejoin delete the log. The audit
 // trail stays. If most voters are copies, they keep their logs instead (see resume.go).
-func (n *Node) rejoin() (err error) {
-	o := n.core.Options
+func (j *Joiner) Rejoin() (err error) {
+	o := j.core.Options
 	is, unread := identity.DirectoryOf(o.DataDir)
 	if unread != nil || !is.Copy && !is.Left {
 		return nil // Open reports any problem
@@ -49,16 +49,16 @@ func (n *Node) rejoin() (err error) {
 	if !is.Left && (is.Cluster == "" || !needsOthers) {
 		return own.Claim()
 	}
-	resumed, err := n.resumeOrResign(own, log)
+	resumed, err := j.resumeOrResign(own, log)
 	if err != nil {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
 	if resumed != nil {
-		n.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.First)
-		n.guard.Resume(resumed)
+		j.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.First)
+		j.guard.Resume(resumed)
 		return own.Claim()
 	}
-	n.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
+	j.core.Log.Info("rejoining as a new member; the audit trail is kept", "copy", is.Copy)
 	// Delete the identity last, so that an interrupted start repeats this step.
 	err = own.Leave()
 	for _, name := range []string{raftstore.File, raftstore.SnapshotDir, guard.ProgressFile, timekeeper.ContactFile, anchor.File, identity.File} {
@@ -90,34 +90,34 @@ func inspectCopy(o core.Options) *inspection.Inspection {
 
 // resumeOrResign returns a resumption if the copy may keep its data. Otherwise it returns nil once
 // the cluster has removed the member that this directory belongs to.
-func (n *Node) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
-	others := peers.New(n.core.Options.Certificates, n.core.Refusals, peers.Anybody, n.core.Clock.Steady)
-	others.Dial = n.core.Options.Dial
+func (j *Joiner) resumeOrResign(own *identity.Identity, log *inspection.Inspection) (resumed *guard.Resumption, err error) {
+	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.Anybody, j.core.Clock.Steady)
+	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
-	addresses := slices.Clone(n.core.Options.Peers)
+	addresses := slices.Clone(j.core.Options.Peers)
 	for _, m := range log.Members {
 		addresses = append(addresses, m.Address)
 	}
 	slices.Sort(addresses)
-	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == n.core.Options.Advertise })
-	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: n.core.Options.Advertise} //nolint:gosec // G404: it is no secret
+	addresses = slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == j.core.Options.Advertise })
+	waiting := &waitingCopy{own: own, log: log, number: rand.Uint64() | 1, address: j.core.Options.Advertise} //nolint:gosec // G404: it is no secret
 	left, _ := own.HasLeft()
 	mayResume := !left && len(log.Members) > 0
 	if mayResume {
-		stop := waiting.serve(n.core.Options.Port)
+		stop := waiting.serve(j.core.Options.Port)
 		defer stop()
 	}
-	ctx, cancel := context.WithTimeout(n.core.Ctx, rejoinWithin)
+	ctx, cancel := context.WithTimeout(j.core.Ctx, rejoinWithin)
 	defer cancel()
 	var missing []string
 	var refused error
 	for pace.Sleep(ctx, formEvery) {
-		leader, err := n.findLeader(others, own, &addresses)
+		leader, err := j.findLeader(others, own, &addresses)
 		if err != nil {
 			return nil, err
 		}
 		if mayResume {
-			asking, done := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
+			asking, done := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
 			resumed, missing = waiting.decide(waiting.ask(asking, others, addresses))
 			done()
 		}
@@ -127,8 +127,8 @@ func (n *Node) resumeOrResign(own *identity.Identity, log *inspection.Inspection
 		if leader == nil {
 			continue
 		}
-		if refused = n.mayGiveUp(own, log.End, leader); refused == nil {
-			refused = n.resignAt(ctx, others, leader, own.Admission())
+		if refused = j.mayGiveUp(own, log.End, leader); refused == nil {
+			refused = j.resignAt(ctx, others, leader, own.Admission())
 		}
 		if refused == nil || errors.Is(refused, identity.ErrNotMember) {
 			return nil, refused
@@ -148,15 +148,15 @@ func noLeaderFor(missing []string) error {
 
 // findLeader returns the leader's probe reply, or nil. It adds the leader addresses that other
 // nodes report to addresses.
-func (n *Node) findLeader(others *peers.Pool, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
-	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
+func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresses *[]string) (leader *clusterpb.ProbeReply, err error) {
+	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
 	defer cancel()
 	cluster, _ := own.Cluster()
 	latest := own.Recovery().AtMs
-	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: n.core.Options.ID, Admission: own.Admission()}) {
+	for _, a := range others.Probe(ctx, *addresses, &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}) {
 		switch r := a.Reply; {
 		case r.Cluster != cluster:
-		case r.Node == n.core.Options.ID:
+		case r.Node == j.core.Options.ID:
 			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.Address)
 		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
@@ -171,26 +171,26 @@ func (n *Node) findLeader(others *peers.Pool, own *identity.Identity, addresses 
 
 // mayGiveUp returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
-func (n *Node) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
+func (j *Joiner) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
 	const choose = "To keep this log, stop the cluster and run `licet cluster recover` here. To give it up"
 	ours, theirs := own.Recovery(), identity.RecoveryOf(leader.Recovery)
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
 	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:
-		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, n.core.ComeBack(), identity.ErrNotMember)
+		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, j.core.ComeBack(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, n.core.ComeBack(), identity.ErrNotMember)
+		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, j.core.ComeBack(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, n.core.ComeBack())
+		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.ComeBack())
 	}
-	if n.core.Options.Expect == 1 {
+	if j.core.Options.Expect == 1 {
 		return errors.New("with cluster.expect 1 it could found another cluster; expect 3, and name the others in cluster.peers")
 	}
 	return nil
 }
 
-func (n *Node) resignAt(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
+func (j *Joiner) resignAt(ctx context.Context, others *peers.Pool, leader *clusterpb.ProbeReply, admission uint64) error {
 	switch {
 	case !leader.Member:
 		return nil
@@ -200,7 +200,7 @@ func (n *Node) resignAt(ctx context.Context, others *peers.Pool, leader *cluster
 		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
 	}
 	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
-		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: n.core.Options.ID, Actor: n.core.Self().Actor(), Principal: rights.PrincipalProto(n.core.Self())})
+		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: j.core.Options.ID, Actor: j.core.Self().Actor(), Principal: rights.PrincipalProto(j.core.Self())})
 		return reply.GetFault(), err
 	})
 	if fault != nil {

@@ -1,0 +1,345 @@
+// Package joining brings a node into a cluster. An empty node founds one or asks to join, and a
+// copied directory rejoins or resumes.
+package joining
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/oklog/ulid/v2"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/transport"
+)
+
+// Joiner is the part of a node that finds it a cluster. It is safe for concurrent use.
+type Joiner struct {
+	core  *core.Core
+	guard *guard.Guard
+
+	// forming is held while the node makes a promise or founds a cluster.
+	forming core.ChanMutex
+}
+
+// New returns a Joiner.
+func New(core *core.Core, guard *guard.Guard) *Joiner {
+	return &Joiner{core: core, guard: guard}
+}
+
+// formEvery is the pause between two attempts to form or join a cluster.
+const formEvery = 250 * time.Millisecond
+
+// Form brings an empty node into a cluster, and returns when the node has a log. It joins the
+// peers' cluster if they have one. Otherwise it founds a new one once the expected number of empty
+// nodes is present.
+//
+// The node with the lowest id is the founder. It needs a promise from each of the others, saved on
+// their disks, so that nodes with different peer lists can't found two clusters. A node with data
+// never promises, so a founder can't start afresh beside a surviving minority (hashicorp/raft
+// #122). The survivors may not be among its peers, so the founder first waits Options.FoundAfter
+// for them to call (see outsiders.go).
+func (j *Joiner) Form(ctx context.Context) {
+	var complete time.Time // when all expected nodes were first present
+	for said := ""; !j.core.Formed(); {
+		founders, state := j.formOnce(ctx)
+		switch {
+		case state != "" || founders == nil:
+			complete = time.Time{}
+		case complete.IsZero() && j.core.Options.FoundAfter > 0:
+			complete, state = j.core.Clock.Steady(), "all expected nodes are there and have no data; listening for an existing cluster"
+		case j.core.Clock.Since(complete) >= j.core.Options.FoundAfter:
+			state = j.foundIfLowest(ctx, founders)
+		}
+		if state != said && state != "" {
+			j.core.Log.Info("forming", "state", state)
+			said = state
+		}
+		if !pace.Sleep(ctx, formEvery) {
+			return
+		}
+	}
+}
+
+// formOnce makes one attempt to join a cluster, and returns a status for the log. If there is no
+// cluster and one may be founded, it returns the other empty nodes instead, as a non-nil slice.
+func (j *Joiner) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply, state string) {
+	if j.core.Gossip != nil {
+		j.core.Gossip.Join()
+	}
+	addresses := j.guard.Known()
+	probing, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	answers := j.core.Peers.Probe(probing, addresses, j.core.ProbeRequest())
+	cancel()
+	quiet := silent(addresses, answers)
+	j.dismissStrangers(answers)
+	fresh, formed, conflict := j.classifyPeers(answers)
+	switch {
+	case conflict != "":
+		return nil, conflict
+	case formed != nil:
+		return nil, j.join(ctx, *formed)
+	case j.calledByCluster() != "":
+		return nil, j.calledByCluster()
+	case j.core.Options.Expect == 0:
+		return nil, "waiting for a cluster to join; with cluster.expect 0 this node founds none"
+	case j.core.Options.Nonvoter:
+		return nil, "waiting for a cluster to join; a node that never votes can't found one"
+	}
+	if len(quiet) > 0 {
+		// A silent peer may already belong to a cluster, so don't found one.
+		return nil, fmt.Sprintf("%d of %d peers answer; waiting for %s", len(addresses)-len(quiet), len(addresses), strings.Join(quiet, ", "))
+	}
+	if len(fresh)+1 < j.core.Options.Expect {
+		return nil, fmt.Sprintf("%d of %d expected nodes are there", len(fresh)+1, j.core.Options.Expect)
+	}
+	return append([]*clusterpb.ProbeReply{}, fresh...), ""
+}
+
+// dismissStrangers forgets callers that no longer have data, or whose cluster never knew this node.
+// It also removes their replies, unless they are peers.
+func (j *Joiner) dismissStrangers(answers map[string]peers.Probed) {
+	for address, a := range answers {
+		if r := a.Reply; !r.Formed || !r.Member && !r.Former {
+			j.guard.Outsiders.Forget(r.Node)
+			if !slices.Contains(j.guard.Known(), address) {
+				delete(answers, address)
+			}
+		}
+	}
+}
+
+// calledByCluster explains that this node must not found a cluster because an existing one has
+// called it. It returns "" if none has.
+func (j *Joiner) calledByCluster() string {
+	callers := j.guard.Outsiders.Names()
+	if len(callers) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("node %s founds no cluster, because an existing one called it (%s). To join that one, name its nodes in cluster.peers. "+
+		"To found a new one, turn them off and restart this node", j.core.Options.ID, strings.Join(callers, ", "))
+}
+
+// classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster.
+// conflict describes a misconfiguration that prevents both joining and founding.
+func (j *Joiner) classifyPeers(answers map[string]peers.Probed) (fresh []*clusterpb.ProbeReply, formed *peers.Probed, conflict string) {
+	for _, address := range slices.Sorted(maps.Keys(answers)) {
+		a := answers[address]
+		switch r := a.Reply; {
+		case r.Node == j.core.Options.ID && r.Address == j.core.Options.Advertise:
+			// This is the node itself, reached through another name for its address.
+		case r.Node == j.core.Options.ID:
+			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; ids must differ", r.Node, address)
+		case r.Formed && formed != nil && formed.Reply.Cluster != r.Cluster:
+			return nil, nil, fmt.Sprintf("%s belongs to cluster %s and %s to %s; name peers of one cluster only",
+				formed.Reply.Node, formed.Reply.Cluster, r.Node, r.Cluster)
+		case r.Formed:
+			formed = recoveredLast(formed, &a)
+		case r.Nonvoter || r.Expect == 0 || j.core.Options.Expect == 0:
+			// Such a node waits for a cluster and takes no part in founding it.
+		case int(r.Expect) != j.core.Options.Expect:
+			conflict = fmt.Sprintf("%s expects %d nodes, this one %d; they must agree", r.Node, r.Expect, j.core.Options.Expect)
+		default:
+			fresh = append(fresh, r)
+		}
+	}
+	if formed != nil {
+		conflict = ""
+	}
+	return fresh, formed, conflict
+}
+
+// recoveredLast returns a if it belongs to a later recovery than b, and otherwise b. a may be nil.
+func recoveredLast(a, b *peers.Probed) *peers.Probed {
+	if a != nil && a.Reply.Recovery.GetAtMs() > b.Reply.Recovery.GetAtMs() {
+		return a
+	}
+	return b
+}
+
+// silent returns the addresses that didn't answer. If the cause is a rejected certificate, Refusals
+// logs it.
+func silent(addresses []string, answers map[string]peers.Probed) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { _, answered := answers[a]; return answered })
+}
+
+// foundIfLowest founds the cluster if this node has the lowest id among the founding nodes.
+func (j *Joiner) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeReply) string {
+	slices.SortFunc(fresh, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
+	others := fresh[:j.core.Options.Expect-1]
+	if len(others) > 0 && others[0].Node < j.core.Options.ID {
+		return "waiting for " + others[0].Node + " to found the cluster"
+	}
+	if err := j.found(ctx, others); err != nil {
+		return "the cluster can't be founded yet: " + err.Error()
+	}
+	return ""
+}
+
+// found collects the promises and bootstraps Raft on this node. The others then get the log from
+// it.
+func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) error {
+	j.forming.Lock()
+	defer j.forming.Unlock()
+	cluster, founder := j.core.Identity.Cluster()
+	signing := j.core.Identity.SigningKeys()
+	switch {
+	case founder != "" && founder != j.core.Options.ID:
+		return fmt.Errorf("this node is promised to %s", founder)
+	case founder == "" || signing.Private == nil:
+		var err error
+		if cluster, signing, err = newCluster(signing); err != nil {
+			return err
+		}
+		if err := j.core.Identity.Bind(cluster, j.core.Options.ID, 0, signing); err != nil {
+			return err
+		}
+	}
+	for _, other := range others {
+		if err := j.gather(ctx, other, cluster, signing); err != nil {
+			j.release(ctx, others, cluster)
+			return err
+		}
+	}
+	id, address := core.RaftServer(j.core.Options.ID, j.core.Options.Advertise, 0)
+	servers := []raft.Server{{ID: id, Address: address}}
+	for _, other := range others {
+		id, address := core.RaftServer(other.Node, other.Address, 0)
+		servers = append(servers, raft.Server{ID: id, Address: address})
+	}
+	j.core.Log.Info("founding", "cluster", cluster, "nodes", len(servers))
+	return j.core.Raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
+}
+
+// ResumeFounding cleans up after a founder that died in the middle of Raft's bootstrap, between
+// writing the term and the first entry. Raft would treat that term as existing data and never
+// bootstrap. Only the founder can have started term 1, and a stored vote would show that the
+// bootstrap finished.
+func (j *Joiner) ResumeFounding() error {
+	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
+		return nil
+	}
+	voted, err := j.core.StoredTerm(core.LastVoteTerm)
+	if err != nil {
+		return err
+	}
+	last, err := j.core.Store.LastIndex()
+	if err != nil {
+		return err
+	}
+	list, err := j.core.Snapshots.List()
+	if err != nil {
+		return err
+	}
+	term, err := j.core.StoredTerm(core.CurrentTerm)
+	if err != nil || term != 1 || voted != 0 || last != 0 || len(list) != 0 {
+		return err
+	}
+	j.core.Log.Info("founding was interrupted and begins again")
+	return j.core.Store.SetUint64([]byte(core.CurrentTerm), 0)
+}
+
+// newCluster creates a cluster id and a signing key. It reuses a key that an operator has put into
+// the founder's directory, so that the replacement for a lost cluster can keep its key.
+func newCluster(given signingkey.Set) (id string, signing signingkey.Set, err error) {
+	var key ed25519.PrivateKey
+	if have := given.Private; have != nil {
+		key = have[len(have)-1]
+	} else if _, key, err = ed25519.GenerateKey(rand.Reader); err != nil {
+		return "", signing, err
+	}
+	if signing, err = signingkey.New(key, nil); err != nil {
+		return "", signing, err
+	}
+	made, err := ulid.New(ulid.Now(), rand.Reader)
+	return made.String(), signing, err
+}
+
+func (j *Joiner) gather(ctx context.Context, other *clusterpb.ProbeReply, cluster string, signing signingkey.Set) error {
+	key, err := signed.EncodePrivateKey(signing.Private[0])
+	if err != nil {
+		return err
+	}
+	client, err := j.core.Peers.At(other.Address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	defer cancel()
+	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, SigningKey: key})
+	if err != nil {
+		return fmt.Errorf("node %s did not promise itself: %w", other.Node, err)
+	}
+	if !reply.Promised {
+		return fmt.Errorf("%s", reply.Reason)
+	}
+	return nil
+}
+
+// release withdraws the promises after a failed attempt to found a cluster. If a node can't be
+// reached, its promise stays for this founder's next attempt.
+func (j *Joiner) release(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
+	if err := j.core.Identity.Release(cluster); err != nil {
+		j.core.Log.Error("the promise could not be taken back", "reason", err)
+		return
+	}
+	for _, other := range others {
+		client, err := j.core.Peers.At(other.Address)
+		if err != nil {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+		if _, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, Release: true}); err != nil {
+			j.core.Log.Debug("a promise was not taken back", "node", other.Node, "reason", err)
+		}
+		cancel()
+	}
+}
+
+// ServePromise answers another node's call. An empty node promises itself to one founder at a time
+// and saves the promise, so two founders can't both collect enough.
+func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseRequest) (*clusterpb.PromiseReply, error) {
+	j.forming.Lock()
+	defer j.forming.Unlock()
+	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s asks in the name of %s", caller, request.Founder)}, nil
+	}
+	cluster, founder := j.core.Identity.Cluster()
+	switch {
+	case j.core.Formed():
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", j.core.Options.ID, cluster)}, nil
+	case j.core.Options.Expect == 0:
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s only joins clusters", j.core.Options.ID)}, nil
+	case founder != "" && founder != request.Founder:
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", j.core.Options.ID, founder)}, nil
+	case request.Release:
+		return &clusterpb.PromiseReply{}, j.core.Identity.Release(request.Cluster)
+	case j.calledByCluster() != "":
+		return &clusterpb.PromiseReply{Reason: j.calledByCluster()}, nil
+	}
+	key, err := signed.ParsePrivateKey(request.SigningKey)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := signingkey.New(key, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.core.Identity.Bind(request.Cluster, request.Founder, 0, keys); err != nil {
+		j.core.FailToWrite(err)
+		return nil, err
+	}
+	return &clusterpb.PromiseReply{Promised: true}, nil
+}

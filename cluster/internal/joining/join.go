@@ -1,0 +1,116 @@
+package joining
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// join asks a cluster's leader to admit this node, and returns a status for the log.
+func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
+	if bound := j.boundTo(a); bound != "" {
+		return bound
+	}
+	if a.Reply.Member && a.Reply.LeaderAddress == "" {
+		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", j.core.Options.ID), "Start the other nodes, then bring it back")
+	}
+	if a.Reply.LeaderAddress == "" {
+		return fmt.Sprintf("cluster %s has no leader now", a.Reply.Cluster)
+	}
+	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
+	defer cancel()
+	client, err := j.core.Peers.At(a.Reply.LeaderAddress)
+	if err != nil {
+		return err.Error()
+	}
+	reply, err := j.askToJoin(ctx, client)
+	if err != nil {
+		return "joining: " + err.Error()
+	}
+	fault := failure.FromProto(reply.Fault)
+	switch {
+	case fault == nil:
+	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
+		return "looking for the leader of cluster " + a.Reply.Cluster
+	case reply.Lost:
+		fault = j.guard.NoteLost(fault, "Bring it back as a new member")
+		fallthrough
+	default:
+		return "joining: " + fault.Error() + " " + fault.Next()
+	}
+	j.guard.ForgetLost()
+	keys, err := keysGiven(reply)
+	if err != nil {
+		return "joining: " + err.Error()
+	}
+	if err = j.core.Identity.Adopt(identity.RecoveryOf(reply.Recovery)); err == nil {
+		err = j.core.Identity.Bind(reply.Cluster, "", reply.Admission, keys)
+	}
+	if err != nil {
+		j.core.FailToWrite(err)
+		return ""
+	}
+	return "joined cluster " + reply.Cluster
+}
+
+// boundTo explains why a node that already belongs or is promised to a cluster must not ask to
+// join. It returns "" if the node is free.
+func (j *Joiner) boundTo(a peers.Probed) string {
+	switch cluster, founder := j.core.Identity.Cluster(); {
+	case cluster == "":
+		return ""
+	case cluster != a.Reply.Cluster:
+		return fmt.Sprintf("this node is promised to cluster %s, but %s belongs to %s; wipe its data directory to join that one", cluster, a.Reply.Node, a.Reply.Cluster)
+	case founder == j.core.Options.ID:
+		return fmt.Sprintf("cluster %s has gone on without this founder's data; %s", cluster, j.core.ComeBack())
+	default:
+		return "waiting for the log of cluster " + cluster
+	}
+}
+
+// keysGiven returns the cluster's signing keys from a successful join reply.
+func keysGiven(reply *clusterpb.JoinReply) (signingkey.Set, error) {
+	key, err := signed.ParsePrivateKey(reply.SigningKey)
+	if err != nil {
+		return signingkey.Set{}, err
+	}
+	return signingkey.New(key, reply.Derivation)
+}
+
+// askToJoin sends a join request. If the leader offers an admission number, it saves the number and
+// asks again.
+func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.JoinReply, error) {
+	ask := func() (*clusterpb.JoinReply, error) {
+		return leader.Join(ctx, &clusterpb.JoinRequest{Node: j.core.Options.ID, Address: j.core.Options.Advertise, Token: j.core.Options.JoinToken, Admission: j.core.Identity.Offered(), Admissions: true})
+	}
+	reply, err := ask()
+	if err != nil || reply.GetFault().GetCode() != string(failure.NumberOffered) {
+		return reply, err
+	}
+	if err := j.core.Identity.Offer(reply.Admission); err != nil {
+		return nil, err
+	}
+	return ask()
+}
+
+// JoinAgain repeats the join for a node that has log entries but no cluster id. That happens if the
+// leader died while admitting it. If the admission was not committed, the node would wait for a
+// leader for ever. If it was, the node is a member without the cluster's id and signing key.
+func (j *Joiner) JoinAgain() {
+	if cluster, _ := j.core.Identity.Cluster(); cluster != "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
+	answers := j.core.Peers.Probe(ctx, j.guard.Known(), j.core.ProbeRequest())
+	cancel()
+	if _, formed, conflict := j.classifyPeers(answers); formed != nil && conflict == "" {
+		j.core.Log.Info("joining again, as the leader that took this node in has not answered", "state", j.join(j.core.Ctx, *formed))
+	}
+}
