@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"crypto"
+	"io"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -129,4 +130,14 @@ func (n *Node) Transfer(ctx context.Context, id string, who fsm.Principal) error
 // mistake.
 func (n *Node) Leave(ctx context.Context, who fsm.Principal) error {
 	return n.members.Leave(ctx, who)
+}
+
+// Backup writes a backup of a view, signed with the cluster's key.
+func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
+	return n.archive.Backup(w, v, withKey)
+}
+
+// Restore replaces the cluster's contents with a backup.
+func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
+	return n.archive.Restore(ctx, source, r)
 }

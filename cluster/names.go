@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
@@ -134,3 +135,12 @@ type Member = members.Member
 
 // Rollback says whether the cluster can go back to the version before its last upgrade.
 type Rollback = members.Rollback
+
+// Restore holds the parameters for restoring a backup.
+type Restore = archive.Restore
+
+// Restored is the result of restoring a backup.
+type Restored = archive.Restored
+
+// Reach says how far back this node's audit trail goes, and how far it should.
+type Reach = archive.Reach

@@ -16,12 +16,12 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/guard"
-	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/joining"
 	"github.com/licet/licet/cluster/internal/keys"
@@ -59,17 +59,15 @@ type Node struct {
 	keys       *keys.Keys
 	members    *members.Roster
 	joining    *joining.Joiner
+	archive    *archive.Archive
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
-	keeper *history.Keeper
-	rpc    *grpc.Server
+	rpc *grpc.Server
 
 	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
 	seen atomic.Pointer[[]Peer]
-	// restoring is held while a backup is read and restored.
-	restoring sync.Mutex
 
 	running sync.WaitGroup
 	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
@@ -109,6 +107,7 @@ func newNode(o core.Options) *Node {
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
+	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
 	return n
 }
 
@@ -135,10 +134,10 @@ func (n *Node) open() error {
 		return err
 	}
 	n.core.Replica = replica.New(n.core.Clock.Steady, n.core.Fail)
-	if err := n.openHistory(); err != nil {
+	if err := n.archive.OpenHistory(); err != nil {
 		return err
 	}
-	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
+	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.archive.Keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
 	n.core.Replica.Readable, n.core.Replica.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
 	n.core.Replica.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
@@ -233,7 +232,7 @@ func (n *Node) run() {
 	n.start(n.guard.WatchProgress)
 	n.start(n.reader.WatchLog)
 	n.start(n.members.WatchSpace)
-	n.start(n.keepHistory)
+	n.start(n.archive.KeepHistory)
 	n.start(n.keys.WatchSigningKeys)
 	n.start(n.upgrade.WatchRollback)
 	n.start(n.watchCounts)

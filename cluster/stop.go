@@ -91,9 +91,9 @@ func (n *Node) close() error {
 		errs = append(errs, n.core.Raft.Shutdown().Error())
 		n.core.Replica.Stop()
 	}
-	if n.keeper != nil {
+	if n.archive.Keeper != nil {
 		// Raft has stopped, so no more rows will arrive.
-		errs = append(errs, n.keeper.Close())
+		errs = append(errs, n.archive.Keeper.Close())
 	}
 	if n.core.Transport.NetworkTransport != nil {
 		errs = append(errs, n.core.Transport.Close())

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
@@ -35,7 +36,7 @@ type Vitals struct {
 	// TrailLast is the last row of the audit trail in the node's files.
 	TrailLast uint64
 	// Reach is how far back the audit files go. It is nil while the node starts.
-	Reach *Reach
+	Reach *archive.Reach
 	// CertificateEnds is the earliest expiry in the chain of the node's certificate.
 	CertificateEnds time.Time
 }
@@ -57,7 +58,7 @@ func (n *Node) Vitals() Vitals {
 	v := Vitals{
 		Leads: n.core.LeadsTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
 		Proposals: n.writer.WaitingProposals(), Forwards: n.writer.WaitingForwards(), Reads: n.reader.Waiting(),
-		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.keeper.Last(), Reach: n.reach(),
+		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.archive.Keeper.Last(), Reach: n.archive.Reach(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 	}
 	v.Peers = n.seenPeers()

@@ -167,7 +167,7 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	// Restorations.
 	{name: "a leader shows a restored backup before it is decided", edits: []edit{
-		{"cluster/backup.go", "\tdone, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := n.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\tn.core.Replica.Show(early.View())\n\t}\n\tdone, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)\n"},
+		{"cluster/internal/archive/backup.go", "\tdone, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n", "\tearly := a.core.View().Fork()\n\tif body, err := fsm.DecodeBody(command.Body); err == nil {\n\t\tearly.Step(command, body)\n\t\ta.core.Replica.Show(early.View())\n\t}\n\tdone, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)\n"},
 		{"cluster/internal/replica/replica.go", "func (r *Replica) View() ", "func (r *Replica) Show(v *fsm.View) { r.view.Store(v) }\n\nfunc (r *Replica) View() "},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{

@@ -1,4 +1,4 @@
-package cluster
+package archive
 
 import (
 	"context"
@@ -17,13 +17,13 @@ import (
 
 // Backup writes a backup of a view, signed with the cluster's key. If withKey is set, the backup
 // includes the private key. It doesn't block other work. Errors are *Error or come from w.
-func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
-	key, fault := n.keys.SigningKey(v)
+func (a *Archive) Backup(w io.Writer, v *fsm.View, withKey bool) error {
+	key, fault := a.keys.SigningKey(v)
 	if fault != nil {
 		return fault
 	}
-	return backup.Write(n.core.Pacer().Writer(w), v, signed.BackupHeader{
-		Node: n.core.Options.ID, Version: n.core.Options.Version, Created: n.core.Clock.Wall().UTC().Truncate(time.Second),
+	return backup.Write(a.core.Pacer().Writer(w), v, signed.BackupHeader{
+		Node: a.core.Options.ID, Version: a.core.Options.Version, Created: a.core.Clock.Wall().UTC().Truncate(time.Second),
 	}, key, withKey)
 }
 
@@ -53,22 +53,22 @@ type Restored struct {
 //
 // Errors are *Error or come from source. After any error but OutcomeUnknown, nothing has changed. A
 // retry with the same request id restores at most once (rule E1).
-func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
-	if err := n.core.MustLead(); err != nil {
+func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
+	if err := a.core.MustLead(); err != nil {
 		return nil, err
 	}
-	if !n.restoring.TryLock() {
+	if !a.restoring.TryLock() {
 		return nil, failure.Errorf(failure.Overloaded, "Another backup is being restored.")
 	}
-	defer n.restoring.Unlock()
+	defer a.restoring.Unlock()
 	// A member would stop if it couldn't read part of the backup.
-	if err := n.upgrade.SnapshotReadable(); err != nil {
+	if err := a.upgrade.SnapshotReadable(); err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "Nothing was changed: %v.", err)
 	}
-	if fault := n.upgrade.Gate().RefuseAll(); fault != nil {
+	if fault := a.upgrade.Gate().RefuseAll(); fault != nil {
 		return nil, fault
 	}
-	present := n.core.View()
+	present := a.core.View()
 	if r.Into != present.ClusterID() {
 		return nil, failure.Errorf(failure.WrongCluster, "This is cluster %s, not %s; nothing was changed.", present.ClusterID(), r.Into)
 	}
@@ -91,7 +91,7 @@ func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Resto
 	if fault := refuseRetiredKey(b, present); fault != nil {
 		return nil, fault
 	}
-	return n.replace(ctx, b, r)
+	return a.replace(ctx, b, r)
 }
 
 // refuseRetiredKey keeps a retired key from signing again. That could happen if the cluster was
@@ -108,26 +108,26 @@ func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 }
 
 // replace stages a backup and then makes it the state.
-func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
-	term, present := n.core.LeadsTerm.Load(), n.core.View()
-	done, fault := n.restoredBefore(present, b, r)
+func (a *Archive) replace(ctx context.Context, b *backup.Backup, r Restore) (*Restored, error) {
+	term, present := a.core.LeadsTerm.Load(), a.core.View()
+	done, fault := a.restoredBefore(present, b, r)
 	if done != nil || fault != nil {
 		return done, failure.AsError(fault)
 	}
-	takes, fault := n.keys.TakeSigningKey(ctx, b, present)
+	takes, fault := a.keys.TakeSigningKey(ctx, b, present)
 	if fault != nil {
 		return nil, fault
 	}
 	// Try the restore locally first. There is no point in replicating a backup that the state
 	// machine would refuse.
 	err := b.State.View().Fork().Succeed(present, fsm.Restoration{
-		Index: present.Index(), Term: term, NowMs: n.timekeeper.Wall().UnixMilli(), Actor: r.Actor, RequestID: r.RequestID, SigningKey: takes,
+		Index: present.Index(), Term: term, NowMs: a.timekeeper.Wall().UnixMilli(), Actor: r.Actor, RequestID: r.RequestID, SigningKey: takes,
 	})
 	if err != nil {
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 	}
-	n.core.Log.Warn("restoring a backup", "cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node, "actor", r.Actor, "request_id", r.RequestID)
-	complete, err := b.State.Cut(func(part *fsmpb.StageRestoration) error { return failure.AsError(n.stage(ctx, term, part)) })
+	a.core.Log.Warn("restoring a backup", "cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node, "actor", r.Actor, "request_id", r.RequestID)
+	complete, err := b.State.Cut(func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stage(ctx, term, part)) })
 	if fault, ok := errors.AsType[*failure.Error](err); ok {
 		return nil, fault
 	}
@@ -136,21 +136,21 @@ func (n *Node) replace(ctx context.Context, b *backup.Backup, r Restore) (*Resto
 	}
 	b.State = nil // Avoid holding three states in memory at once.
 	complete.BackupSha256, complete.SigningKey = b.SHA256, takes
-	now, fault := n.complete(term, complete, r)
+	now, fault := a.complete(term, complete, r)
 	if fault != nil {
 		return nil, fault
 	}
-	n.core.Log.Warn("backup restored", "index", now.Index(), "digest", now.Digest())
+	a.core.Log.Warn("backup restored", "index", now.Index(), "digest", now.Digest())
 	return &Restored{BackupHeader: b.BackupHeader, Now: now}, nil
 }
 
 // restoredBefore returns the result if this request was already carried out, or else nil (rule E1).
-func (n *Node) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
+func (a *Archive) restoredBefore(present *fsm.View, b *backup.Backup, r Restore) (*Restored, *failure.Error) {
 	asked, err := restoration(r, &fsmpb.CompleteRestoration{Cluster: b.Cluster, Index: b.Index, Digest: b.Digest, BackupSha256: b.SHA256})
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	o, err := present.DryRun(asked, n.core.Clock.Wall().UnixMilli())
+	o, err := present.DryRun(asked, a.core.Clock.Wall().UnixMilli())
 	switch {
 	case err != nil:
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
@@ -168,11 +168,11 @@ func restoration(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command
 
 // stage proposes one part of a backup and waits for it. Sending parts one at a time lets other
 // writes get their turn.
-func (n *Node) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
+func (a *Archive) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
 	if ctx.Err() != nil {
 		return failure.Errorf(failure.Timeout, "The request ended before the cluster was changed; nothing was.")
 	}
-	o, fault := n.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
+	o, fault := a.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 	switch {
 	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
 		return failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership before the others had the backup.")
@@ -185,12 +185,12 @@ func (n *Node) stage(ctx context.Context, term uint64, part *fsmpb.StageRestorat
 }
 
 // complete proposes the switch to the staged parts, and returns the new state.
-func (n *Node) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
+func (a *Archive) complete(term uint64, parts *fsmpb.CompleteRestoration, r Restore) (*fsm.View, *failure.Error) {
 	command, err := restoration(r, parts)
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	done, fault := n.writer.Commit(term, []*fsmpb.Command{command}, nil)
+	done, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	switch {
 	case fault != nil && fault.Kind == failure.NotLeader:
 		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")

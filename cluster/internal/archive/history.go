@@ -1,0 +1,117 @@
+// Package archive keeps a node's audit trail, and writes and restores backups.
+package archive
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit"
+)
+
+// Archive is the part of a node that keeps the cluster's past. It is safe for concurrent use.
+type Archive struct {
+	core       *core.Core
+	upgrade    *upgrade.Upgrade
+	timekeeper *timekeeper.Timekeeper
+	writer     *writer.Writer
+	keys       *keys.Keys
+
+	Keeper *history.Keeper
+	// restoring is held while a backup is read and restored.
+	restoring sync.Mutex
+}
+
+// New returns an Archive. Call OpenHistory before anything else.
+func New(core *core.Core, upgrade *upgrade.Upgrade, timekeeper *timekeeper.Timekeeper, writer *writer.Writer, keys *keys.Keys) *Archive {
+	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys}
+}
+
+// OpenHistory opens the audit trail, and starts to write it.
+func (a *Archive) OpenHistory() (err error) {
+	o := a.core.Options
+	a.Keeper, err = history.Start(audit.Options{
+		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
+		Key: a.keys.HeldSigningKey, Removed: func(upTo uint64) {
+			a.core.Log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
+		},
+	}, a.core.Log.Named("trail"), a.core.Fail, a.signTrail)
+	return err
+}
+
+// KeepHistory runs the upkeep of the audit trail until the node stops.
+func (a *Archive) KeepHistory() {
+	a.Keeper.Maintain(a.core.Ctx, history.Node{Log: a.core.Log, View: a.core.View, Pacer: a.core.Pacer(), EraseLog: a.eraseLog, Stopping: a.core.Stopping.Load})
+}
+
+// Reach says how far back this node's audit trail goes, and how far it should.
+type Reach struct {
+	audit.Reach
+	// Wanted is retention_days, or a year if there is no age limit.
+	Wanted time.Duration
+}
+
+// Reach returns how far back the audit trail goes, or nil while the node starts.
+func (a *Archive) Reach() *Reach {
+	measured := a.Keeper.Reach()
+	if measured == nil {
+		return nil
+	}
+	days := a.core.View().Settings().RetentionDays
+	if days == 0 || days == fsm.ForEver {
+		days = 365
+	}
+	return &Reach{*measured, time.Duration(days) * 24 * time.Hour}
+}
+
+// signTrail signs a checkpoint of the audit trail. It returns "" if the node has no signing key
+// yet.
+func (a *Archive) signTrail(end history.End) (string, error) {
+	cluster, _ := a.core.Identity.Cluster()
+	key := a.keys.HeldSigningKey(a.core.View())
+	if cluster == "" || key == nil {
+		return "", nil
+	}
+	c := &signed.Checkpoint{
+		Cluster: cluster, Node: a.core.Options.ID, Issued: a.core.Clock.Wall().UTC().Truncate(time.Second),
+		Index: end.Index, Row: end.Row, Chain: hex.EncodeToString(end.Chain[:]), Cut: end.Cut, Kept: hex.EncodeToString(end.Kept),
+	}
+	return c.Sign(key)
+}
+
+// eraseLog replaces all log entries and snapshots before index with a new snapshot.
+func (a *Archive) eraseLog(index uint64) error {
+	list, err := a.core.Snapshots.List()
+	if err == nil && (len(list) == 0 || list[0].Index < index) {
+		err = a.core.Raft.Snapshot().Error()
+	}
+	if err != nil {
+		return err
+	}
+	for _, x := range list {
+		if x.Index < index {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(a.core.Options.DataDir, raftstore.SnapshotDir, x.ID)))
+		}
+	}
+	first, unread := a.core.Logs.FirstIndex()
+	if err = cmp.Or(err, unread); err == nil && first != 0 && first < index {
+		err = a.core.Logs.DeleteRange(first, index-1)
+	}
+	if err != nil {
+		return err
+	}
+	return a.core.Store.Rewrite()
+}
