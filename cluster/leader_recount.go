@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/fsmpb"
-)
+import "github.com/licet/licet/fsm"
 
 // watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
 func (n *Node) watchCounts() {
@@ -14,28 +10,4 @@ func (n *Node) watchCounts() {
 		}
 		return n.core.View()
 	})
-}
-
-// mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
-// older version would stop at that command, so it waits until no member runs one.
-func (n *Node) mendCounts(term uint64, answers map[string]peers.Probed) {
-	v := n.core.View()
-	found := &fsmpb.Recount{Node: n.core.Options.ID, Wrong: n.core.Replica.Counts.Wrong(v)}
-	for _, a := range answers {
-		// A member that is behind the last Recount still reports what that has mended.
-		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
-			found.Node, found.Wrong = r.Node, r.Miscounted
-		}
-	}
-	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !n.upgrade.AwaitsRules(v) {
-		return
-	}
-	switch o, err := n.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
-	case err != nil:
-		n.core.Log.Warn("the cluster could not count anew yet", "reason", err)
-	case o.Refusal != nil:
-		n.core.Log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
-	default:
-		n.core.Log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
-	}
 }

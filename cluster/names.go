@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/reader"
+	"github.com/licet/licet/cluster/internal/term"
 )
 
 // Code says why a request to a node failed.
@@ -144,3 +145,6 @@ type Restored = archive.Restored
 
 // Reach says how far back this node's audit trail goes, and how far it should.
 type Reach = archive.Reach
+
+// Peer is a member's status at the leader's last probe.
+type Peer = term.Peer

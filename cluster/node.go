@@ -35,6 +35,7 @@ import (
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/term"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/cluster/internal/writer"
@@ -60,14 +61,12 @@ type Node struct {
 	members    *members.Roster
 	joining    *joining.Joiner
 	archive    *archive.Archive
+	term       *term.Leader
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
 
 	rpc *grpc.Server
-
-	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
-	seen atomic.Pointer[[]Peer]
 
 	running sync.WaitGroup
 	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
@@ -108,6 +107,7 @@ func newNode(o core.Options) *Node {
 	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
+	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.rideout, n.writer, n.keys, n.members)
 	return n
 }
 
@@ -226,7 +226,7 @@ func (n *Node) run() {
 		}
 	})
 	n.start(func() { n.core.Leader.Follow(n.core.Ctx) })
-	n.start(n.duties)
+	n.start(n.term.Duties)
 	n.start(n.timekeeper.WatchContact)
 	n.start(n.rideout.WatchAnchor)
 	n.start(n.guard.WatchProgress)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
+	"github.com/licet/licet/cluster/internal/term"
 )
 
 // Vitals holds the values that an operator monitors in addition to Status.
@@ -21,7 +21,7 @@ type Vitals struct {
 	// Voters and Nonvoters are how many members the node knows.
 	Voters, Nonvoters int
 	// Peers holds the other members' status from the leader's last probe. It is nil on a follower.
-	Peers []Peer
+	Peers []term.Peer
 	// ClockFault says why the node's clock is not trusted, or is nil. ClockLimit is the allowed
 	// skew.
 	ClockFault error
@@ -41,17 +41,6 @@ type Vitals struct {
 	CertificateEnds time.Time
 }
 
-// Peer is a member's status at the leader's last probe.
-type Peer struct {
-	ID        string
-	Reachable bool
-	Voter     bool
-	// Lag is how many entries the member's log is behind, and Offset how far its clock is ahead.
-	// Both are zero if it is unreachable.
-	Lag    uint64
-	Offset time.Duration
-}
-
 // Vitals returns the node's vitals without contacting other nodes. Values that can't be read from
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
@@ -61,7 +50,7 @@ func (n *Node) Vitals() Vitals {
 		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.archive.Keeper.Last(), Reach: n.archive.Reach(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
 	}
-	v.Peers = n.seenPeers()
+	v.Peers = n.term.SeenPeers()
 	if fault := n.core.Clock.Suspect(); fault != nil {
 		v.ClockFault = fault
 	}
@@ -79,50 +68,4 @@ func (n *Node) Vitals() Vitals {
 		v.StoreBytes = info.Size()
 	}
 	return v
-}
-
-// seenPeers returns the other members' status from the leader's last probe, or nil on a follower.
-func (n *Node) seenPeers() []Peer {
-	if seen := n.seen.Load(); seen != nil {
-		return *seen
-	}
-	return nil
-}
-
-// noteSeen stores the other members' status from the leader's latest probe.
-func (n *Node) noteSeen(answers map[string]peers.Probed) {
-	own := n.core.Raft.LastIndex()
-	var seen []Peer
-	for _, m := range n.core.Members() {
-		if string(m.ID) == n.core.Options.ID {
-			continue
-		}
-		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
-		if a, ok := answers[string(m.Address)]; ok {
-			p.Reachable, p.Offset = true, a.Difference(n.core.Clock)
-			p.Lag = own - min(own, a.Reply.LastIndex)
-		}
-		seen = append(seen, p)
-	}
-	if before := n.seen.Swap(&seen); before != nil {
-		n.tellPeers(*before, seen)
-	} else {
-		n.tellPeers(nil, seen)
-	}
-}
-
-// tellPeers logs the members that have become unreachable, and those that are back.
-func (n *Node) tellPeers(before, now []Peer) {
-	gone := map[string]bool{}
-	for _, p := range before {
-		gone[p.ID] = !p.Reachable
-	}
-	for _, p := range now {
-		switch {
-		case !p.Reachable && !gone[p.ID]:
-			n.core.Log.Warn("a member is out of reach", "member", p.ID)
-		case p.Reachable && gone[p.ID]:
-			n.core.Log.Info("a member answers again", "member", p.ID)
-		}
-	}
 }

@@ -252,7 +252,7 @@ var mutations = []mutation{
 		{"cluster/internal/replica/replica.go", "if s.counts != nil {", "if s.view == nil {"},
 	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
 	{name: "the leader mends only its own counts", edits: []edit{
-		{"cluster/leader_recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},
+		{"cluster/internal/term/recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},
 	}, test: "./cluster TestFollowerAloneHasWrongCounts"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{

@@ -1,4 +1,4 @@
-package cluster
+package term
 
 import (
 	"bytes"
@@ -15,15 +15,15 @@ import (
 // over.
 func TestEventsAreToldOnce(t *testing.T) {
 	var out bytes.Buffer
-	n := &Node{core: &core.Core{Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true})}}
+	ld := &Leader{core: &core.Core{Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true})}}
 	lyon, back := []Peer{{ID: "lyon"}, {ID: "paris", Reachable: true}}, []Peer{{ID: "lyon", Reachable: true}, {ID: "paris", Reachable: true}}
 	var before []Peer
 	for _, seen := range [][]Peer{back, back, lyon, lyon, lyon, back, back} {
-		n.tellPeers(before, seen)
+		ld.tellPeers(before, seen)
 		before = seen
 	}
 	for _, id := range []string{"lyon", "", "paris"} {
-		n.core.TellLeader(id, 1500*time.Millisecond)
+		ld.core.TellLeader(id, 1500*time.Millisecond)
 	}
 	want := []string{
 		"[WARN]  a member is out of reach: member=lyon", "[INFO]  a member answers again: member=lyon",

@@ -1,0 +1,31 @@
+package term
+
+import (
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// mendCounts proposes a Recount if this leader or a member has found wrong counts (rule D6). An
+// older version would stop at that command, so it waits until no member runs one.
+func (ld *Leader) mendCounts(term uint64, answers map[string]peers.Probed) {
+	v := ld.core.View()
+	found := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.Counts.Wrong(v)}
+	for _, a := range answers {
+		// A member that is behind the last Recount still reports what that has mended.
+		if r := a.Reply; len(found.Wrong) == 0 && r.AppliedIndex >= v.CountedAt() {
+			found.Node, found.Wrong = r.Node, r.Miscounted
+		}
+	}
+	if len(found.Wrong) == 0 || v.Rules() < fsm.RulesOfCounts && !ld.upgrade.AwaitsRules(v) {
+		return
+	}
+	switch o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
+	case err != nil:
+		ld.core.Log.Warn("the cluster could not count anew yet", "reason", err)
+	case o.Refusal != nil:
+		ld.core.Log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
+	default:
+		ld.core.Log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
+	}
+}

@@ -1,0 +1,66 @@
+package term
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/peers"
+)
+
+// Peer is a member's status at the leader's last probe.
+type Peer struct {
+	ID        string
+	Reachable bool
+	Voter     bool
+	// Lag is how many entries the member's log is behind, and Offset how far its clock is ahead.
+	// Both are zero if it is unreachable.
+	Lag    uint64
+	Offset time.Duration
+}
+
+// SeenPeers returns the other members' status from the leader's last probe, or nil on a follower.
+func (ld *Leader) SeenPeers() []Peer {
+	if seen := ld.seen.Load(); seen != nil {
+		return *seen
+	}
+	return nil
+}
+
+// noteSeen stores the other members' status from the leader's latest probe.
+func (ld *Leader) noteSeen(answers map[string]peers.Probed) {
+	own := ld.core.Raft.LastIndex()
+	var seen []Peer
+	for _, m := range ld.core.Members() {
+		if string(m.ID) == ld.core.Options.ID {
+			continue
+		}
+		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
+		if a, ok := answers[string(m.Address)]; ok {
+			p.Reachable, p.Offset = true, a.Difference(ld.core.Clock)
+			p.Lag = own - min(own, a.Reply.LastIndex)
+		}
+		seen = append(seen, p)
+	}
+	if before := ld.seen.Swap(&seen); before != nil {
+		ld.tellPeers(*before, seen)
+	} else {
+		ld.tellPeers(nil, seen)
+	}
+}
+
+// tellPeers logs the members that have become unreachable, and those that are back.
+func (ld *Leader) tellPeers(before, now []Peer) {
+	gone := map[string]bool{}
+	for _, p := range before {
+		gone[p.ID] = !p.Reachable
+	}
+	for _, p := range now {
+		switch {
+		case !p.Reachable && !gone[p.ID]:
+			ld.core.Log.Warn("a member is out of reach", "member", p.ID)
+		case p.Reachable && gone[p.ID]:
+			ld.core.Log.Info("a member answers again", "member", p.ID)
+		}
+	}
+}

@@ -1,0 +1,172 @@
+// Package term opens a term when the node is elected, and runs the leader's own work until the term
+// ends.
+package term
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/duty"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/keys"
+	"github.com/licet/licet/cluster/internal/members"
+	"github.com/licet/licet/cluster/internal/rideout"
+	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Leader is the part of a node that works only while it leads. It is safe for concurrent use.
+type Leader struct {
+	core       *core.Core
+	upgrade    *upgrade.Upgrade
+	timekeeper *timekeeper.Timekeeper
+	rideout    *rideout.Rideout
+	writer     *writer.Writer
+	keys       *keys.Keys
+	members    *members.Roster
+
+	// seen holds the other members' status from the leader's last probe. It is nil on a follower.
+	seen atomic.Pointer[[]Peer]
+}
+
+// New returns a Leader. Duties runs it.
+func New(core *core.Core, upgrade *upgrade.Upgrade, timekeeper *timekeeper.Timekeeper, rideout *rideout.Rideout, writer *writer.Writer, keys *keys.Keys, members *members.Roster) *Leader {
+	return &Leader{core: core, upgrade: upgrade, timekeeper: timekeeper, rideout: rideout, writer: writer, keys: keys, members: members}
+}
+
+// Duties starts the leader's work each time this node is elected, and stops it when the node loses
+// leadership.
+func (ld *Leader) Duties() { duty.WhileLeading(ld.core.Ctx, ld.core.Raft.LeaderCh(), ld.lead) }
+
+// lead opens the term, then does the leader's work until ctx ends.
+func (ld *Leader) lead(ctx context.Context) {
+	term := ld.core.Raft.CurrentTerm()
+	defer ld.core.LeadsTerm.Store(0)
+	defer ld.seen.Store(nil)
+	ld.members.ForgetReplacements()
+	for !ld.openTerm(ctx, term) {
+		if !pace.Sleep(ctx, duty.Retry) || ld.core.Raft.State() != raft.Leader || ld.core.Raft.CurrentTerm() != term {
+			return
+		}
+	}
+	ld.core.Log.Info("leading", "term", term)
+	select {
+	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
+	default:
+	}
+	ld.members.Pilot.Start(ctx)
+	defer ld.members.Pilot.Stop()
+	var running sync.WaitGroup
+	running.Go(func() { ld.guardMembers(ctx, term) })
+	running.Go(func() { ld.deliverNotices(ctx, term) })
+	running.Go(func() {
+		duty.ConfirmWhenDue(ctx, ld.asLeader(term), duty.Anchors{LeaseMs: ld.timekeeper.LeaseNowMs, Ask: ld.rideout.AskAnchor})
+	})
+	duty.ExpireWhenDue(ctx, ld.asLeader(term))
+	running.Wait()
+}
+
+// openTerm writes the first entry of a term, which records how long there was no leader (rule D2).
+// Once it is applied here, so is every write that earlier leaders acknowledged, and the node can
+// serve. The caller retries until openTerm succeeds or the term ends.
+func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
+	// The last entry's stamp is only known once it is applied, and a node that has just started has
+	// applied nothing.
+	if err := ld.core.Raft.Barrier(ld.core.Options.RequestTimeout).Error(); err != nil {
+		ld.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
+		return false
+	}
+	answers := ld.core.ProbeMembers(ctx, term)
+	if !ld.members.CheckClock(answers) {
+		return false
+	}
+	ld.core.Clock.Begin(ld.timekeeper.LastLedMs(answers))
+	// gofail: var beforeTermOpens struct{}
+	_, err := ld.writer.Commit(term, nil, nil)
+	if err == nil {
+		err = ld.initialise(term)
+	}
+	if err != nil {
+		ld.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
+		return false
+	}
+	if v := ld.core.View(); v.Rules() < fsm.RulesOfCounts && ld.upgrade.AwaitsRules(v) {
+		// The log of an older version can have brought wrong counts. Mend them before the first request.
+		ld.core.Replica.Counts.CheckIfDue(ctx, v)
+		ld.mendCounts(term, answers)
+	}
+	// From here on the node serves writes and linearizable reads. None can precede the term's first
+	// entry.
+	// gofail: var afterTermOpens struct{}
+	ld.core.LeadsTerm.Store(term)
+	ld.core.Leader.Wake()
+	return true
+}
+
+// initialise gives a new cluster its id, signing key and vendor keys (rule C2).
+func (ld *Leader) initialise(term uint64) *failure.Error {
+	if ld.core.View().ClusterID() != "" {
+		return nil
+	}
+	cluster, _ := ld.core.Identity.Cluster()
+	signing := ld.core.Identity.SigningKeys().Private
+	if cluster == "" || len(signing) == 0 {
+		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
+	}
+	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
+	if ld.upgrade.Gate() == nil {
+		// All voters are up to date and there is no older version to roll back to, so start with
+		// the newest rules.
+		body.Rules = fsm.Rules
+	}
+	for _, key := range ld.core.Options.VendorKeys {
+		body.VendorKeys = append(body.VendorKeys, key)
+	}
+	outcome, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: body}})
+	if err != nil {
+		return err
+	}
+	if r := outcome.Refusal; r != nil && fsm.Code(r.Code) != fsm.AlreadyInitialised {
+		return failure.Errorf(failure.NotReady, "The cluster could not be initialised: %s", fsm.Detail(r))
+	}
+	ld.core.Log.Info("cluster initialised", "cluster", cluster, "vendor_keys", len(body.VendorKeys), "signing_key", signed.KeyID(body.SigningKey))
+	return nil
+}
+
+// guardMembers runs on the leader, and processes the probe replies that autopilot collects every
+// second. It compares clocks, and gives up leadership if its own is wrong (rule D3). It also adopts
+// new rules, mends wrong counts, and keeps the members' gossip and signing keys in sync.
+func (ld *Leader) guardMembers(ctx context.Context, term uint64) {
+	for {
+		select {
+		case answers := <-ld.members.ProbeRounds():
+			ld.writer.AdoptRules(term, ld.timekeeper.RulesKnownFor(answers))
+			ld.mendCounts(term, answers)
+			ld.noteSeen(answers)
+			ld.members.CheckClock(answers)
+			ld.keys.SpreadKeys(ctx, answers)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// asLeader returns the interface to this node that the duties use during a term.
+func (ld *Leader) asLeader(term uint64) duty.Leader {
+	return duty.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: func(body *fsmpb.Body) error {
+		if _, fault := ld.writer.ProposeOwn(term, body); fault != nil {
+			return fault
+		}
+		return nil
+	}}
+}
