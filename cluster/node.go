@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -38,6 +37,7 @@ import (
 	"github.com/licet/licet/cluster/internal/term"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/cluster/internal/watch"
 	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/transport"
@@ -62,6 +62,7 @@ type Node struct {
 	joining    *joining.Joiner
 	archive    *archive.Archive
 	term       *term.Leader
+	watch      *watch.Watcher
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
@@ -69,10 +70,6 @@ type Node struct {
 	rpc *grpc.Server
 
 	running sync.WaitGroup
-	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
-	reached atomic.Pointer[reach]
-	// leaderHTTP is the leader's API address. It is looked up after each change of leader.
-	leaderHTTP atomic.Pointer[leaderAPI]
 }
 
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
@@ -108,6 +105,7 @@ func newNode(o core.Options) *Node {
 	n.joining = joining.New(n.core, n.guard)
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys)
 	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.rideout, n.writer, n.keys, n.members)
+	n.watch = watch.New(n.core, n.guard, n.members, n.joining)
 	return n
 }
 
@@ -238,7 +236,7 @@ func (n *Node) run() {
 	n.start(n.watchCounts)
 	n.start(func() {
 		n.joining.Form(n.core.Ctx)
-		n.watchMembership()
+		n.watch.WatchMembership()
 	})
 }
 
@@ -262,7 +260,7 @@ func (n *Node) Ready() error {
 	case n.core.View().ClusterID() == "":
 		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
 	case n.core.Leader.Address() == "":
-		return n.leaderless()
+		return n.watch.Leaderless()
 	}
 	return n.reader.Behind()
 }

@@ -1,13 +1,11 @@
 package cluster
 
 import (
-	"context"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/clock"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 )
 
@@ -71,7 +69,7 @@ func (n *Node) Status() Status {
 		View: view, Fault: n.Ready(), Replica: o.Nonvoter, Clock: n.core.Clock.Compared(), Lost: n.guard.LostData() != nil,
 	}
 	s.TimeAhead, s.Alone = n.timekeeper.TimeAhead(), n.rideout.Alone()
-	s.LeaderHTTP = n.leaderURL(s.Leader)
+	s.LeaderHTTP = n.watch.LeaderURL(s.Leader)
 	for _, m := range n.core.Members() {
 		s.Voter = s.Voter || m.Suffrage == raft.Voter && string(m.ID) == o.ID
 	}
@@ -80,29 +78,4 @@ func (n *Node) Status() Status {
 		s.Fault = s.Clock.Fault
 	}
 	return s
-}
-
-// leaderAPI holds a leader's id and the URL of its API.
-type leaderAPI struct{ id, http string }
-
-// findLeaderAPI asks a new leader for the URL of its API.
-func (n *Node) findLeaderAPI() {
-	id, address := n.core.Leader.ID(), n.core.Leader.Address()
-	if known := n.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
-		return
-	}
-	ctx, cancel := context.WithTimeout(n.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
-	answers := n.core.Peers.Probe(ctx, []string{address}, n.core.ProbeRequest())
-	for _, a := range answers {
-		n.leaderHTTP.Store(&leaderAPI{id: a.Reply.Node, http: a.Reply.HttpAddress})
-	}
-}
-
-// leaderURL returns the URL of this leader's API, or "" if it is not known yet.
-func (n *Node) leaderURL(id string) string {
-	if api := n.leaderHTTP.Load(); api != nil && api.id == id {
-		return api.http
-	}
-	return ""
 }

@@ -184,7 +184,7 @@ var mutations = []mutation{
 		{"cluster/internal/leaderwatch/watch.go", "func (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\treturn w.current\n", "var former = map[*Watch]string{}\n\nfunc (w *Watch) Address() string {\n\tw.mu.Lock()\n\tdefer w.mu.Unlock()\n\tif former[w] == \"\" {\n\t\tformer[w] = w.current\n\t}\n\treturn former[w]\n"},
 	}},
 	{name: "a node whose admission died with the leader does not ask again", edits: []edit{
-		{"cluster/member_watch.go", "default:\n\t\t\tn.joining.JoinAgain()", "default:"},
+		{"cluster/internal/watch/watch.go", "default:\n\t\t\tw.joining.JoinAgain()", "default:"},
 	}, test: "./cluster TestNodeJoinsAgainWhoseAdmissionWasLost"},
 	{name: "a voter that lost its data votes", edits: []edit{
 		{"cluster/internal/guard/server_id.go", "\tcase g.core.Blank():\n", "\tcase g.core.Blank() && own == 1<<62:\n"},

@@ -1,0 +1,197 @@
+// Package watch checks every second how a member stands in its cluster: whether it was removed, has
+// moved or has a wrong clock, and which nodes it reaches.
+package watch
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/identity"
+	"github.com/licet/licet/cluster/internal/joining"
+	"github.com/licet/licet/cluster/internal/members"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/internal/pace"
+)
+
+// Watcher is the part of a node that watches its own membership. It is safe for concurrent use.
+type Watcher struct {
+	core    *core.Core
+	guard   *guard.Guard
+	members *members.Roster
+	joining *joining.Joiner
+
+	// reached counts the reachable voters while there is no leader. Otherwise it is nil.
+	reached atomic.Pointer[reach]
+	// leaderHTTP is the leader's API address. It is looked up after each change of leader.
+	leaderHTTP atomic.Pointer[leaderAPI]
+}
+
+// New returns a Watcher. WatchMembership runs it.
+func New(core *core.Core, guard *guard.Guard, members *members.Roster, joining *joining.Joiner) *Watcher {
+	return &Watcher{core: core, guard: guard, members: members, joining: joining}
+}
+
+// compareClocksEvery is how often a follower compares clocks, so that its operator learns of a
+// wrong clock before the node is elected (rule D3).
+const compareClocksEvery = 5 * time.Second
+
+// WatchMembership checks regularly whether this node was removed, has moved to a new address, or
+// has a wrong clock.
+func (w *Watcher) WatchMembership() {
+	var compared time.Time
+	var outside map[string]peers.Probed
+	warned := false
+	for pace.Beat(w.core.Ctx, time.Second) {
+		if w.core.Gossip != nil {
+			w.core.Gossip.Join()
+		}
+		wanted := w.core.MemberPeers()
+		for address := range outside {
+			// Keep only the connections that answered. The others are dialled afresh, which avoids
+			// gRPC's backoff.
+			wanted[peers.Anybody(address)] = true
+		}
+		if err := w.core.Peers.Keep(wanted); err != nil {
+			w.core.Log.Debug("closing connections", "reason", err)
+		}
+		w.findLeaderAPI()
+		if w.core.Removed.Load() {
+			continue
+		}
+		switch {
+		case w.core.Leader.Address() != "":
+			w.reached.Store(nil)
+			w.guard.EndWaiting()
+			w.joining.JoinAgain()
+			outside = w.guard.CallOutsiders()
+			w.members.SettleDifference()
+		case w.wasRemoved():
+			return
+		default:
+			w.joining.JoinAgain()
+		}
+		w.followAddress()
+		if own, _ := w.core.Server(w.core.Options.ID); w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
+			w.core.Log.Warn("this node is a voter and stays one; to make it a replica, let it leave, wipe its data directory, start it and run `licet cluster replace`")
+			warned = true
+		}
+		if w.core.LeadsTerm.Load() == 0 && w.core.Clock.Since(compared) >= compareClocksEvery {
+			w.members.CheckClock(w.core.ProbeMembers(w.core.Ctx, 0))
+			compared = w.core.Clock.Steady()
+		}
+	}
+}
+
+// wasRemoved asks the other nodes whether this node was removed, and stops it if so. A removed node
+// never receives the entry that removes it, so it must ask when it has no leader. It only trusts a
+// leader with a committed configuration and a term at least as new as its own.
+func (w *Watcher) wasRemoved() bool {
+	replies := w.probeLeader()
+	w.noteReach(replies)
+	for _, r := range replies {
+		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
+			if err := w.core.Identity.Leave(); err != nil {
+				w.core.Log.Error("the data directory could not be marked", "reason", err)
+			}
+			w.core.Fail(fmt.Errorf("node %s was removed from the cluster, says its leader %s; to come back, %s: %w",
+				w.core.Options.ID, r.Node, w.core.ComeBack(), identity.ErrNotMember))
+			return true
+		}
+	}
+	// The leader may be silent because it gave this node's address to another node in the meantime.
+	_ = w.announce(replies)
+	return false
+}
+
+// reach counts all voters, and those that a leaderless node can reach, including itself.
+type reach struct{ voters, reached int }
+
+func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply) {
+	now := new(reach)
+	for _, m := range w.core.Members() {
+		if m.Suffrage != raft.Voter {
+			continue
+		}
+		now.voters++
+		answers := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
+		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, answers) {
+			now.reached++
+		}
+	}
+	w.reached.Store(now)
+}
+
+// Leaderless returns a NoLeader error that says how many voters are reachable.
+func (w *Watcher) Leaderless() *failure.Error {
+	r := w.reached.Load()
+	if r == nil {
+		return failure.Errorf(failure.NoLeader, "Node %s knows no leader.", w.core.Options.ID)
+	}
+	return failure.Errorf(failure.NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", w.core.Options.ID, r.reached, r.voters, r.voters/2+1)
+}
+
+// probeLeader probes all known peers and members, and then the leaders that they name. It returns
+// the replies from this cluster.
+func (w *Watcher) probeLeader() []*clusterpb.ProbeReply {
+	cluster, _ := w.core.Identity.Cluster()
+	asked := append(w.guard.Known(), w.guard.TakeCallers()...)
+	for _, m := range w.core.Members() {
+		asked = append(asked, string(m.Address))
+	}
+	var replies []*clusterpb.ProbeReply
+	var ours []peers.Probed
+	for range 2 {
+		slices.Sort(asked)
+		asked = slices.DeleteFunc(slices.Compact(asked), func(a string) bool { return a == w.core.Options.Advertise })
+		ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
+		answers := w.probeWhoever(ctx, asked)
+		cancel()
+		var further []string
+		for _, a := range answers {
+			if a.Reply.Cluster != cluster || !a.Reply.Formed || a.Reply.Node == w.core.Options.ID {
+				continue
+			}
+			replies, ours = append(replies, a.Reply), append(ours, a)
+			if leader := a.Reply.LeaderAddress; leader != "" && !slices.Contains(asked, leader) {
+				further = append(further, leader)
+			}
+		}
+		asked = further
+	}
+	w.core.UpdateOverrides(ours)
+	return replies
+}
+
+// leaderAPI holds a leader's id and the URL of its API.
+type leaderAPI struct{ id, http string }
+
+// findLeaderAPI asks a new leader for the URL of its API.
+func (w *Watcher) findLeaderAPI() {
+	id, address := w.core.Leader.ID(), w.core.Leader.Address()
+	if known := w.leaderHTTP.Load(); id == "" || known != nil && known.id == id {
+		return
+	}
+	ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
+	defer cancel()
+	answers := w.core.Peers.Probe(ctx, []string{address}, w.core.ProbeRequest())
+	for _, a := range answers {
+		w.leaderHTTP.Store(&leaderAPI{id: a.Reply.Node, http: a.Reply.HttpAddress})
+	}
+}
+
+// LeaderURL returns the URL of this leader's API, or "" if it is not known yet.
+func (w *Watcher) LeaderURL(id string) string {
+	if api := w.leaderHTTP.Load(); api != nil && api.id == id {
+		return api.http
+	}
+	return ""
+}
