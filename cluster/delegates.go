@@ -6,11 +6,24 @@ import (
 	"io"
 	"time"
 
+	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/pace"
+	"github.com/licet/licet/internal/report"
 )
+
+// These methods hand a call to the part that does the work. Its comment there has the details, such
+// as the errors.
+
+// ID returns the node's id.
+func (n *Node) ID() string { return n.core.Options.ID }
+
+// SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
+// safe for concurrent use.
+func (n *Node) SetMaxClockSkew(most time.Duration) { n.core.Clock.SetLimit(most) }
 
 // Pacer returns the pacer that makes long jobs yield to this node's writes.
 func (n *Node) Pacer() *pace.Pacer { return n.core.Pacer() }
@@ -58,12 +71,12 @@ func (n *Node) ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.C
 func (n *Node) Note(ctx context.Context, body *fsmpb.Body) error { return n.writer.Note(ctx, body) }
 
 // GossipKeys asks all members which gossip keys they have.
-func (n *Node) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
+func (n *Node) GossipKeys(ctx context.Context) ([]keys.MemberKeys, error) {
 	return n.keys.GossipKeys(ctx)
 }
 
 // RotateGossipKey asks the leader to switch all members to a new gossip key and drop the old one.
-func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (GossipKey, error) {
+func (n *Node) RotateGossipKey(ctx context.Context, who fsm.Principal) (keys.GossipKey, error) {
 	return n.keys.RotateGossipKey(ctx, who)
 }
 
@@ -74,7 +87,7 @@ func (n *Node) RotateSigningKey(ctx context.Context, p fsm.Principal, requestID 
 
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member
 // id.
-func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
+func (n *Node) SigningKeyHolders(ctx context.Context) ([]keys.SigningKeyHolder, error) {
 	return n.keys.SigningKeyHolders(ctx)
 }
 
@@ -82,6 +95,10 @@ func (n *Node) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error
 func (n *Node) TokenSecret(actor, requestID string) ([]byte, error) {
 	return n.keys.TokenSecret(actor, requestID)
 }
+
+// SessionKey returns the key that encrypts the console's cookies. It is the same on every node. It
+// can't equal a token's secret, because actor names contain no spaces.
+func (n *Node) SessionKey() ([]byte, error) { return n.keys.TokenSecret("console sessions", "v1") }
 
 // Handle derives the secret handle for one item of a request (rule K6).
 func (n *Node) Handle(actor, requestID string, item int) (string, error) {
@@ -141,3 +158,22 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 func (n *Node) Restore(ctx context.Context, source io.Reader, r Restore) (*Restored, error) {
 	return n.archive.Restore(ctx, source, r)
 }
+
+// Trail returns up to limit audit rows that follow row number after.
+func (n *Node) Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*fsm.Write, error) {
+	return n.archive.Keeper.Rows(ctx, v, after, limit)
+}
+
+// History waits until the audit files hold all rows of a view, and returns their directory.
+func (n *Node) History(ctx context.Context, v *fsm.View) (string, error) {
+	return n.archive.Keeper.Dir(ctx, v)
+}
+
+// TrailIndex returns the index that lets a search skip blocks of audit rows.
+func (n *Node) TrailIndex() *audit.Index { return n.archive.Keeper.Index() }
+
+// Figures returns the hourly figures that reports of usage are made of.
+func (n *Node) Figures() *report.Figures { return n.archive.Keeper.Figures() }
+
+// Erased returns the index of the last erasure completed on this node's disk, or 0.
+func (n *Node) Erased() uint64 { return n.archive.Keeper.Erased() }

@@ -13,8 +13,10 @@ import (
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/reader"
-	"github.com/licet/licet/cluster/internal/term"
 )
+
+// Callers can't import the packages below internal, so they get these names from here. The
+// definitions have the details.
 
 // Code says why a request to a node failed.
 type Code = failure.Code
@@ -51,9 +53,6 @@ type Clock = clock.Source
 
 // ClockStatus describes how a node's clock compares with those of the other nodes (rule D3).
 type ClockStatus = clock.Status
-
-// InspectedMember is a member in a configuration.
-type InspectedMember = identity.Member
 
 // ErrNotMember is wrapped by the errors of a node that has left its cluster or was removed, both
 // while it runs and at its next start.
@@ -98,9 +97,6 @@ type Policy = core.Policy
 // Safeguards says what a node keeps for a disaster.
 type Safeguards = core.Safeguards
 
-// SnapshotOnDisk describes the newest snapshot.
-type SnapshotOnDisk = core.SnapshotOnDisk
-
 // Errors of Inspect and Recover.
 var (
 	ErrNoData = inspection.ErrNoData
@@ -113,38 +109,17 @@ type Inspection = inspection.Inspection
 // InspectedEntry is an entry of the log.
 type InspectedEntry = inspection.Entry
 
-// InspectedCommand is a command in an entry.
-type InspectedCommand = inspection.Command
-
 // Read says how up to date a view must be.
 type Read = reader.Read
-
-// GossipKey describes a gossip key without revealing it.
-type GossipKey = keys.GossipKey
-
-// MemberKeys holds the ids of one member's gossip keys.
-type MemberKeys = keys.MemberKeys
 
 // SigningKeyRotation is the result of rotating the cluster's signing key.
 type SigningKeyRotation = keys.SigningKeyRotation
 
-// SigningKeyHolder lists the private signing keys that one member has.
-type SigningKeyHolder = keys.SigningKeyHolder
-
 // Member describes one node of the cluster, as this node sees it.
 type Member = members.Member
-
-// Rollback says whether the cluster can go back to the version before its last upgrade.
-type Rollback = members.Rollback
 
 // Restore holds the parameters for restoring a backup.
 type Restore = archive.Restore
 
 // Restored is the result of restoring a backup.
 type Restored = archive.Restored
-
-// Reach says how far back this node's audit trail goes, and how far it should.
-type Reach = archive.Reach
-
-// Peer is a member's status at the leader's last probe.
-type Peer = term.Peer

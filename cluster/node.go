@@ -39,6 +39,7 @@ import (
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/cluster/internal/watch"
 	"github.com/licet/licet/cluster/internal/writer"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/transport"
 )
@@ -66,17 +67,14 @@ type Node struct {
 
 	// libraries holds the loggers for Raft and gossip.
 	libraries []hclog.Logger
-
-	rpc *grpc.Server
-
-	running sync.WaitGroup
+	rpc       *grpc.Server
+	running   sync.WaitGroup
 }
 
 // Start starts a node. It returns once the node is running, which may be before it belongs to a
 // cluster. See Ready.
-func Start(o core.Options) (*Node, error) {
+func Start(o Options) (*Node, error) {
 	n := newNode(o)
-	n.core.Clock.Doubts = n.timekeeper.Doubts
 	err := raftstore.Advise(n.open())
 	if err == nil && o.Gossip != nil {
 		err = n.openGossip()
@@ -90,11 +88,12 @@ func Start(o core.Options) (*Node, error) {
 }
 
 // newNode connects the parts of a node. It opens and starts nothing.
-func newNode(o core.Options) *Node {
+func newNode(o Options) *Node {
 	n := &Node{libraries: []hclog.Logger{o.Log.Named("raft"), o.Log.Named("gossip")}}
 	n.core = core.New(o)
 	n.upgrade = upgrade.New(n.core)
 	n.timekeeper = timekeeper.New(n.core, n.upgrade)
+	n.core.Clock.Doubts = n.timekeeper.Doubts
 	n.guard = guard.New(n.core, n.upgrade)
 	n.rights = rights.New(n.core, n.timekeeper)
 	n.reader = reader.New(n.core, n.guard)
@@ -135,9 +134,10 @@ func (n *Node) open() error {
 	if err := n.archive.OpenHistory(); err != nil {
 		return err
 	}
-	n.core.Replica.Trail, n.core.Replica.SnapshotDir, n.core.Replica.Metrics = n.archive.Keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
-	n.core.Replica.Readable, n.core.Replica.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
-	n.core.Replica.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
+	r := n.core.Replica
+	r.Trail, r.SnapshotDir, r.Metrics = n.archive.Keeper, filepath.Join(o.DataDir, raftstore.SnapshotDir), n.core.Metrics
+	r.Readable, r.Members = n.upgrade.SnapshotReadable, n.guard.NoteMembers
+	r.Counts = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), Found: n.core.Metrics.Miscounts.Inc}
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.Locate, n.core.Clock.Steady)
 	n.core.Peers.Heard, n.core.Peers.Dial, n.core.Peers.Identity = n.guard.Meet, o.Dial, n.core.Identity
 	if err := n.openRaft(); err != nil {
@@ -268,7 +268,7 @@ func (n *Node) Ready() error {
 // DryRun returns the outcome that a command would have now, without changing anything (rule K7).
 // Errors are *Error.
 func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
-	view, _, err := n.reader.Read(ctx, reader.Read{})
+	view, _, err := n.Read(ctx, Read{})
 	if err != nil {
 		return nil, err
 	}
@@ -281,9 +281,12 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 	return n.writer.DryRun(view, c)
 }
 
-// ID returns the node's id.
-func (n *Node) ID() string { return n.core.Options.ID }
-
-// SetMaxClockSkew changes how far this node's clock may differ from the others (rule D3). It is
-// safe for concurrent use.
-func (n *Node) SetMaxClockSkew(most time.Duration) { n.core.Clock.SetLimit(most) }
+// watchCounts checks this node's counts against its rows, once it has caught up (rule D6).
+func (n *Node) watchCounts() {
+	n.core.Replica.Counts.Watch(n.core.Ctx, func() *fsm.View {
+		if n.Ready() != nil {
+			return nil
+		}
+		return n.core.View()
+	})
+}

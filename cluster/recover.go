@@ -18,6 +18,12 @@ import (
 	"github.com/licet/licet/internal/audit"
 )
 
+// Inspect reads the data directory of a stopped node without changing it. entries says how many of
+// the last log entries to list.
+func Inspect(dir string, entries int) (*Inspection, error) {
+	return inspection.Read(Options{DataDir: dir}, entries)
+}
+
 // Recover makes a stopped node the only member of its cluster, for use when the majority is lost
 // for good. It takes the node's log as it is: entries that only the others had are lost, and
 // uncommitted ones become committed. It skips the ids that the others may have issued, and bars
@@ -26,7 +32,7 @@ import (
 //
 // Recover uses only these options: ID, DataDir, Advertise, Clock, Log, OpenStore, TrailFileBytes
 // and TrailTotalBytes.
-func Recover(o core.Options) (dropped []string, err error) {
+func Recover(o Options) (dropped []string, err error) {
 	if o.Clock == nil {
 		o.Clock = clock.System{}
 	}
@@ -62,7 +68,7 @@ func Recover(o core.Options) (dropped []string, err error) {
 	return dropped, own.Claim()
 }
 
-func recoverAlone(o core.Options, admission uint64, broken []inspection.Entry, fail func(error)) (err error) {
+func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail func(error)) (err error) {
 	s, err := core.OpenStore(o, fail)
 	if err != nil {
 		return err
@@ -89,7 +95,7 @@ func recoverAlone(o core.Options, admission uint64, broken []inspection.Entry, f
 	_, trans := raft.NewInmemTransport(address)
 	defer func() { err = errors.Join(err, trans.Close()) }()
 	skip := func(index uint64) bool {
-		return slices.ContainsFunc(broken, func(e inspection.Entry) bool { return e.Index == index })
+		return slices.ContainsFunc(broken, func(e InspectedEntry) bool { return e.Index == index })
 	}
 	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }

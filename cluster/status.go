@@ -5,7 +5,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/fsm"
 )
 
@@ -46,7 +45,7 @@ type Status struct {
 	// Replica is set if the node never votes.
 	Replica bool
 	// Clock describes how the node's clock compares with the others.
-	Clock clock.Status
+	Clock ClockStatus
 	// TimeAhead is how far the cluster's time is ahead of this node's clock. It is negative while
 	// the cluster holds back a clock jump (rule D3), and 0 if the time is right.
 	TimeAhead time.Duration

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/members"
 )
 
@@ -59,7 +58,7 @@ func (n *Node) handOver(ctx context.Context) {
 	if n.core.Raft.State() != raft.Leader || !others || n.core.Broken.Load() || ctx.Err() != nil {
 		return
 	}
-	done := make(chan *failure.Error, 1)
+	done := make(chan *Error, 1)
 	go func() {
 		done <- n.members.TransferHere("", members.Handover{By: members.NodeItself(n.core.Options.ID), Reason: "it stops"})
 	}()

@@ -29,7 +29,7 @@ type Vitals struct {
 	// Proposals, Forwards and Reads are queue lengths. Each is at most Status.QueueLimit.
 	Proposals, Forwards, Reads int
 	Snapshot                   core.SnapshotOnDisk
-	Disk                       core.Disk
+	Disk                       Disk
 	// Store and StoreBytes are the statistics and size of raft.db.
 	Store      bbolt.Stats
 	StoreBytes int64
@@ -48,9 +48,8 @@ func (n *Node) Vitals() Vitals {
 		Leads: n.core.LeadsTerm.Load() != 0, ClockLimit: n.core.Options.MaxClockSkew,
 		Proposals: n.writer.WaitingProposals(), Forwards: n.writer.WaitingForwards(), Reads: n.reader.Waiting(),
 		Snapshot: n.core.NewestSnapshot(), Store: n.core.Store.Stats(), TrailLast: n.archive.Keeper.Last(), Reach: n.archive.Reach(),
-		CertificateEnds: n.core.Options.Certificates.NotAfter(),
+		CertificateEnds: n.core.Options.Certificates.NotAfter(), Peers: n.term.SeenPeers(),
 	}
-	v.Peers = n.term.SeenPeers()
 	if fault := n.core.Clock.Suspect(); fault != nil {
 		v.ClockFault = fault
 	}

@@ -161,7 +161,7 @@ func (c *Clock) Since(t time.Time) time.Duration { return c.Steady().Sub(t) }
 // Normally this is the wall time. If the wall clock is behind earlier stamps, from this leader or
 // another, the stamps keep advancing at almost full speed until it catches up. Stopping them would
 // make leases last longer (rule D2). If the wall clock is ahead, the stamp follows it unless
-// c.doubts objects, and jumped says by how much. That time doesn't count against leases.
+// c.Doubts objects, and jumped says by how much. That time doesn't count against leases.
 func (c *Clock) Stamp() (ms, jumped int64, fault *failure.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -27,8 +27,8 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Core is what the parts of a node share. Node sets its fields while it starts, and they stay the
-// same after that. Its methods are safe for concurrent use.
+// Core is what the parts of a node share. Node sets its fields while it starts, and only the atomic
+// ones are set after that. Its methods are safe for concurrent use.
 type Core struct {
 	Options   Options
 	Log       hclog.Logger
@@ -48,8 +48,8 @@ type Core struct {
 	Gossip    *gossip.Gossip
 	Leader    *leaderwatch.Watch
 	Policy    atomic.Pointer[Policy]
-	// RunningRaft is the same as raft, but safe to read from goroutines that Raft starts before
-	// raft is set.
+	// RunningRaft is the same as Raft, but safe to read from goroutines that Raft starts before
+	// that field is set.
 	RunningRaft atomic.Pointer[raft.Raft]
 	// LeadsTerm is the term that this node leads and has opened, or 0.
 	LeadsTerm atomic.Uint64
@@ -57,7 +57,7 @@ type Core struct {
 	Removed   atomic.Bool
 	// Broken is set after a fatal error.
 	Broken atomic.Bool
-	// Ctx ends when the node stops; stopped is its Done channel.
+	// Ctx ends when the node stops; Stopped is its Done channel.
 	Ctx     context.Context
 	Cancel  context.CancelFunc
 	Stopped <-chan struct{}

@@ -62,7 +62,7 @@ const (
 	// Forbidden means that the caller lacks the right. Nothing was done.
 	Forbidden Code = "forbidden"
 
-	// NotLeader is internal to this package, which handles it by trying again.
+	// NotLeader never leaves the node, which handles it by trying again.
 	NotLeader Code = "not_leader"
 	// JoinRefused means that a node has no valid join token. Only that node sees this code.
 	JoinRefused Code = "join_refused"
@@ -70,7 +70,7 @@ const (
 	NumberOffered Code = "number_offered"
 )
 
-// Codes lists the codes that callers outside this package can receive.
+// Codes lists the codes that a node's callers can receive.
 var Codes = []Code{
 	NoLeader, Overloaded, ClockSkew, NotReady, ShuttingDown, OutcomeUnknown, IndexTimeout, Timeout,
 	MemberNotFound, MemberRefused, GossipPlain, RotationIncomplete, SigningKeyLimitReached, Unsupported,
@@ -109,7 +109,7 @@ type Error struct {
 	Advice string
 	// Lost is set if a joining node has a current or former member's id, but not its data.
 	Lost bool
-	// site and alone are set if the node has known no leader for aloneAfter.
+	// site and alone are set if the node has known no leader for leaderwatch.AloneAfter.
 	site  string
 	alone time.Duration
 }

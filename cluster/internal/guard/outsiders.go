@@ -80,7 +80,7 @@ func (g *Guard) noteCaller(caller string, request *clusterpb.ProbeRequest) {
 }
 
 // CallOutsiders probes the known addresses that belong to no member, and returns the replies. Each
-// reply is also passed to meet.
+// reply is also passed to Meet.
 func (g *Guard) CallOutsiders() map[string]peers.Probed {
 	members := g.core.MemberPeers()
 	addresses := slices.DeleteFunc(g.Known(), func(a string) bool { return members[g.core.Locate(a)] })

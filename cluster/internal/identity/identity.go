@@ -207,7 +207,7 @@ func (i *Identity) Bind(cluster, founder string, admission uint64, signing signi
 	return i.save()
 }
 
-// Release undoes bind for a cluster that was never formed.
+// Release undoes Bind for a cluster that was never formed.
 func (i *Identity) Release(cluster string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -233,7 +233,7 @@ func (i *Identity) HasLeft() (left, yielded bool) {
 	return i.is.Left, i.is.Yielded != ""
 }
 
-// ForgetLeaving undoes leave and yield. The next save makes that last.
+// ForgetLeaving undoes Leave and Yield. The next save makes that last.
 func (i *Identity) ForgetLeaving() {
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -50,7 +50,7 @@ type Inspection struct {
 	// Broken lists the entries that hit a bug in this version. View and Recover skip them.
 	Broken []Entry
 
-	// Servers holds Members in Raft's form. end is the last entry in the snapshots and the log.
+	// Servers holds Members in Raft's form. End is the last entry in the snapshots and the log.
 	Servers []raft.Server
 	End     identity.Position
 }
@@ -75,7 +75,8 @@ type Entry struct {
 // Command is a command in an entry.
 type Command struct{ Kind, Actor, RequestID string }
 
-// Read implements Inspect. It uses only the options DataDir and OpenStore.
+// Read reads a data directory, and lists that many of the last log entries. It uses only the options
+// DataDir and OpenStore.
 func Read(o core.Options, entries int) (i *Inspection, err error) {
 	dir := o.DataDir
 	defer func() {

@@ -50,7 +50,7 @@ const formEvery = 250 * time.Millisecond
 // their disks, so that nodes with different peer lists can't found two clusters. A node with data
 // never promises, so a founder can't start afresh beside a surviving minority (hashicorp/raft
 // #122). The survivors may not be among its peers, so the founder first waits Options.FoundAfter
-// for them to call (see outsiders.go).
+// for them to call (see guard.Outsiders).
 func (j *Joiner) Form(ctx context.Context) {
 	var complete time.Time // when all expected nodes were first present
 	for said := ""; !j.core.Formed(); {

@@ -32,7 +32,7 @@ type Roster struct {
 	keys    *keys.Keys
 
 	Pilot *pilot.Pilot
-	// rounds passes each round of probe replies to guardMembers.
+	// rounds passes each round of probe replies to the leader's term.
 	rounds chan map[string]peers.Probed
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex

@@ -39,12 +39,12 @@ func (ro *Roster) ConnectPilot() {
 	})
 }
 
-// probeRound probes the members for the pilot, and passes the answers to guardMembers too.
+// probeRound probes the members for the pilot, and passes the answers to ProbeRounds too.
 func (ro *Roster) probeRound(ctx context.Context) (list []pilot.Answer) {
 	answers := ro.core.ProbeMembers(ctx, 0)
 	select {
 	case ro.rounds <- answers:
-	default: // guardMembers is still busy with the previous round
+	default: // the leader's term is still busy with the previous round
 	}
 	for _, a := range answers {
 		list = append(list, pilot.Answer{Reply: a.Reply, At: a.Replied})

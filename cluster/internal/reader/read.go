@@ -186,7 +186,7 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 
 // leaderIndex returns this leader's commit index from just before it confirmed its leadership. That
 // index covers every acknowledged write: those of this term were committed before they were
-// acknowledged, and earlier ones before the term was opened (see lead). asking and at are the id
+// acknowledged, and earlier ones before the term was opened (see package term). asking and at are the id
 // and term of the node that wants the read, if any.
 func (rd *Reader) leaderIndex(ctx context.Context, asking string, at uint64) (uint64, *failure.Error) {
 	term := rd.core.LeadsTerm.Load()

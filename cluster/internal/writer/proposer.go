@@ -180,7 +180,7 @@ func dropLate(batch []*proposal) []*proposal {
 }
 
 // Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node
-// leads, or 0 if it leads none. commit returns once the entry is on disk on a majority and applied
+// leads, or 0 if it leads none. Commit returns once the entry is on disk on a majority and applied
 // here (rule E3), or once that can no longer be known (rule E2). It reports the timing to told.
 func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*replica.Applied, *failure.Error) {
 	if term == 0 {
