@@ -3,7 +3,15 @@
 package licet_test
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -94,4 +102,114 @@ func TestImports(t *testing.T) {
 			t.Errorf("no package matches %q", r.packages)
 		}
 	}
+}
+
+// nodeFiles returns the hand-written files of cluster and the packages below it, without tests, by
+// the name of their directory. It includes the files for other systems.
+func nodeFiles(t *testing.T) map[string][]*ast.File {
+	t.Helper()
+	files := map[string][]*ast.File{}
+	err := filepath.WalkDir("cluster", func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments)
+		if err == nil && !ast.IsGenerated(file) {
+			name := filepath.Base(filepath.Dir(path))
+			files[name] = append(files[name], file)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// The picture in docs/architecture.md has each package of the node once, and imports only go down in it.
+func TestNodeIsAsPictured(t *testing.T) {
+	text, err := os.ReadFile("docs/architecture.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, rows := nodeFiles(t), map[string]int{}
+	for i, row := range regexp.MustCompile(`(?m)^│ ([a-z ]+)│$`).FindAllStringSubmatch(string(text), -1) {
+		for name := range strings.FieldsSeq(row[1]) {
+			if files[name] == nil || rows[name] != 0 {
+				t.Errorf("the picture has %s twice, or there is no such package", name)
+			}
+			rows[name] = i + 1
+		}
+	}
+	for name, list := range files {
+		if rows[name] == 0 {
+			t.Errorf("the picture lacks %s", name)
+		}
+		for _, file := range list {
+			for _, spec := range file.Imports {
+				path, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
+				if other := filepath.Base(path); ours && matches("cluster cluster/internal/...", path) && rows[other] <= rows[name] {
+					t.Errorf("%s imports %s, which is not below it in the picture", name, other)
+				}
+			}
+		}
+	}
+}
+
+// A type with too many methods has more than one job. Embedding another of the node's types hides
+// nothing, because its methods count too.
+func TestNodeHasNoLargeType(t *testing.T) {
+	const most = 60
+	own, embeds := map[string]int{}, map[string][]string{}
+	for pkg, list := range nodeFiles(t) {
+		for _, file := range list {
+			for node := range ast.Preorder(file) {
+				switch x := node.(type) {
+				case *ast.FuncDecl:
+					if x.Recv != nil {
+						own[typeName(pkg, x.Recv.List[0].Type)]++
+					}
+				case *ast.TypeSpec:
+					embeds[typeName(pkg, x.Name)] = embedded(pkg, x.Type)
+				}
+			}
+		}
+	}
+	if own["cluster.Node"] == 0 {
+		t.Fatal("no methods of cluster.Node were found")
+	}
+	var methods func(name string) int
+	methods = func(name string) int {
+		count := own[name]
+		for _, inner := range embeds[name] {
+			count += methods(inner)
+		}
+		return count
+	}
+	for name := range embeds {
+		if count := methods(name); count > most {
+			t.Errorf("%s has %d methods, more than %d: give a part of its work a type of its own", name, count, most)
+		}
+	}
+}
+
+// embedded returns the types that a struct embeds.
+func embedded(pkg string, typ ast.Expr) (names []string) {
+	if s, ok := typ.(*ast.StructType); ok {
+		for _, field := range s.Fields.List {
+			if field.Names == nil {
+				names = append(names, typeName(pkg, field.Type))
+			}
+		}
+	}
+	return names
+}
+
+// typeName returns a type's name with its package, and without a star or type parameters.
+func typeName(pkg string, typ ast.Expr) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(types.ExprString(typ), "*"), "[")
+	if strings.Contains(name, ".") {
+		return name
+	}
+	return pkg + "." + name
 }
