@@ -45,6 +45,7 @@ func (s Status) Worst() (node string, ahead time.Duration) {
 // System is the machine's clock. Its steady time is Go's monotonic reading.
 type System struct{}
 
+// Now implements Source.
 func (System) Now() (wall, steady time.Time) {
 	now := time.Now()
 	// gofail: var clockOffset int
@@ -81,6 +82,7 @@ type Clock struct {
 // The rate is that of adjtime(3).
 const Slew = 2000
 
+// New returns a Clock that reads source, and may differ from other nodes by up to most.
 func New(source Source, most time.Duration) *Clock {
 	c := &Clock{Source: source, most: most, Doubts: func(_, _ time.Time) bool { return false }}
 	c.mark()
@@ -109,6 +111,7 @@ func (c *Clock) KeepUp(ms int64) {
 	}
 }
 
+// SetLimit changes how far this clock may differ from the others.
 func (c *Clock) SetLimit(most time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

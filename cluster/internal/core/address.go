@@ -61,6 +61,7 @@ func (c *Core) Redirect(id, from, to string) {
 	}
 }
 
+// MemberPeers returns the peer at which each member is reached.
 func (c *Core) MemberPeers() map[peers.Peer]bool {
 	peers := map[peers.Peer]bool{}
 	for _, m := range c.Members() {

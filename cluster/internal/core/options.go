@@ -111,6 +111,7 @@ type Safeguards struct {
 	HasAuthority bool
 }
 
+// Safeguards returns what the node keeps for a disaster, for a probe reply. It may be nil.
 func (c *Core) Safeguards() *clusterpb.Safeguards {
 	if c.Options.Safeguards == nil {
 		return nil
@@ -122,6 +123,8 @@ func (c *Core) Safeguards() *clusterpb.Safeguards {
 	}
 }
 
+// CertificateEndsMs returns when the first of the node's certificates ends, in Unix milliseconds,
+// or 0 if that is unknown.
 func (c *Core) CertificateEndsMs() int64 {
 	if c.Options.CertificateEnds == nil {
 		return 0

@@ -70,6 +70,7 @@ func (c *Core) Server(id string) (raft.Server, bool) {
 	return raft.Server{}, false
 }
 
+// Voter looks up a member by id, and returns an error unless it is a voter.
 func (c *Core) Voter(id string) (raft.Server, *failure.Error) {
 	m, member := c.Server(id)
 	switch {

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/internal/raftstore"
 )
 
+// OpenStore opens the database for Raft's log and votes. It calls fail when the disk fails later.
 func OpenStore(o Options, fail func(error)) (raftstore.Store, error) {
 	if o.OpenStore == nil {
 		return raftstore.Open(o.DataDir, fail)
@@ -45,6 +46,7 @@ type SnapshotOnDisk struct {
 	Bytes int64
 }
 
+// NewestSnapshot describes the newest snapshot, or is zero if there is none that can be listed.
 func (c *Core) NewestSnapshot() SnapshotOnDisk {
 	list, err := c.Snapshots.List()
 	if err != nil || len(list) == 0 {

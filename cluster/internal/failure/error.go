@@ -114,6 +114,7 @@ type Error struct {
 	alone time.Duration
 }
 
+// Errorf returns an Error whose text is a whole sentence for the caller.
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Kind: code, Detail: fmt.Sprintf(format, args...)}
 }
@@ -152,6 +153,7 @@ func (e *Error) RetryAfter() time.Duration {
 	return 0
 }
 
+// Proto converts the error to its form between nodes, and keeps nil as nil.
 func (e *Error) Proto() *clusterpb.Fault {
 	if e == nil {
 		return nil
@@ -159,6 +161,7 @@ func (e *Error) Proto() *clusterpb.Fault {
 	return &clusterpb.Fault{Code: string(e.Kind), Detail: e.Detail}
 }
 
+// FromProto is the reverse of Error.Proto. Only the code and the text travel.
 func FromProto(f *clusterpb.Fault) *Error {
 	if f == nil {
 		return nil

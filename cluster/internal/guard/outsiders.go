@@ -30,6 +30,7 @@ type Outsiders struct {
 	foreign sync.Map
 }
 
+// Called remembers a node to call back, unless too many are waiting.
 func (o *Outsiders) Called(node, address string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

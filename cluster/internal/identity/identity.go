@@ -84,6 +84,7 @@ func Open(dir, node string) (*Identity, error) {
 	return i, nil
 }
 
+// MayVote returns an error if the directory is a copy, or its node is no longer a member.
 func (i *Identity) MayVote() error {
 	switch node := i.is.Node; {
 	case i.is.Left && i.is.Yielded != "":
@@ -240,6 +241,7 @@ func (i *Identity) ForgetLeaving() {
 	i.is.Left, i.is.Yielded = false, ""
 }
 
+// Close unlocks the directory.
 func (i *Identity) Close() error { return i.lock.Close() }
 
 func inodeOf(path string) (uint64, error) {
@@ -255,6 +257,7 @@ func inodeOf(path string) (uint64, error) {
 // either an operator's permission or a join token.
 var ErrNotMember = errors.New("no longer a member of its cluster")
 
+// ComeBack returns instructions for bringing back a node with unusable data.
 func ComeBack(node, dir string) string {
 	return fmt.Sprintf("wipe %s, start the node and run `licet cluster replace %s`", dir, node)
 }

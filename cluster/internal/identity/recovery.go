@@ -36,6 +36,7 @@ type Recovery struct {
 // unrecorded stands for a recovery by an older version, which only recorded the dropped members.
 var unrecorded = Recovery{AtMs: 1}
 
+// Proto converts the recovery to its form between nodes. That is nil if there was none.
 func (r Recovery) Proto() *clusterpb.Recovery {
 	if r.AtMs == 0 {
 		return nil
@@ -43,6 +44,7 @@ func (r Recovery) Proto() *clusterpb.Recovery {
 	return &clusterpb.Recovery{AtMs: r.AtMs, AfterMs: r.AfterMs, Term: r.End.Term, Index: r.End.Index}
 }
 
+// RecoveryOf is the reverse of Recovery.Proto.
 func RecoveryOf(r *clusterpb.Recovery) Recovery {
 	return Recovery{AtMs: r.GetAtMs(), AfterMs: r.GetAfterMs(), End: Position{r.GetTerm(), r.GetIndex()}}
 }

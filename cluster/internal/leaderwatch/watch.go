@@ -162,6 +162,7 @@ func (w *Watch) LostAt() time.Time {
 	return w.lost
 }
 
+// ID returns the leader's id, or "" if there is no known leader.
 func (w *Watch) ID() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -36,6 +36,8 @@ func (ro *Roster) TransferFor(who fsm.Principal, id string) *failure.Error {
 	return ro.TransferHere(id, Handover{who.Actor(), "asked for"})
 }
 
+// TransferHere hands leadership to a voter, or to the best one if id is empty. This node must be
+// the leader.
 func (ro *Roster) TransferHere(id string, why Handover) *failure.Error {
 	if ro.core.Raft.State() != raft.Leader {
 		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)

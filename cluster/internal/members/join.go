@@ -80,6 +80,7 @@ func (ro *Roster) Replace(ctx context.Context, id string, who fsm.Principal) err
 		})
 }
 
+// ReplaceFor is the leader's side of Replace.
 func (ro *Roster) ReplaceFor(who fsm.Principal, id string) *failure.Error {
 	if err := ro.rights.MayAdminister(who); err != nil {
 		return err

@@ -56,10 +56,13 @@ type Peer struct{ Address, ID string }
 // Anybody returns a peer that accepts any node at the address.
 func Anybody(address string) Peer { return Peer{Address: address} }
 
+// New returns a Pool without connections. locate says whom to dial for an address, and steady reads
+// the steady clock.
 func New(certificates *transport.Certificates, refusals *Refusals, locate func(string) Peer, steady func() time.Time) *Pool {
 	return &Pool{certificates: certificates, refusals: refusals, locate: locate, steady: steady, conns: map[Peer]*grpc.ClientConn{}}
 }
 
+// At returns a client for the node that is expected at an address.
 func (p *Pool) At(address string) (clusterpb.NodeClient, error) { return p.to(p.locate(address)) }
 
 func (p *Pool) to(key Peer) (clusterpb.NodeClient, error) {
@@ -120,6 +123,7 @@ func (p *Pool) drop(members map[Peer]bool) (dropped []*grpc.ClientConn) {
 	return dropped
 }
 
+// Close closes all connections.
 func (p *Pool) Close() error { return p.Keep(nil) }
 
 // Probe probes all addresses in parallel, and returns the replies that arrive in time.
@@ -127,6 +131,7 @@ func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb
 	return p.ProbeBy(ctx, p.locate, addresses, request)
 }
 
+// ProbeBy is like Probe, but locate says whom to dial for each address.
 func (p *Pool) ProbeBy(ctx context.Context, locate func(string) Peer, addresses []string, request *clusterpb.ProbeRequest) map[string]Probed {
 	results := make(chan Probed, len(addresses))
 	for _, address := range addresses {
@@ -155,6 +160,7 @@ type Probed struct {
 	Asked, Replied time.Time
 }
 
+// ProbeOne probes one peer. A reply that doesn't match the peer's certificate counts as an error.
 func (p *Pool) ProbeOne(ctx context.Context, to Peer, request *clusterpb.ProbeRequest) Probed {
 	result := Probed{Address: to.Address, Dialled: to.Address, Asked: p.steady()}
 	client, err := p.to(to)
@@ -187,6 +193,7 @@ func (a Probed) Difference(own clock.Source) time.Duration {
 // ProbeTimeout limits how long a probe of the members may take.
 const ProbeTimeout = 500 * time.Millisecond
 
+// Call makes one call to the leader. The error is OutcomeUnknown if the leader doesn't answer.
 func Call(ctx context.Context, p *Pool, leader Peer,
 	there func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) *failure.Error {

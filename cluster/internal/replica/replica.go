@@ -68,6 +68,7 @@ type Replica struct {
 
 var _ raft.ConfigurationStore = (*Replica)(nil)
 
+// New returns a Replica with an empty state. It calls fail if it can't apply an entry.
 func New(steady func() time.Time, fail func(error)) *Replica {
 	r := &Replica{state: fsm.New(), steady: steady, fail: fail, waiters: map[chan struct{}]uint64{}}
 	r.view.Store(r.state.View())

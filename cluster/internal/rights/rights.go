@@ -27,6 +27,7 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper) *Checker {
 // FormerOperator is the only actor in old versions, which forward commands without a principal.
 const FormerOperator = "operator"
 
+// PrincipalProto converts a principal to its form between nodes.
 func PrincipalProto(p fsm.Principal) *clusterpb.Principal {
 	return &clusterpb.Principal{Kind: string(p.Kind), Id: p.ID, Role: string(p.Role), Scope: p.Scope.Proto()}
 }
@@ -93,6 +94,7 @@ func (c *Checker) MayAdminister(who fsm.Principal) *failure.Error {
 	return fault
 }
 
+// ForbiddenTo returns the error for a principal that may not do something.
 func ForbiddenTo(p fsm.Principal, reason string) *failure.Error {
 	if p.Role == "" {
 		return failure.Errorf(failure.Forbidden, "The caller may not do this (%s).", reason)

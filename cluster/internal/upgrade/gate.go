@@ -30,14 +30,17 @@ func New(core *core.Core) *Upgrade {
 // Gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
 type Gate feature.Gate
 
+// Refuse returns an error if some voter can't read the command.
 func (g Gate) Refuse(body *fsmpb.Body) *failure.Error {
 	return unsupported(feature.Gate(g).Refuse(body))
 }
 
+// RefuseEncoded is like Refuse, for a command whose body is encoded.
 func (g Gate) RefuseEncoded(c *fsmpb.Command) *failure.Error {
 	return unsupported(feature.Gate(g).RefuseEncoded(c))
 }
 
+// RefuseAll returns an error if some voter lacks any feature.
 func (g Gate) RefuseAll() *failure.Error { return unsupported(feature.Gate(g).RefuseAll()) }
 
 func unsupported(err error) *failure.Error {
