@@ -81,17 +81,6 @@ func reservationNamed(x *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
 	return nil
 }
 
-// promise returns how many seats of a product the pool promises (rule P1).
-func (p *Pool) promise(x *fsmpb.PoolProduct) uint64 {
-	switch {
-	case p.Shared || x == nil:
-		return 0
-	case x.Cap != 0:
-		return min(p.Size, x.Cap)
-	}
-	return p.Size
-}
-
 // endsMs returns the latest time at which the pool's leases end (rules C5, P3).
 func (p *Pool) endsMs(c *Contract) int64 {
 	if p.ValidUntilMs != 0 {
@@ -143,7 +132,9 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	if exists && s.over(old) && !s.over(next) {
 		s.endRemains(old, changed)
 	}
-	s.storePool(old, next)
+	s.replacePool(old, next)
+	// stockRefusal has tried this.
+	_ = s.leaveContracts(old, next)
 	return func() {
 		s.dropImpossible(next, changed)
 		for _, p := range s.sharedQueues(next) {
@@ -158,18 +149,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	}
 }
 
-// storePool puts next in the place of old, which may be nil, and moves its seats to its contracts.
-func (s *State) storePool(old, next *Pool) {
-	if old != nil && (old.Stock != nil || next.Stock != nil) {
-		// stockRefusal has tried this.
-		_ = s.replaceStock(old, next)
-	} else if s.replacePool(old, next); old != nil && old.Contract != next.Contract {
-		s.moveUse(old.Contract, next)
-	}
-}
-
-// moveUse moves a pool's seat and ticket counts from its old contract to its new one. replacePool
-// has already moved the promised and shared counts.
+// moveUse moves the seats of a pool without a stock from its old contract to its new one.
 func (s *State) moveUse(from string, p *Pool) {
 	for _, u := range s.use(p).products {
 		before, after := edit(s.draw(from, u.product)), edit(s.draw(p.Contract, u.product))
@@ -181,8 +161,6 @@ func (s *State) moveUse(from string, p *Pool) {
 			s.meter(from, u.product, before.used+u.used)
 		}
 	}
-	s.setQueue(contractPool{from, p.Name}, false)
-	s.setQueue(contractPool{p.Contract, p.Name}, s.use(p).waiting > 0)
 }
 
 // poolRefusal checks a pool's new definition, and gives next its stock if it needs one.
@@ -256,11 +234,7 @@ func (s *State) promiseRefusal(c *Contract, old, next *Pool) *fsmpb.Refusal {
 		if !granted && (old == nil || old.product(x.Name) == nil) {
 			return refuse(ProductNotGranted, "contract", c.Key(), "product", x.Name)
 		}
-		had := uint64(0)
-		if old != nil {
-			had = old.promise(old.product(x.Name))
-		}
-		wants := next.promise(x)
+		had, wants := old.promiseIn(c.Key(), x.Name), next.promiseIn(c.Key(), x.Name)
 		if promised := s.draw(c.Key(), x.Name).promised; wants > had && promised-had+wants > line.Quantity {
 			others := promised - had
 			return refuse(ContractExhausted, "contract", c.Key(), "of", "product", "line", x.Name, "product", x.Name, "asked", wants,

@@ -3,12 +3,20 @@ package fsm
 // replacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
 func (s *State) replacePool(old, next *Pool) {
-	if old != nil {
-		s.unindexPool(old)
+	if old == nil {
+		s.setPool(next)
+		s.indexPool(next)
+		return
+	}
+	stocked := old.Stock != nil || next.Stock != nil
+	if s.unindexPool(old); old.Contract != next.Contract && stocked {
+		s.chargeAll(old)
 	}
 	s.setPool(next)
-	s.indexPool(next)
-	if old != nil && !countsAlike(old, next) {
+	if s.indexPool(next); old.Contract != next.Contract && !stocked {
+		s.moveUse(old.Contract, next)
+	}
+	if !countsAlike(old, next) && (!stocked || s.follows(stockRecountsLimits)) {
 		s.recount(next)
 	}
 }
@@ -52,13 +60,9 @@ func (t *tables) unindexPool(p *Pool) {
 	t.indexRules(goes, p)
 }
 
+// countPool adds a pool to the counts that depend on its definition. A negative sign takes it out.
 func (t *tables) countPool(p *Pool, sign int64) {
 	for _, x := range p.Products {
-		if p.Stock == nil {
-			d := edit(t.draw(p.Contract, x.Name))
-			add(&d.promised, sign*int64(p.promise(x))) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-			t.setDraw(p.Contract, x.Name, d)
-		}
 		u, own := t.use(p).edit(x.Name)
 		unused := unusedSeats(x, own.out)
 		if own.unused = unused; sign < 0 {
@@ -67,15 +71,27 @@ func (t *tables) countPool(p *Pool, sign int64) {
 		add(&u.unused, sign*int64(unused)) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 		t.setUse(u, own)
 	}
-	if p.Stock != nil {
-		t.countStock(p, sign)
-	} else if p.Shared {
-		for _, u := range t.use(p).products {
-			d := edit(t.draw(p.Contract, u.product))
-			add(&d.shared, sign*int64(u.used))     //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-			add(&d.waiting, sign*int64(u.waiting)) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-			t.setDraw(p.Contract, u.product, d)
+	for of, n := range p.allotments {
+		d := edit(t.draw(of.contract, of.line))
+		if p.Stock != nil {
+			add(&d.stocks, sign)
 		}
+		if !p.Shared {
+			add(&d.promised, sign*int64(n)) //nolint:gosec // G115: as above
+		}
+		t.setDraw(of.contract, of.line, d)
+	}
+	t.use(p).eachDrawn(func(contract, line string, used uint64) {
+		d := edit(t.draw(contract, line))
+		add(d.beyondPromise(p), sign*int64(beyond(used, p.promiseIn(contract, line)))) //nolint:gosec // G115: as above
+		t.setDraw(contract, line, d)
+	})
+	for _, u := range t.use(p).products {
+		t.countSharedQueue(p, u.product, sign*int64(u.waiting)) //nolint:gosec // G115: as above
+	}
+	t.setQueues(p, sign > 0 && t.use(p).waiting > 0)
+	if ms := p.Stock.GetDueMs(); ms != 0 {
+		updateIndex(t.due, direction(sign), deadline{ms: ms, kind: stockChanges, name: p.Name})
 	}
 }
 

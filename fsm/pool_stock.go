@@ -36,18 +36,31 @@ func (t *tables) lastContract(p *Pool) *Contract {
 	return last
 }
 
-// allotted returns how much of a contract's line a pool promises or, if it is shared, could lend.
-func (p *Pool) allotted(contract, line string) uint64 {
-	switch {
-	case p == nil:
-	case p.Stock != nil:
-		for _, a := range p.Stock.Allotments {
-			if a.Contract == contract && a.Line == line {
-				return a.N
+// allotments yields how much of each line of each contract a pool promises or, if it is shared, could lend.
+// A pool without a stock has all of it from its one contract.
+func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
+	if p.Stock == nil {
+		for _, x := range p.Products {
+			if !yield(contractLine{p.Contract, x.Name}, min(p.Size, cmp.Or(x.Cap, p.Size))) {
+				return
 			}
 		}
-	case p.Contract == contract && p.product(line) != nil:
-		return min(p.Size, cmp.Or(p.product(line).Cap, p.Size))
+	}
+	for _, a := range p.Stock.GetAllotments() {
+		if !yield(contractLine{a.Contract, a.Line}, a.N) {
+			return
+		}
+	}
+}
+
+type contractLine struct{ contract, line string }
+
+// allotted returns one of a pool's allotments.
+func (p *Pool) allotted(contract, line string) uint64 {
+	for of, n := range p.allotments {
+		if of == (contractLine{contract, line}) {
+			return n
+		}
 	}
 	return 0
 }
@@ -60,31 +73,15 @@ func (p *Pool) promiseIn(contract, line string) uint64 {
 	return p.allotted(contract, line)
 }
 
-// countStock adds a pool's promises to its contracts' counts, with what it uses beyond them. A
-// negative sign takes them out.
-func (t *tables) countStock(p *Pool, sign int64) {
-	for _, a := range p.Stock.Allotments {
-		d := edit(t.draw(a.Contract, a.Line))
-		add(&d.stocks, sign)
-		if !p.Shared {
-			add(&d.promised, sign*int64(a.N)) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-		}
-		t.setDraw(a.Contract, a.Line, d)
-	}
-	t.use(p).eachDrawn(func(contract, line string, used uint64) {
-		d := edit(t.draw(contract, line))
-		add(&d.shared, sign*int64(beyond(used, p.promiseIn(contract, line)))) //nolint:gosec // G115: as above
-		t.setDraw(contract, line, d)
-	})
-	if p.Stock.DueMs != 0 {
-		updateIndex(t.due, direction(sign), deadline{ms: p.Stock.DueMs, kind: stockChanges, name: p.Name})
-	}
-}
-
+// setQueues notes for each contract of a pool whether tickets wait in it.
 func (t *tables) setQueues(p *Pool, waits bool) {
-	t.setQueue(contractPool{p.Contract, p.Name}, waits)
+	d := goes
+	if waits {
+		d = comes
+	}
+	updateIndex(t.queues, d, contractPool{p.Contract, p.Name})
 	for _, key := range p.MoreContracts {
-		t.setQueue(contractPool{key, p.Name}, waits)
+		updateIndex(t.queues, d, contractPool{key, p.Name})
 	}
 }
 
@@ -230,23 +227,6 @@ func (s *State) scheduleContracts(p *Pool) {
 	for _, key := range p.MoreContracts {
 		s.scheduleContract(key)
 	}
-}
-
-// takenByStock is takenByPool for a pool with a stock.
-func (t *tables) takenByStock(x *Share, p *Pool) (q Quantities) {
-	for _, a := range p.Stock.Allotments {
-		if a.Contract == x.Contract {
-			q = q.plus(Quantities{{a.Line, a.N}})
-		}
-	}
-	if now, ok := t.pools.get(p.Name); ok {
-		t.use(now).eachDrawn(func(contract, line string, used uint64) {
-			if contract == x.Contract {
-				q = q.plus(Quantities{{line, used}}.above(q))
-			}
-		})
-	}
-	return q
 }
 
 // rulesForStock returns the revision of the rules that a pool's contracts need.

@@ -57,7 +57,9 @@ func (s *State) stockRefusal(old, next *Pool) *fsmpb.Refusal {
 	// Only a trial shows whether every program finds a contract that serves it.
 	trial := &State{tables: s.tables}
 	trial.detach()
-	return trial.replaceStock(old, edit(next))
+	tried := edit(next)
+	trial.replacePool(old, tried)
+	return trial.leaveContracts(old, tried)
 }
 
 // contractsRefusal checks that a pool's contracts exist, and that those which it gains have not ended.
@@ -129,22 +131,11 @@ func (s *State) needRefusal(old, next *Pool, n *need, before []*need) *fsmpb.Ref
 		"asked", n.wants, "free", n.got, "allocated", promised, "max", most)
 }
 
-// replaceStock is replacePool for a pool that has or had a stock. It moves the seats of contracts
-// that the pool gives up, and stops with a refusal if some find no room (rule P1).
-func (s *State) replaceStock(old, next *Pool) *fsmpb.Refusal {
-	s.unindexPool(old)
-	s.setQueues(old, false)
-	if old.Contract != next.Contract {
-		s.chargeAll(old)
-	}
-	s.setPool(next)
-	s.indexPool(next)
-	s.setQueues(next, s.use(next).waiting > 0)
-	if !countsAlike(old, next) && s.follows(stockRecountsLimits) {
-		s.recount(next)
-	}
+// leaveContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if
+// some find no room (rule P1). old is nil for a new pool.
+func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 	gone := func(c *Contract) bool { return !next.drawsOn(c.Key()) }
-	if !slices.ContainsFunc(s.contractsIn(old), gone) {
+	if old == nil || !slices.ContainsFunc(s.contractsIn(old), gone) {
 		return nil
 	}
 	for _, h := range s.occupants(next, gone) {

@@ -21,7 +21,7 @@ func (t *tables) supplyAt(p *Pool, n *need, ms int64) (sum uint64) {
 		}
 		line, _ := now.line(n.line)
 		promised, share := p.promiseIn(key, n.line), uint64(math.MaxInt64)
-		if _, limited := t.shares.get(nameKey(key, p.Site)); limited {
+		if t.hasShare(key, p.Site) {
 			share = p.allotted(key, n.line)
 		}
 		sum += min(promised+beyond(line.Quantity, t.draw(key, n.line).promised), line.Quantity, share)

@@ -134,33 +134,6 @@ func (u *poolUse) checkCharges() (err error) {
 	return err
 }
 
-// shiftCharge counts by.used seats or units in the contracts that bear them. The pool's own counts
-// must not have changed yet.
-func (t *tables) shiftCharge(p *Pool, product string, by useDelta) {
-	sign, line := int64(cmp.Compare(by.used, 0)), cmp.Or(by.charge.GetUnits(), product)
-	u := edit(t.use(p))
-	for _, x := range p.borneBy(by.charge, uint64(by.used*sign)) { //nolint:gosec // G115: it is not negative
-		n := sign * int64(x.N) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-		was, promised := u.drawnBy(x.Name, line), p.promiseIn(x.Name, line)
-		now := was
-		add(&now, n)
-		d := edit(t.draw(x.Name, line))
-		add(&d.used, n)
-		d.shared += beyond(now, promised) - beyond(was, promised)
-		t.setDraw(x.Name, line, d)
-		if by.charge != nil {
-			u.drawn = u.drawn.plus(Quantities{{lineKey(x.Name, line), now - was}})
-		}
-		if line != product {
-			d = edit(t.draw(x.Name, product))
-			add(&d.units, n)
-			add(&d.used, sign*int64(seatsIn(by.charge, x.N))) //nolint:gosec // G115: as above
-			t.setDraw(x.Name, product, d)
-		}
-	}
-	t.uses.Set(p.ID, u)
-}
-
 // seatsIn returns how many seats a contract's part of a charge stands for. A seat whose units come from
 // two contracts is a seat in both.
 func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
@@ -170,44 +143,6 @@ func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 
 // beyond returns by how much n exceeds a limit.
 func beyond(n, limit uint64) uint64 { return n - min(n, limit) }
-
-// shiftStock is shiftUse for a pool with a stock.
-func (t *tables) shiftStock(p *Pool, product string, by useDelta) {
-	if by.used != 0 {
-		t.shiftCharge(p, product, by)
-	}
-	u, own := t.use(p).edit(product)
-	if by.charge != nil {
-		add(&own.charged, by.used)
-	}
-	t.shiftPool(p, u, own, by)
-	if by.waiting != 0 {
-		t.setQueues(p, u.waiting > 0)
-	}
-}
-
-// takeStock is take for a pool with a stock.
-func (s *State) takeStock(p *Pool, product string, by useDelta) {
-	var meters []*Meter
-	for _, x := range p.borneBy(by.charge, 0) {
-		meters = append(meters, &Meter{Contract: x.Name, Product: product})
-		if units := by.charge.GetUnits(); units != "" {
-			meters = append(meters, &Meter{Contract: x.Name, Product: units}, &Meter{Contract: x.Name, Product: product + inUnits})
-		}
-	}
-	for _, m := range meters {
-		m.Open = s.inUse(m)
-	}
-	before := s.use(p)
-	s.shiftStock(p, product, by)
-	s.noteUse(p, product, before.of(product).used)
-	if len(p.Products) > 1 {
-		s.noteUse(p, "", before.used)
-	}
-	for _, m := range meters {
-		s.measure(m, m.Open, s.inUse(m))
-	}
-}
 
 // weigh restates a refusal for want of seats in units, if the request takes some (rule U2).
 func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {

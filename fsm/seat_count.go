@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -109,13 +110,14 @@ type drawRow struct {
 // draw holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
 type draw struct {
-	// promised counts the seats that unshared pools promise. used counts the seats in use in all
-	// pools, and shared those in shared pools.
-	promised, used, shared uint64
-	// waiting is the number of tickets without an offer in shared pools.
+	// promised counts the seats that unshared pools promise, and used those in use in all pools.
+	promised, used uint64
+	// shared and excess count what pools use beyond their promises. excess is that of unshared pools without
+	// a stock, which have some only after a reduction.
+	shared, excess uint64
+	// waiting is the number of tickets without an offer in shared pools without a stock.
 	waiting uint64
-	// stocks is the number of pools with a stock that can draw on the product. What they use beyond
-	// their promises counts as shared.
+	// stocks is the number of pools with a stock that can draw on the product.
 	stocks uint64
 	// units is what the product's seats take of another product (rule U2).
 	units uint64
@@ -124,7 +126,17 @@ type draw struct {
 	peak      uint64
 }
 
-func (d *draw) nothing() bool { return d.promised+d.used+d.shared+d.waiting+d.stocks == 0 }
+func (d *draw) nothing() bool {
+	return d.promised == 0 && d.used == 0 && d.shared == 0 && d.excess == 0 && d.waiting == 0 && d.stocks == 0
+}
+
+// beyondPromise returns the count for what a pool uses beyond its promise.
+func (d *draw) beyondPromise(p *Pool) *uint64 {
+	if p.Shared || p.Stock != nil {
+		return &d.shared
+	}
+	return &d.excess
+}
 
 func (a drawRow) less(b drawRow) bool {
 	if a.contract != b.contract {
@@ -188,8 +200,15 @@ type useDelta struct {
 
 func add(n *uint64, by int64) { *n = uint64(int64(*n) + by) } //nolint:gosec // G115: a difference, which may be negative, is added modulo 2^64
 
-// shiftPool applies a change to the counts that poolUse.edit returned, and stores them.
-func (t *tables) shiftPool(p *Pool, u *poolUse, own *productUse, by useDelta) {
+// shiftUse applies a change to a product's counts, in the pool and in its contracts.
+func (t *tables) shiftUse(p *Pool, product string, by useDelta) {
+	u, own := t.use(p).edit(product)
+	if by.used != 0 {
+		t.shiftContracts(p, u, product, by)
+	}
+	if by.charge != nil {
+		add(&own.charged, by.used)
+	}
 	if by.reserved != 0 {
 		before := own.unused
 		own.out = own.out.plus(Quantities{{by.reservation, uint64(by.reserved)}}) //nolint:gosec // G115: a difference, which may be negative, is added modulo 2^64
@@ -199,26 +218,41 @@ func (t *tables) shiftPool(p *Pool, u *poolUse, own *productUse, by useDelta) {
 	own.shift(by)
 	u.shift(by)
 	t.setUse(u, own)
+	if by.waiting != 0 {
+		t.setQueues(p, u.waiting > 0)
+		t.countSharedQueue(p, product, by.waiting)
+	}
 }
 
-// shiftUse applies a change to a product's counts, in both the pool and the contract.
-func (t *tables) shiftUse(p *Pool, product string, by useDelta) {
-	if p.Stock != nil {
-		t.shiftStock(p, product, by)
-		return
-	}
-	u, own := t.use(p).edit(product)
-	t.shiftPool(p, u, own, by)
-	if by.waiting != 0 {
-		t.setQueue(contractPool{p.Contract, p.Name}, u.waiting > 0)
-	}
-	if by.used != 0 || p.Shared && by.waiting != 0 {
-		d := edit(t.draw(p.Contract, product))
-		add(&d.used, by.used)
-		if p.Shared {
-			add(&d.shared, by.used)
-			add(&d.waiting, by.waiting)
+// shiftContracts counts by.used seats or units in the contracts that bear them, and in u.drawn. The other
+// counts of u must not have changed yet.
+func (t *tables) shiftContracts(p *Pool, u *poolUse, product string, by useDelta) {
+	sign, line := int64(cmp.Compare(by.used, 0)), cmp.Or(by.charge.GetUnits(), product)
+	for _, x := range p.borneBy(by.charge, uint64(by.used*sign)) { //nolint:gosec // G115: it is not negative
+		n := sign * int64(x.N) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
+		was, promised := u.drawnBy(x.Name, line), p.promiseIn(x.Name, line)
+		now, d := was, edit(t.draw(x.Name, line))
+		add(&now, n)
+		add(&d.used, n)
+		*d.beyondPromise(p) += beyond(now, promised) - beyond(was, promised)
+		t.setDraw(x.Name, line, d)
+		if by.charge != nil {
+			u.drawn = u.drawn.plus(Quantities{{lineKey(x.Name, line), now - was}})
 		}
+		if line != product {
+			d = edit(t.draw(x.Name, product))
+			add(&d.units, n)
+			add(&d.used, sign*int64(seatsIn(by.charge, x.N))) //nolint:gosec // G115: as above
+			t.setDraw(x.Name, product, d)
+		}
+	}
+}
+
+// countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.
+func (t *tables) countSharedQueue(p *Pool, product string, by int64) {
+	if p.Shared && p.Stock == nil {
+		d := edit(t.draw(p.Contract, product))
+		add(&d.waiting, by)
 		t.setDraw(p.Contract, product, d)
 	}
 }
@@ -230,14 +264,6 @@ func (t *tables) poolsCompete(p *Pool, product string) bool {
 	d := t.draw(p.Contract, product)
 	return p.Stock != nil || d.stocks > 0 ||
 		d.promised+d.shared > t.quantity(p.Contract, product) || p.Shared && d.waiting > t.use(p).of(product).waiting
-}
-
-func (t *tables) setQueue(k contractPool, waits bool) {
-	if waits {
-		t.queues.keys.Set(k)
-	} else {
-		t.queues.keys.Delete(k)
-	}
 }
 
 // unusedSeats returns how many reserved seats of a product are free.
@@ -273,90 +299,33 @@ func (s *State) take(p *Pool, product string, by useDelta) {
 		s.shiftUse(p, product, by)
 		return
 	}
-	if p.Stock != nil {
-		s.takeStock(p, product, by)
-		return
-	}
-	before, drawn := s.use(p), s.draw(p.Contract, product).used
-	if by.used < 0 && (s.poolsCompete(p, product) || !p.Shared && before.of(product).used > p.promise(p.product(product))) {
+	before, units := s.use(p), by.charge.GetUnits()
+	if by.used < 0 && p.Stock == nil && (s.poolsCompete(p, product) || !p.Shared && before.of(product).used > p.promiseIn(p.Contract, product)) {
 		s.spilled = p.Contract
+	}
+	type metered struct {
+		contract       string
+		product, units *draw
+	}
+	was := make([]metered, 0, 1)
+	for _, x := range p.borneBy(by.charge, 0) {
+		m := metered{contract: x.Name, product: s.draw(x.Name, product)}
+		if units != "" {
+			m.units = s.draw(x.Name, units)
+		}
+		was = append(was, m)
 	}
 	s.shiftUse(p, product, by)
 	s.noteUse(p, product, before.of(product).used)
 	if len(p.Products) > 1 {
 		s.noteUse(p, "", before.used)
 	}
-	s.meter(p.Contract, product, drawn)
-}
-
-// claimant holds the parts of a new request or ticket that matter for counting seats.
-type claimant struct {
-	product string
-	// count is in units if the product takes some.
-	count uint64
-	// lane is the reservation that the claimant may use, or "".
-	lane string
-	ask  *fsmpb.Checkout
-}
-
-// lack says which limit left a claimant without seats.
-type lack struct {
-	code        Code
-	used, limit uint64
-	// whole is true if the limit is the pool's size.
-	whole bool
-	// shared is true if the limit is the part of the contract that is left for shared pools.
-	shared bool
-	// line is the product of the contract that is short. It is empty if that is the claimant's own.
-	line string
-}
-
-// fit looks for free seats for a claimant. Seats that are reserved for others count as used (rule
-// P7).
-func (t *tables) fit(p *Pool, who claimant) (seats, *lack) {
-	if p.Stock != nil {
-		return t.fitStock(p, who)
+	for _, m := range was {
+		if s.meter(m.contract, product, m.product.used); units != "" {
+			s.meter(m.contract, units, m.units.used)
+			s.measure(&Meter{Contract: m.contract, Product: product + inUnits}, m.product.units, s.draw(m.contract, product).units)
+		}
 	}
-	got, short := t.fitPool(p, who)
-	if short != nil {
-		return got, short
-	}
-	d, quantity := t.draw(p.Contract, who.product), t.quantity(p.Contract, who.product)
-	switch shared := quantity - min(quantity, d.promised); {
-	case p.Shared && d.shared+who.count > shared:
-		return got, &lack{code: QuantityReached, used: d.shared, limit: shared, shared: true}
-	case d.used+who.count > quantity:
-		return got, &lack{code: QuantityReached, used: d.used, limit: quantity}
-	}
-	return got, nil
-}
-
-// fitPool is the part of fit that looks at the pool's own limits.
-func (t *tables) fitPool(p *Pool, who claimant) (seats, *lack) {
-	x, total := p.product(who.product), t.use(p)
-	u, own := total.of(who.product), uint64(0)
-	if r := reservationNamed(x, who.lane); r != nil {
-		own = r.Seats - min(r.Seats, u.out.Get(r.Name))
-	}
-	got := seats{count: who.count}
-	if got.reserved = min(own, who.count); got.reserved > 0 {
-		got.reservation = who.lane
-	}
-	most := p.Size
-	if x.Cap != 0 {
-		most = min(most, x.Cap)
-	}
-	switch {
-	case total.used+who.count > p.Size:
-		return got, &lack{code: PoolFull, used: total.used, limit: p.Size, whole: true}
-	case u.used+who.count > most:
-		return got, &lack{code: CapReached, used: u.used, limit: most}
-	case total.used+who.count+total.unused-own > p.Size:
-		return got, &lack{code: SeatsReserved, used: total.used + total.unused - own, limit: p.Size, whole: true}
-	case u.used+who.count+u.unused-own > most:
-		return got, &lack{code: SeatsReserved, used: u.used + u.unused - own, limit: most}
-	}
-	return got, nil
 }
 
 // quantity returns how many seats of a product the contract allows, including overdraft (rule P7).
@@ -364,37 +333,4 @@ func (t *tables) quantity(contract, product string) uint64 {
 	c, _ := t.contracts.get(contract)
 	line, _ := c.line(product)
 	return line.Quantity + line.Overdraft
-}
-
-// maxSeats returns the most seats that a claimant could ever get. A ticket for more would wait for
-// ever.
-func (t *tables) maxSeats(p *Pool, who claimant) uint64 {
-	x := p.product(who.product)
-	most := p.Size
-	for _, other := range p.Products {
-		most -= min(most, reservedSeats(other, x, who.lane))
-	}
-	if x.Cap != 0 {
-		most = min(most, x.Cap-min(x.Cap, reservedSeats(x, x, who.lane)))
-	}
-	if p.Stock != nil {
-		return t.maxInStock(p, who, most)
-	}
-	quantity := t.quantity(p.Contract, who.product)
-	if p.Shared {
-		// A shared pool can't use the seats that other pools promise (rule P1).
-		quantity -= min(quantity, t.draw(p.Contract, who.product).promised)
-	}
-	return min(most, quantity)
-}
-
-// reservedSeats returns how many seats of a product are reserved. If that product is x, it leaves
-// out the given lane.
-func reservedSeats(of, x *fsmpb.PoolProduct, lane string) (n uint64) {
-	for _, r := range of.Reservations {
-		if of != x || r.Name != lane {
-			n += r.Seats
-		}
-	}
-	return n
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"sort"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -99,16 +100,23 @@ func (t *tables) freeOf(p *Pool, product string) (uint64, NoneFree) {
 
 // whyNever says why maxSeats is 0.
 func (t *tables) whyNever(p *Pool, product string) NoneFree {
-	if p.Stock != nil {
-		return t.whyNeverInStock(p, product)
+	ask := &fsmpb.Checkout{Product: product, Count: 1}
+	cost, granted, some := t.claimantOf(p, ask, "").count, uint64(0), false
+	for g := range t.sourcesFor(p, ask, nil).groups {
+		granted += g.sum(func(x source) uint64 { return t.quantity(x.Key(), cmp.Or(x.units, product)) })
+		some = some || g.most() >= g.weight(ask)
 	}
-	switch quantity := t.quantity(p.Contract, product); {
-	case quantity == 0:
+	switch {
+	case granted < cost:
 		return noneNotGranted
-	case p.Shared && t.draw(p.Contract, product).promised >= quantity:
-		return nonePromised
+	case min(p.Size, cmp.Or(p.product(product).Cap, p.Size)) < cost:
+		return noneTooSmall
+	case some:
+		return noneReserved
+	case t.offerTo(p, product).limit() == noneShare:
+		return noneShare
 	}
-	return noneReserved
+	return nonePromised
 }
 
 func (t *tables) whyLacking(p *Pool, product string, x *lack) NoneFree {

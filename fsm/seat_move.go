@@ -236,3 +236,17 @@ func (s *State) closeHolding(p *Pool, h occupant, done *fsmpb.Expired) {
 		done.Leases = append(done.Leases, l.ID)
 	}
 }
+
+// aboutToMove returns how much of a line is still charged to contracts of a pool that have ended. Those
+// programs come before new requests.
+func (t *tables) aboutToMove(p *Pool, line string) (n uint64) {
+	if len(p.MoreContracts) == 0 {
+		return 0
+	}
+	for _, c := range t.contractsIn(p) {
+		if c.ended(t.clock) {
+			n += t.use(p).drawnBy(c.Key(), line)
+		}
+	}
+	return n
+}

@@ -82,15 +82,6 @@ func sameSeat(a, b *Contract, product string) bool {
 	return a.Doc.Products[product].Model == b.Doc.Products[product].Model && x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
 }
 
-// claimantOf returns the claimant for a request or ticket in a pool.
-func (t *tables) claimantOf(p *Pool, ask *fsmpb.Checkout, lane string) claimant {
-	who := claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
-	if p.Stock != nil {
-		who.count *= max(t.leadContract(p, ask).Doc.Terms[ask.Product].Cost, 1)
-	}
-	return who
-}
-
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
 // before it. A customer thus pays for no overdraft while bought seats are idle.
 const (
@@ -103,24 +94,33 @@ const (
 // source is what one contract can give a pool of a product, in seats or units.
 type source struct {
 	*Contract
+	// units is the product whose units a seat takes, and cost how many. Both are empty for plain seats.
+	units string
+	cost  uint64
 	// free is what it has now, by tier. most is what it would have if nothing were in use.
 	free [tiers]uint64
 	most uint64
 	// left is what other pools leave, and uncapped what is free without the product's own quantity.
 	left, uncapped uint64
+	// leads marks the first source of a group.
+	leads bool
 }
 
 // source looks at a contract's line for a product, of which a seat takes cost.
 func (t *tables) source(p *Pool, c *Contract, product string, cost uint64) source {
-	key, name := c.Key(), cmp.Or(c.Doc.Terms[product].Uses, product)
+	x := source{Contract: c, cost: cost}
+	if p.Stock != nil {
+		x.units = c.Doc.Terms[product].Uses
+	}
+	key, name := c.Key(), cmp.Or(x.units, product)
 	line, _ := c.line(name)
 	d, promised, used := t.draw(key, name), p.promiseIn(key, name), t.use(p).drawnBy(key, name)
 	// A site with a share has no more than the pool was allotted (rule P8).
 	share := uint64(math.MaxInt64)
-	if _, limited := t.shares.get(nameKey(key, p.Site)); limited {
+	if t.hasShare(key, p.Site) {
 		share = p.allotted(key, name)
 	}
-	x, all := source{Contract: c}, line.Quantity+line.Overdraft
+	all := line.Quantity + line.Overdraft
 	x.most = min(promised+beyond(all, d.promised), all, share)
 	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, all} {
 		x.left = beyond(promised, used)
@@ -139,26 +139,54 @@ func (t *tables) source(p *Pool, c *Contract, product string, cost uint64) sourc
 	return x
 }
 
-// sources holds contracts whose seats can serve one request together, in the pool's order.
+// sources holds the contracts that serve a request. Those whose seats add up stand together as a group, in
+// the pool's order.
 type sources []source
 
-// sourcesFor returns the contracts that serve a request, grouped by what a seat costs. The group of
+// sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs. The group of
 // the lead contract comes first.
-func (t *tables) sourcesFor(p *Pool, ask *fsmpb.Checkout) (groups []sources) {
+func (t *tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources {
 	lead := t.leadContract(p, ask)
+	if p.Stock == nil {
+		return append(list, t.source(p, lead, ask.Product, 0))
+	}
 	for _, c := range t.contractsIn(p) {
 		if t.fitness(c, ask) != serves || !sameSeat(c, lead, ask.Product) {
 			continue
 		}
-		cost := c.Doc.Terms[ask.Product].Cost
-		i := slices.IndexFunc(groups, func(g sources) bool { return g[0].Doc.Terms[ask.Product].Cost == cost })
-		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+		x, at := t.source(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost), 0
+		x.leads = true
+		for g := range list.groups {
+			if at += len(g); g[0].cost == x.cost {
+				x.leads = false
+				break
+			}
 		}
-		groups[i] = append(groups[i], t.source(p, c, ask.Product, cost))
+		list = slices.Insert(list, at, x)
 	}
-	return groups
+	return list
 }
+
+// groups yields each group.
+func (g sources) groups(yield func(sources) bool) {
+	for from, to := 0, 1; to <= len(g); to++ {
+		if to == len(g) || g[to].leads {
+			if !yield(g[from:to]) {
+				return
+			}
+			from = to
+		}
+	}
+}
+
+// weight returns what a request takes of a group, in seats or units.
+func (g sources) weight(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
+
+func (g sources) charge(parts Quantities, releasedMs int64) *fsmpb.Charge {
+	return &fsmpb.Charge{Contracts: parts.proto(), Units: g[0].units, Cost: g[0].cost, ReleasedMs: releasedMs}
+}
+
+func (g sources) most() uint64 { return g.sum(func(x source) uint64 { return x.most }) }
 
 func (g sources) sum(of func(source) uint64) (n uint64) {
 	for _, x := range g {
@@ -200,79 +228,6 @@ func (g sources) shareUntil(n uint64, untilMs int64) Quantities {
 	return g.share(n, overdraftSeats)
 }
 
-// fitStock is fit for a pool with a stock. If contracts differ in what a seat costs, it tries each
-// cost, and reports the lack of the first.
-func (t *tables) fitStock(p *Pool, who claimant) (got seats, first *lack) {
-	ask := who.ask
-	until := t.clock.WallMs + cmp.Or(int64(ask.BorrowDays)*dayMs, int64(cmp.Or(ask.Ttl, p.TtlDefault))*1000)
-	for _, g := range t.sourcesFor(p, ask) {
-		terms := g[0].Doc.Terms[ask.Product]
-		who.count = ask.Count * max(terms.Cost, 1)
-		got, short := t.fitPool(p, who)
-		if short == nil {
-			short = t.shortOf(p, g, who, cmp.Or(terms.Uses, ask.Product))
-		}
-		if short == nil {
-			got.charge = &fsmpb.Charge{Contracts: g.shareUntil(who.count, until).proto(), Units: terms.Uses, Cost: terms.Cost, ReleasedMs: ask.ReleasedMs}
-			return got, nil
-		}
-		first = cmp.Or(first, short)
-	}
-	return seats{}, cmp.Or(first, &lack{code: QuantityReached, shared: true})
-}
-
-// shortOf returns the lack if a claimant needs more of a line than the sources have. Running
-// programs that must leave an ended contract come first.
-func (t *tables) shortOf(p *Pool, g sources, who claimant, line string) *lack {
-	need, free := who.count, g.free(overdraftSeats)
-	for _, c := range t.contractsIn(p) {
-		if c.ended(t.clock) {
-			need += t.use(p).drawnBy(c.Key(), line)
-		}
-	}
-	if need <= free {
-		return nil
-	}
-	most := g.sum(func(x source) uint64 { return x.most })
-	short := &lack{code: QuantityReached, used: beyond(most+need-who.count, free), limit: most}
-	if need > g.sum(func(x source) uint64 { return x.uncapped }) {
-		// All products of the pool take the same units.
-		short.line, short.whole = line, line != who.product
-		short.shared = need > g.sum(func(x source) uint64 { return x.left })
-	}
-	return short
-}
-
-// maxInStock is maxSeats for a pool with a stock. most is the pool's own limit.
-func (t *tables) maxInStock(p *Pool, who claimant, most uint64) (n uint64) {
-	for _, g := range t.sourcesFor(p, who.ask) {
-		n = max(n, min(most, g.sum(func(x source) uint64 { return x.most }))/max(g[0].Doc.Terms[who.product].Cost, 1))
-	}
-	return n
-}
-
-// whyNeverInStock is whyNever for a pool with a stock.
-func (t *tables) whyNeverInStock(p *Pool, product string) NoneFree {
-	ask := &fsmpb.Checkout{Product: product}
-	terms := t.leadContract(p, ask).Doc.Terms[product]
-	cost, granted := max(terms.Cost, 1), uint64(0)
-	for _, g := range t.sourcesFor(p, ask) {
-		granted += g.sum(func(x source) uint64 { return t.quantity(x.Key(), cmp.Or(terms.Uses, product)) })
-	}
-	switch {
-	case granted < cost:
-		return noneNotGranted
-	case min(p.Size, cmp.Or(p.product(product).Cap, p.Size)) < cost:
-		return noneTooSmall
-	case t.maxInStock(p, claimant{product: product, ask: ask}, math.MaxInt64) == 0:
-		if t.offerTo(p, product).limit() == noneShare {
-			return noneShare
-		}
-		return nonePromised
-	}
-	return noneReserved
-}
-
 // rival reports whether a ticket that is short of a contract's line holds back a claimant in another
 // pool (rule Q1). Tickets have no claim on seats that the claimant's pool has promised.
 func (t *tables) rival(x scarceProduct, p *Pool, who claimant) bool {
@@ -282,7 +237,7 @@ func (t *tables) rival(x scarceProduct, p *Pool, who claimant) bool {
 	}
 	// The claimant may pass if it can do without the seats that the ticket could get.
 	held := false
-	for _, g := range t.sourcesFor(p, who.ask) {
+	for g := range t.sourcesFor(p, who.ask, nil).groups {
 		terms, free := g[0].Doc.Terms[who.product], uint64(0)
 		for _, from := range g {
 			if x.product != who.product && x.product != terms.Uses || !waitsIn.drawsOn(from.Key()) {

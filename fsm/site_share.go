@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -117,16 +116,18 @@ func (t *tables) takenByPool(x *Share, p *Pool) (q Quantities) {
 	if p == nil || !p.drawsOn(x.Contract) || p.Site != x.Site {
 		return nil
 	}
-	if p.Stock != nil {
-		return t.takenByStock(x, p)
-	}
-	for _, product := range p.Products {
-		q = append(q, Quantity{product.Name, min(p.Size, cmp.Or(product.Cap, p.Size))})
+	for of, n := range p.allotments {
+		if of.contract == x.Contract {
+			q = q.plus(Quantities{{of.line, n}})
+		}
 	}
 	if now, ok := t.pools.get(p.Name); ok {
-		for _, u := range t.use(now).products {
-			q = q.plus(Quantities{{u.product, u.used}}.above(q))
-		}
+		t.use(now).eachDrawn(func(contract, line string, used uint64) {
+			// Without a stock, the seats follow the pool to its new contract.
+			if contract == x.Contract || p.Stock == nil {
+				q = q.plus(Quantities{{line, used}}.above(q))
+			}
+		})
 	}
 	return q
 }
@@ -165,4 +166,12 @@ func (x *Share) refuse(most, taken, more Quantities) *fsmpb.Refusal {
 		}
 	}
 	return nil
+}
+
+// hasShare reports whether a site has a share of a contract.
+func (t *tables) hasShare(contract, site string) (limited bool) {
+	if t.shares.len() > 0 {
+		_, limited = t.shares.get(nameKey(contract, site))
+	}
+	return limited
 }
