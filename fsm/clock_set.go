@@ -66,8 +66,8 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 		}
 	}
 	s.restockAll()
-	s.passAgain()
-	s.resumePassing()
+	s.revise(s.contracts.rows.Keys()...)
+	s.wakePassing()
 	s.leases.rows.Scan(func(_ uint64, l *Lease) bool {
 		// A borrow keeps its dates and its seats, because its signed token will be valid on those
 		// dates.
@@ -124,10 +124,9 @@ func (s *State) formerRevision(c *Contract) *Contract {
 	return former
 }
 
-// keepFormer keeps what must outlast old: the overdraft of its months, and in next the last revision
-// with an earlier start, in case the clock turns out to be wrong.
+// keepFormer stores in next the last revision with an earlier start, in case the clock turns out to
+// be wrong.
 func (s *State) keepFormer(old, next *Contract) {
-	s.closeMonths(old, next)
 	switch {
 	case s.meta.Rules < RulesOfYears || next.former != nil || max(next.Doc.Revision, next.highest.number) < old.Doc.Revision:
 	case old.startMs() < next.startMs() && next.startMs() <= s.clock.WallMs:
@@ -148,6 +147,6 @@ func (s *State) reopenPools() {
 		s.due.keys.Set(poolDeadline(p))
 		s.markEnding(p)
 		s.widenQueues(p.Contract)
-		s.schedule(p)
+		s.wake(p)
 	}
 }

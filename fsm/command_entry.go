@@ -55,6 +55,8 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.Groups = append(c.Groups, text[from:to])
 		case 7:
 			c.Anchor = text[from:to]
+		case 8:
+			c.Proof = n != 0
 		case 15:
 			c.Expected = n
 		}

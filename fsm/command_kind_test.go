@@ -10,7 +10,7 @@ import (
 
 // Every kind of command has exactly one row, which says who decides it and who may send it.
 func TestEveryKindHasARow(t *testing.T) {
-	undecided := []string{"adopt_rules", "export_signing_key", "stage_restoration", "complete_restoration"}
+	undecided := []string{"export_signing_key", "stage_restoration", "complete_restoration"}
 	// Judge has its own way with the first three, and only root restores.
 	withoutRight := []string{"bulk", "move_seats", "note_access", "stage_restoration", "complete_restoration"}
 	fields := new(fsmpb.Body).ProtoReflect().Descriptor().Fields()

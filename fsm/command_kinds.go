@@ -11,11 +11,7 @@ func init() {
 
 	// Seats.
 	on((*body).GetRenew, (*State).renew).by(MayHaveSeats, reachHeldLease).orInBulk()
-	on((*body).GetCheckout, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
-		if s.checkout(o, cmd); s.limits > 0 {
-			s.inviteNew(o)
-		}
-	}).by(MayHaveSeats, reachCheckout).orInBulk()
+	on((*body).GetCheckout, (*State).checkout).by(MayHaveSeats, reachCheckout).orInBulk()
 	on((*body).GetCheckIn, (*State).checkIn).by(MayHaveSeats, reachHeldLease).orInBulk()
 	// Judge asks about each item of a Bulk.
 	on((*body).GetBulk, (*State).bulk)
@@ -100,8 +96,8 @@ func init() {
 		o.Result = &fsmpb.Outcome_Expired{Expired: s.expire(cmd)}
 	}).byLeader()
 	on((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) { o.Refusal = s.initialise(cmd) }).byLeader().needs((*fsmpb.Initialise).GetRules)
-	// step adopts the rules that a command needs, so AdoptRules has nothing left to do.
-	on((*body).GetAdoptRules, nil).byLeader().needs((*fsmpb.AdoptRules).GetRules)
+	// step adopts the rules that a command needs, and they may serve tickets that the former ones left waiting.
+	on((*body).GetAdoptRules, func(s *State, _ *fsmpb.Outcome, _ *fsmpb.AdoptRules) { s.revise(s.contracts.rows.Keys()...) }).byLeader().needs((*fsmpb.AdoptRules).GetRules)
 	on((*body).GetRecount, func(s *State, o *fsmpb.Outcome, _ *fsmpb.Recount) { s.recountAll(o) }).byLeader().since(RulesOfCounts)
 	on((*body).GetNoteTokenUses, (*State).noteTokenUses).byLeader()
 	on((*body).GetNoteLogin, (*State).noteLogin).byLeader()

@@ -322,6 +322,7 @@ func (s *State) replaceContract(old, next *Contract) {
 	if old != nil {
 		s.keepHighest(old, next)
 		s.keepFormer(old, next)
+		s.closeMonths(old, next)
 		next.Terms = old.Terms
 		if !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays {
 			next.Terms++
@@ -352,7 +353,8 @@ func (s *State) revisePools(c *Contract) {
 			s.dropImpossible(p, new(fsmpb.PoolChanged))
 		}
 	}
-	s.scheduleContract(c.Key())
+	s.revise(c.Key())
+	s.wakeContracts(c.Key())
 }
 
 // documentFault returns a stable code for a verification error. The code must be the same in every

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -41,4 +42,13 @@ func (r *request) noteValues(o *fsmpb.Outcome) {
 	if terms := r.contract.Doc.Terms; terms != nil || len(r.pool.MoreContracts) > 0 {
 		o.GetLease().HasValues = len(terms[r.ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
 	}
+}
+
+// changesValues reports whether seats that are in use in a pool would have other values in another contract.
+// They then need charges, which say that they have moved.
+func (t *tables) changesValues(p *Pool, to *Contract) bool {
+	from, _ := t.contracts.get(p.Contract)
+	return t.follows(seatsMoveAsRequests) && slices.ContainsFunc(t.use(p).products, func(u *productUse) bool {
+		return u.used > 0 && !maps.Equal(from.Doc.Terms[u.product].Values, to.Doc.Terms[u.product].Values)
+	})
 }

@@ -173,7 +173,7 @@ func (s *State) endDated(next deadline, done *fsmpb.Expired) {
 	case ticketWakes:
 		t, _ := s.tickets.get(next.id)
 		s.spread(t)
-		s.settle()
+		s.wakeStirred()
 	case borrowEnds:
 		l, _ := s.leases.get(next.id)
 		s.endLease(l, causeRanOut)

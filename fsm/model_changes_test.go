@@ -67,13 +67,13 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 		delete(b.holders, key)
 		return c.Cause != noCause && (was == as(false) || was == as(true))
 	}
-	return c.Event == projectConverted
+	return c.Event == projectConverted || (c.Event == costChanged || c.Event == leaseWithdrawn) && was != ""
 }
 
 // seatChanges checks that the changes lead from the state before an entry to the state after it.
 func (x *transition) seatChanges() string {
-	if x.kinds["forget_person"] {
-		return "" // It changes no seat, but can erase a name from a cost centre.
+	if x.kinds["forget_person"] || x.kinds["set_clock"] {
+		return "" // They change what the book knows seats by: a name in a cost centre, or their dates.
 	}
 	book := bookOf(x.was)
 	for _, o := range x.outcomes {

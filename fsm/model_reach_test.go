@@ -18,7 +18,7 @@ func TestModelReaches(t *testing.T) {
 			t.Parallel()
 			signatures, counts := map[string]string{}, map[string]int{}
 			rare := slices.Clone(w.milestones)
-			for seed := 0; seed < 100 && len(rare) > 0; seed++ {
+			for seed := 0; seed < 400 && len(rare) > 0; seed++ {
 				rapid.Custom(func(r *rapid.T) int {
 					m := newModelRun(t, w, 30, signatures)
 					m.counts = counts
@@ -114,7 +114,23 @@ func (m *modelRun) countAccepted(was *View, body *fsmpb.Body, out *fsmpb.Outcome
 	m.reached("pool ended", done.GetPools() > 0)
 	m.reached("contract ended", done.GetContracts() > 0)
 	for _, l := range was.leases.rows.Values() {
+		m.reached("lingering seat offered", l.Lingering && ask == nil && done == nil && body.GetRevoke() == nil && body.GetBulk() == nil &&
+			body.GetClaimOffer() == nil && out.GetPool() == nil && m.n.leaseWith(l.ID) == nil)
 		m.reached("borrow timed out", l.Borrow && slices.Contains(done.GetLeases(), l.ID))
 		m.reached("lingering seat taken again", lease != nil && l.Lingering && l.User == ask.GetUser() && l.Pool == ask.GetPool() && m.n.leaseWith(l.ID) == nil)
 	}
+}
+
+func (m *modelRun) countHoldings() {
+	for _, x := range m.n.projects {
+		m.reached("seat shared", x.Project == "" && x.Connections > 1)
+		m.reached("second seat for more sessions", x.Number > 0)
+	}
+	for _, l := range m.n.leases {
+		m.reached("shared seat lingers", l.Lingering && l.Seat != "")
+		m.reached("idle seat spared", l.Overdue && !l.Warned)
+		m.reached("warned for a ticket", l.Warned && !m.n.pool(l.Pool).IdleAlways)
+	}
+	m.reached("ticket invited", slices.ContainsFunc(m.n.tickets, (*fsmpb.TicketRecord).GetJoins))
+	m.reached("idle seat taken", slices.ContainsFunc(m.n.endings, func(x *fsmpb.EndingRecord) bool { return x.Idle != 0 }))
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,28 +11,75 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/seatmix"
 )
 
-// seatWorkload exercises pools, checkouts, borrows, projects and the queue.
+// seatWorkload exercises pools, checkouts, borrows, projects and the queue, with all settings that the naive model
+// knows. TestMixedSettings adds the others.
 var seatWorkload = workload{
-	name: "seats",
+	name:   "seats",
+	rounds: 6,
 	begin: func(m *modelRun) {
 		m.limitTokens()
 		m.first(seatBeginning()...)
 	},
+	vary: (*modelRun).varySeats,
 	draw: (*modelRun).drawSeatOp,
 	// Tokens 1 to 3 have limits. token-4 has none, so its leases are not counted.
 	actors:     []string{"ann", "ann", "ann", "ann", "token-1", "token-2", "token-3", "token-4"},
-	steps:      []time.Duration{time.Second, 0, 3 * time.Second, 5 * time.Second, 9 * time.Second, 12 * time.Second, 25 * time.Second},
-	jumps:      []time.Duration{61 * time.Second, 61 * time.Minute, 26 * time.Hour, 96 * time.Hour, -time.Minute, -48 * time.Hour},
+	steps:      []time.Duration{time.Second, 0, 3 * time.Second, 5 * time.Second, 11 * time.Second, time.Second, 25 * time.Second},
+	jumps:      []time.Duration{61 * time.Second, -time.Minute, 61 * time.Minute, 26 * time.Hour, 96 * time.Hour, -48 * time.Hour},
 	compare:    (*modelRun).compareSeats,
 	milestones: seatMilestones,
+}
+
+// naiveSettings are those that the naive model knows. Its pools have one contract, and its leases no anchors.
+var naiveSettings = seatmix.Without("purchases", "ride out")
+
+// varySeats draws terms for the contracts and settings for the pools, before any seat is out.
+func (m *modelRun) varySeats(t *rapid.T) {
+	ops := []op{{body: groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]})}}
+	for _, c := range m.n.contracts {
+		doc := *c.doc
+		doc.Revision++
+		drawTerms(t, &doc, "f", "g")
+		ops = append(ops, op{doc: &doc})
+	}
+	for _, old := range m.n.pools {
+		p := clone(old.Pool)
+		p.TtlDefault, p.TicketTtl = pick[uint32](t, "ttl", 90, 30), pick[uint32](t, "ttl of tickets", 120, 40)
+		for _, setting := range seatmix.Without("purchases", "ride out", "size", "cap", "shared", "end") {
+			if oneIn(t, 3, setting.Name) {
+				setting.Draw(worldOf(t, m.now), p, pick(t, "product", p.Products...))
+			}
+		}
+		ops = append(ops, poolOp(p))
+	}
+	for i := range ops {
+		ops[i].actor, ops[i].id = "ann", fmt.Sprint("vary", i)
+	}
+	m.entryOf(ops, 0)
+}
+
+// drawTerms draws anew what a contract says about some of its products.
+func drawTerms(t *rapid.T, doc *signed.Contract, products ...string) {
+	terms := map[string]signed.Terms{}
+	maps.Copy(terms, doc.Terms)
+	for _, name := range products {
+		x := pick(t, "one seat", seatmix.Seats...)
+		x.Borrow = pick(t, "terms of borrows", seatmix.Borrows...)
+		terms[name] = x
+	}
+	maps.DeleteFunc(terms, func(name string, x signed.Terms) bool { return x.IsZero() || doc.Products[name].Model == "" })
+	if doc.Terms = nil; len(terms) > 0 {
+		doc.Terms = terms
+	}
 }
 
 var seatMilestones = slices.Concat(
 	bothWays(
 		"checkout", "renew", "check_in", "return_borrow", "revoke", "convert_project", "keep_ticket", "claim_offer", "leave_queue",
-		"put_pool", "activate_pool", "delete_pool", "put_contract",
+		"put_pool", "activate_pool", "delete_pool", "put_contract", "change_group",
 	),
 	[]string{
 		"expire accepted", "bulk accepted", "offer timed out", "ticket timed out", "lease timed out", "borrow", "borrow timed out", "ticket for many seats",
@@ -40,6 +88,9 @@ var seatMilestones = slices.Concat(
 		"no_pool", "pool_full", "cap_reached", "seats_reserved", "quantity_reached", "queue_ahead", "queue_full", "borrow_low_water", "borrow_too_long", "project_busy",
 		"project_open_as_team", "project_open_as_mono", "count_above_limit", "user_barred", "not_holder", "lease_ended", "ticket_gone",
 		"not_ticket_holder", "not_offered", "contract_exhausted", "client_limit_reached", "pool_in_use", "pool_changed", "user_queue_full", "pool moved", "line began or ended", "pool replaced at its revision", "contract_not_started",
+		"seat shared", "second seat for more sessions", "ticket invited", "shared seat lingers", "idle seat spared", "warned for a ticket", "idle seat taken",
+		"terms_exceeded", "borrow_forbidden", "borrow_beyond_terms", "borrow_not_returnable", "limit_reached", "limit_too_small", "borrow_barred", "group_in_use",
+		"contract_in_use", "lingering seat offered",
 	},
 )
 
@@ -104,7 +155,7 @@ func seatPoolOf(name string, size uint64, products ...*fsmpb.PoolProduct) *fsmpb
 var seatDraws = []string{
 	"checkout", "checkout", "checkout", "checkout", "checkout", "checkout", "checkout", "check_in", "check_in", "check_in", "renew",
 	"claim", "claim", "claim", "claim", "keep", "keep", "leave", "expire", "expire", "revoke", "return", "convert", "pool", "pool", "pool",
-	"activate", "delete", "contract", "contract", "bulk",
+	"activate", "delete", "contract", "contract", "bulk", "window", "window", "window", "renew", "renew", "renew", "group",
 }
 
 // mend draws a command that repairs earlier damage or expires what has ended. Without it, a history
@@ -136,6 +187,12 @@ func (m *modelRun) mend(t *rapid.T) (op, bool) {
 }
 
 func (m *modelRun) drawSeatOp(t *rapid.T) op {
+	o := m.drawSeatCommand(t)
+	o.ip, o.groups = pick(t, "address", "10.1.2.3", "192.0.2.1", "2001:db8::1", ""), pick(t, "groups of the token", nil, nil, []string{"ops"})
+	return o
+}
+
+func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 	if o, ok := m.mend(t); ok {
 		return o
 	}
@@ -146,6 +203,13 @@ func (m *modelRun) drawSeatOp(t *rapid.T) op {
 	switch kind {
 	case "checkout":
 		return m.drawCheckout(t)
+	case "window":
+		if len(m.n.leases) == 0 {
+			return m.drawCheckout(t)
+		}
+		return op{body: checkoutBody(m.drawAnotherWindow(t))}
+	case "group":
+		return op{body: groupBody(drawGroupChange(t))}
 	case "check_in":
 		return op{body: m.drawCheckIn(t)}
 	case "renew":
@@ -153,7 +217,7 @@ func (m *modelRun) drawSeatOp(t *rapid.T) op {
 	case "claim", "keep", "leave":
 		return op{body: m.drawTicket(t)}
 	case "revoke":
-		return op{body: &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: m.drawLease(t, anyLease).Id}}}}
+		return op{body: &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: m.drawLease(t, anyLease).Id, Reason: pick(t, "reason", "", "needed")}}}}
 	case "return":
 		return m.drawReturn(t)
 	case "convert":
@@ -198,7 +262,7 @@ func (m *modelRun) drawPoolName(t *rapid.T) string {
 	return rapid.SampledFrom([]string{"p0", "p0", "p3", "p0", "p2", "p1", "p1", "p2", "p3", "p0", "p2", "p4"}).Draw(t, "pool")
 }
 
-var seatUsers = []string{"ann@x.org", "bob@x.org", "cy@lab.y.org", "dan"}
+var seatUsers = []string{"ann@x.org", "bob@x.org", "ann", "cy@lab.y.org", "dan"}
 
 func (m *modelRun) drawCheckout(t *rapid.T) op {
 	ask := &fsmpb.Checkout{Pool: m.drawPoolName(t), Product: rapid.SampledFrom([]string{"f", "g", "m", "t"}).Draw(t, "product")}
@@ -266,7 +330,7 @@ func (m *modelRun) drawCheckIn(t *rapid.T) *fsmpb.Body {
 func (m *modelRun) drawRenew(t *rapid.T) *fsmpb.Body {
 	l := m.drawLease(t, anyLease)
 	ttl := rapid.SampledFrom([]uint32{0, 0, 0, 10, 60, 601, 9}).Draw(t, "ttl")
-	return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: l.Id, Holder: m.drawHolder(t, l.Holder), Ttl: ttl}}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: l.Id, Holder: m.drawHolder(t, l.Holder), Ttl: ttl, Idle: pick[uint32](t, "idle", 100, 0, 100, 15, 9)}}}
 }
 
 func (m *modelRun) drawReturn(t *rapid.T) op {
@@ -359,11 +423,16 @@ func (m *modelRun) drawPool(t *rapid.T) op {
 	}
 	p := clone(old.Pool)
 	m.changePool(t, p)
-	o := op{body: poolBody(p, false)}
+	o := poolOp(p)
 	if oneIn(t, 3, "if the pool is as it was") {
 		o.body.GetPutPool().Expected = old.revision - min(old.revision, rapid.SampledFrom([]uint64{0, 0, 0, 1}).Draw(t, "behind"))
 	}
-	reserved := uint64(0)
+	return o
+}
+
+// poolOp changes a pool to a definition that may be malformed.
+func poolOp(p *fsmpb.Pool) op {
+	o, reserved := op{body: poolBody(p, false)}, uint64(0)
 	for _, x := range p.Products {
 		seats := reservedSeats(x, nil, "")
 		reserved += seats
@@ -374,45 +443,19 @@ func (m *modelRun) drawPool(t *rapid.T) op {
 }
 
 func (m *modelRun) changePool(t *rapid.T, p *fsmpb.Pool) {
-	x := rapid.SampledFrom(p.Products).Draw(t, "product to change")
-	switch rapid.SampledFrom([]int{8, 0, 1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12}).Draw(t, "change") {
-	case 0, 1:
-		p.Size = rapid.SampledFrom([]uint64{1, 2, 2, 3, 4}).Draw(t, "size")
-	case 2:
-		x.Cap = rapid.SampledFrom([]uint64{0, 1, 1, 2, 3}).Draw(t, "cap")
-	case 3:
-		x.Reservations = rapid.SampledFrom([][]*fsmpb.Reservation{
-			nil,
-			{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
-			{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
-			{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
-		}).Draw(t, "reservations")
-	case 4:
-		p.Shared = !p.Shared
-	case 5:
-		list := []*fsmpb.Restriction{nil, {ExcludeEmails: []string{"ann@x.org"}}, {IncludeDomains: []string{"x.org"}, IncludeEmails: []string{"cy@lab.y.org"}}, {ExcludeDomains: []string{"*.y.org"}}}
-		if r := rapid.SampledFrom(list).Draw(t, "restriction"); oneIn(t, 2, "of the pool") {
-			p.Restriction = r
-		} else {
-			x.Restriction = r
-		}
-	case 6:
-		p.Order, p.PassFor = rapid.Uint32Range(0, 2).Draw(t, "order"), rapid.SampledFrom([]uint32{0, 10, 30}).Draw(t, "pass for")
-		p.Linger = rapid.SampledFrom([]uint32{0, 20, 60}).Draw(t, "linger")
-	case 7:
-		p.QueueLimit = rapid.SampledFrom([]uint32{1, 0, 5}).Draw(t, "queue limit")
-	case 8:
-		until := m.now.Add(rapid.SampledFrom([]time.Duration{10 * time.Second, -time.Hour, time.Minute, 30 * time.Hour, 1000 * time.Hour}).Draw(t, "valid until")).UnixMilli()
-		p.ValidUntilMs = rapid.SampledFrom([]int64{until, 0}).Draw(t, "with an end")
-	case 9:
-		p.TtlMax, p.TtlDefault = rapid.SampledFrom([]uint32{20, 600}).Draw(t, "ttl max"), rapid.SampledFrom([]uint32{10, 20, 30}).Draw(t, "ttl default")
-		x.MaxCheckoutDays, x.LowWater = rapid.SampledFrom([]uint32{0, 3, 30}).Draw(t, "days"), rapid.Uint64Range(0, 2).Draw(t, "low water")
-	case 11:
-		p.QueueLimitEach = rapid.SampledFrom([]uint32{1, 0, 2}).Draw(t, "queue limit of each")
-	case 12:
+	switch pick(t, "change", "setting", "size", "setting", "contract", "setting", "products", "setting", "ttl", "setting", "end") {
+	case "size":
+		p.Size = pick[uint64](t, "size", 1, 2, 2, 3, 4)
+	case "end":
+		p.ValidUntilMs = m.now.Add(pick(t, "valid for", 10*time.Second, -time.Hour, time.Minute)).UnixMilli()
+	case "ttl":
+		p.TtlMax, p.TtlDefault = pick[uint32](t, "ttl max", 20, 600), pick[uint32](t, "ttl default", 10, 20, 30)
+	case "contract":
 		p.Contract = map[string]string{"c0": "c1", "c1": "c0"}[p.Contract]
-	default:
+	case "products":
 		m.changeProducts(t, p)
+	default:
+		worldOf(t, m.now).Change(p, naiveSettings)
 	}
 }
 
@@ -464,7 +507,43 @@ func (m *modelRun) drawContract(t *rapid.T) op {
 		doc.Start = doc.Expiry.Add(-hour)
 	}
 	doc.Extra = slices.DeleteFunc(slices.Clone(doc.Extra), func(x signed.Extra) bool { return doc.Products[x.Product].Model == "" })
+	drawTerms(t, &doc, pick(t, "other terms for", nil, nil, []string{"f"}, []string{"g"})...)
 	return op{doc: &doc, bad: oneIn(t, 12, "bad signature")}
 }
 
 var seatModels = map[string]signed.Model{"f": signed.Floating, "g": signed.Floating, "m": signed.Mono, "t": signed.Team}
+
+// drawAnotherWindow asks for what somebody has or waits for.
+func (m *modelRun) drawAnotherWindow(t *rapid.T) *fsmpb.Checkout {
+	if len(m.n.tickets) > 0 && oneIn(t, 2, "of a ticket") {
+		return clone(rapid.SampledFrom(m.n.tickets).Draw(t, "ticket").Ask)
+	}
+	l := rapid.SampledFrom(m.n.leases).Draw(t, "lease")
+	ask := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project, Count: l.Count, Queue: true, Holder: holder(10)}
+	switch rapid.IntRange(0, 7).Draw(t, "spelling") {
+	case 6:
+		ask.Client, ask.Machine = "H1.local", "h1"
+	case 7:
+		ask.Client = "Localhost"
+	}
+	return ask
+}
+
+func groupBody(cmd *fsmpb.ChangeGroup) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: cmd}}
+}
+
+func drawGroupChange(t *rapid.T) *fsmpb.ChangeGroup {
+	cmd := &fsmpb.ChangeGroup{Group: rapid.SampledFrom([]string{"eng", "ops"}).Draw(t, "group")}
+	switch members := rapid.SampledFrom(seatmix.Members).Draw(t, "members"); rapid.IntRange(0, 3).Draw(t, "change") {
+	case 0:
+		cmd.Add, cmd.Replace = members, true
+	case 1:
+		cmd.Add = members
+	case 2:
+		cmd.Remove = members
+	default:
+		cmd.Delete = true
+	}
+	return cmd
+}

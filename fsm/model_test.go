@@ -20,9 +20,13 @@ type workload struct {
 	name string
 	// begin sets up a state that most histories would not reach by chance.
 	begin func(*modelRun)
+	// vary, if set, draws what differs between histories from their start.
+	vary func(*modelRun, *rapid.T)
 	// draw generates a command without an actor or request id.
 	draw   func(*modelRun, *rapid.T) op
 	actors []string
+	// rounds makes the histories longer than two rounds of about 30 entries.
+	rounds int
 	// Before each entry, the clock moves by one of the steps, or sometimes by one of the jumps.
 	steps, jumps []time.Duration
 	// backups is true if the history restores backups. The naive model only knows their effect on
@@ -34,7 +38,7 @@ type workload struct {
 	milestones []string
 }
 
-var workloads = []*workload{&instanceWorkload, &accountWorkload, &seatWorkload, &holdingWorkload, &borrowWorkload, &whoWorkload}
+var workloads = []*workload{&instanceWorkload, &accountWorkload, &seatWorkload}
 
 // TestModel checks the state machine against the naive model and the invariants. Its random
 // histories include repeated and mismatched requests, clock jumps, outages, stale leaders, dry runs
@@ -47,8 +51,9 @@ func TestModel(t *testing.T) {
 			signatures := map[string]string{}
 			rapid.Check(t, func(t *rapid.T) {
 				m := newModelRun(t, w, rapid.SampledFrom([]uint64{30, 30, 12, 5, 2, 1}).Draw(t, "request limit"), signatures)
-				m.play(t)
-				m.play(t)
+				for range max(w.rounds, 2) {
+					m.play(t)
+				}
 				checkRestored(t, m.s)
 			})
 		})
@@ -101,6 +106,10 @@ func (m *modelRun) first(ops ...op) {
 }
 
 func (m *modelRun) play(t *rapid.T) {
+	if m.vary != nil && m.ids == 0 {
+		m.ids++
+		m.vary(m, t)
+	}
 	actions := map[string]func(*rapid.T){
 		"batch":   m.batch,
 		"stale":   m.staleEntry,

@@ -27,7 +27,7 @@ type naiveRequest struct {
 func (n *naive) newRequest(ask *fsmpb.Checkout) *naiveRequest {
 	r := &naiveRequest{n: n, ask: ask, pool: n.pool(ask.Pool)}
 	for _, l := range n.leases {
-		if r.own == nil && l.Lingering && r.pool != nil && r.pool.Linger > 0 && r.model() == signed.Floating && l.Pool == ask.Pool && l.Product == ask.Product && l.User == ask.User && l.EndsMs > n.now() {
+		if r.own == nil && l.Lingering && r.pool != nil && r.pool.Linger > 0 && r.model() == signed.Floating && l.Pool == ask.Pool && l.Product == ask.Product && r.pool.same(l.User, ask.User) && l.EndsMs > n.now() {
 			r.own = l
 		}
 	}
@@ -229,15 +229,19 @@ func (r *naiveRequest) shortageRefusal(s *shortage) *fsmpb.Refusal {
 // checkQueue keeps a new request from taking seats that an earlier ticket waits for (Q1).
 func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 	n, p := r.n, r.pool
-	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count {
+	waitsBefore := func(t *fsmpb.TicketRecord) bool {
+		return (r.claims == 0 || t.Id < r.claims) && p.same(t.Ask.User, r.ask.User) && t.EndsMs > n.now() && !n.passable(t, p) &&
+			n.limitRefusal(p, t.Ask, false, r.own, 0) == nil
+	}
+	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count && !slices.ContainsFunc(n.waiting(p.Name, r.ask.Product), waitsBefore) {
 		return nil
 	}
-	_, line := n.queue(p.Contract)
-	if !line.holds(p, r.ask.Product, r.lane, r.ask.Count) {
+	first, line := n.queue(p.Contract, r.claims)
+	if !line.holds(p, r.ask.Product, r.lane, r.ask.Count) && (first == nil || r.claims == 0) {
 		return nil
 	}
 	return refuse(QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", n.used(p.Name, ""), "limit", p.Size,
-		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product))
+		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product, 0))
 }
 
 // mayWait checks the queue limits (Q1, Q5).
@@ -250,7 +254,7 @@ func (r *naiveRequest) mayWait() *fsmpb.Refusal {
 	}
 	own := uint64(0)
 	for _, t := range n.tickets {
-		if n.stands(t, r.pool.Name) && t.Ask.User == r.ask.User && t.EndsMs > n.now() {
+		if n.stands(t, r.pool.Name) && r.pool.same(t.Ask.User, r.ask.User) && t.EndsMs > n.now() {
 			own++
 		}
 	}
@@ -264,7 +268,7 @@ func (r *naiveRequest) mayWait() *fsmpb.Refusal {
 func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	ask := clone(cmd)
 	ask.Count, ask.User = max(ask.Count, 1), strings.ToLower(ask.User)
-	ask.Ip, ask.VouchedGroups, ask.Logins = n.ip, n.vouched, true
+	ask.Ip, ask.VouchedGroups, ask.Logins, ask.Apart = n.ip, n.vouched, true, ask.Queue
 	if ask.Choice != nil {
 		n.checkoutAnywhere(out, ask)
 		return

@@ -80,10 +80,7 @@ func (n *naive) checkoutAnywhere(out *fsmpb.Outcome, ask *fsmpb.Checkout) {
 	if told := out.GetTicket(); told != nil {
 		t := n.ticketWith(told.Ticket.Id)
 		t.Choice = &fsmpb.Choice{Pools: ask.Choice.Pools, Vendor: new(string)}
-		if n.spread(t, nil); t.Offered {
-			// An invitation takes the ticket out of the other queues at once (Q7).
-			t.OtherPools, t.WakeMs = nil, 0
-		}
+		n.spread(t, nil)
 		out.Result = n.ticketResult(t)
 	}
 }
@@ -182,7 +179,7 @@ func (n *naive) free(p *naivePool, product string) (count uint64) {
 	if _, granted := doc.Products[product]; !granted || !p.active || n.over(p) || n.wall < doc.Start.UnixMilli() {
 		return 0
 	}
-	for _, line := n.queue(p.Contract); ; count++ {
+	for _, line := n.queue(p.Contract, 0); ; count++ {
 		if _, short := n.room(p, product, count+1, ""); short != nil || line.holds(p, product, "", count+1) || count+1 > n.ever(p, product, "") {
 			return count
 		}
@@ -210,7 +207,7 @@ func (n *naive) followHolding(t *fsmpb.TicketRecord) {
 // invitedTo returns the first pool in which a ticket can join a holding, or nil.
 func (n *naive) invitedTo(t *fsmpb.TicketRecord) *naivePool {
 	for _, p := range slices.SortedFunc(slices.Values(n.pools), (*naivePool).before) {
-		if n.stands(t, p.Name) && p.active && !n.over(p) && n.hasRoom(naming(t.Ask, p), t.Id) && n.limitRefusal(p, naming(t.Ask, p), true, nil, 0) == nil {
+		if n.stands(t, p.Name) && p.active && !n.over(p) && n.hasRoom(naming(t.Ask, p), t.Id) && n.limitRefusal(p, naming(t.Ask, p), true, n.makesWay(naming(t.Ask, p)), 0) == nil {
 			return p
 		}
 	}

@@ -21,11 +21,11 @@ func (n *naive) expire() *fsmpb.Expired {
 		if n.over(p) && n.busy(p.Name) {
 			n.drain(p, done)
 			n.widen(p.Contract)
-			n.offerAll()
 		}
 	}
 	for n.expireLeased(done) {
 	}
+	n.offerAll()
 	return done
 }
 
@@ -59,7 +59,6 @@ func (n *naive) expireDated(done *fsmpb.Expired) bool {
 		}
 	}
 	apply()
-	n.offerAll()
 	return at <= n.wall
 }
 
@@ -93,7 +92,6 @@ func (n *naive) expireLeased(done *fsmpb.Expired) bool {
 		return false
 	}
 	apply()
-	n.offerAll()
 	return true
 }
 

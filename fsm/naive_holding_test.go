@@ -52,6 +52,7 @@ func (n *naive) markShared(l *fsmpb.LeaseRecord, ask *fsmpb.Checkout) {
 	}
 	if kind != "" && ask.Project == "" && ask.BorrowDays == 0 && machine != "localhost" {
 		l.Seat, l.Sessions, l.Machine, l.Count = kind, sessions, machine, ask.Count
+		l.ByLogin = strings.Contains(kind, "person") && strings.HasSuffix(ask.User, "@"+n.pool(ask.Pool).LoginDomain)
 	}
 }
 
@@ -65,7 +66,9 @@ func (n *naive) leaseFor(ask *fsmpb.Checkout) *fsmpb.LeaseRecord {
 func holdingFor(l *fsmpb.LeaseRecord) *fsmpb.ProjectRecord {
 	x := &fsmpb.ProjectRecord{Pool: l.Pool, Product: l.Product, Project: l.Project, Machine: l.Machine, Count: l.Count}
 	if strings.Contains(l.Seat, "person") {
-		x.User = l.User
+		if x.User = l.User; l.ByLogin {
+			x.User, _, _ = strings.Cut(l.User, "@")
+		}
 	}
 	return x
 }
@@ -122,7 +125,7 @@ func (n *naive) hasRoom(ask *fsmpb.Checkout, ticket uint64) bool {
 
 func (r *naiveRequest) findHolding() {
 	n, behind := r.n, uint64(0)
-	if n.ticketWith(r.claims).GetJoins() {
+	if t := n.ticketWith(r.claims); t != nil && (t.Joins || !t.Offered) {
 		behind = r.claims
 	}
 	l := n.leaseFor(r.ask)
@@ -133,7 +136,7 @@ func (r *naiveRequest) findHolding() {
 		return
 	}
 	r.open, r.own = n.lastHolding(l), nil
-	if first := n.sessionsOf(l)[0]; first.Lingering && r.claims == 0 {
+	if first := n.sessionsOf(l)[0]; first.Lingering && !n.ticketWith(r.claims).GetOffered() {
 		r.own = first
 	}
 }
@@ -154,6 +157,14 @@ func (n *naive) join(l *fsmpb.LeaseRecord, r *naiveRequest, lane string) {
 	r.open.Connections++
 }
 
+// makesWay returns the lingering lease in the open holding of a request, or nil.
+func (n *naive) makesWay(ask *fsmpb.Checkout) *fsmpb.LeaseRecord {
+	if first := n.sessionsOf(n.leaseFor(ask))[0]; first.Lingering {
+		return first
+	}
+	return nil
+}
+
 // endLingering ends the lingering lease whose place a new session takes (K3).
 func (n *naive) endLingering(l *fsmpb.LeaseRecord) {
 	if first := n.sessionsOf(l)[0]; first.Lingering {
@@ -171,7 +182,7 @@ func (n *naive) inviteAll() {
 		if t.Offered && !t.Joins || t.EndsMs <= n.now() || !p.active || n.over(p) {
 			continue
 		}
-		switch joins := n.hasRoom(t.Ask, t.Id) && (t.Joins || n.limitRefusal(p, t.Ask, true, nil, 0) == nil); {
+		switch joins := n.hasRoom(t.Ask, t.Id) && (t.Joins || n.limitRefusal(p, t.Ask, true, n.makesWay(t.Ask), 0) == nil); {
 		case joins && !t.Joins:
 			t.Offered, t.Joins, t.EndsMs = true, true, n.now()+int64(p.OfferTtl)*1000
 		case !joins && t.Joins:

@@ -1,9 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 )
 
 type naivePool struct {
@@ -32,6 +34,11 @@ func (p *naivePool) product(name string) *fsmpb.PoolProduct {
 		}
 	}
 	return nil
+}
+
+// same reports whether two names are one person's (W1).
+func (p *naivePool) same(a, b string) bool {
+	return a == b || p.LoginDomain != "" && (a == b+"@"+p.LoginDomain || b == a+"@"+p.LoginDomain)
 }
 
 // ends returns when a pool and all its leases end (C5, P3).
@@ -76,7 +83,6 @@ func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 			done := new(fsmpb.Expired)
 			n.drain(old, done)
 			changed.Leases, changed.Tickets = done.Leases, append(done.Offers, done.Tickets...)
-			n.offerAll()
 		}
 		n.pools = slices.DeleteFunc(n.pools, func(p *naivePool) bool { return p == old })
 	} else {
@@ -110,15 +116,36 @@ func (n *naive) poolRefusal(cmd *fsmpb.PutPool, old *naivePool) *fsmpb.Refusal {
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.revision:
 		return refuse(PoolChanged, "pool", name, "revision", old.revision, "expected", cmd.Expected)
 	case old != nil && old.Contract != cmd.Pool.Contract:
-		if refusal := n.moveRefusal(c, old); refusal != nil {
-			return refusal
-		}
-		old = nil
+		return cmp.Or(n.moveRefusal(c, old), n.promiseRefusal(cmd, nil), n.takeoverRefusal(c.doc, old))
 	case old == nil && !cmd.Create:
 		return refuse(PoolNotFound, "pool", name)
 	case old == nil && n.ended(c.doc):
 		return endedRefusal(c.doc)
 	}
+	return n.promiseRefusal(cmd, old)
+}
+
+// takeoverRefusal refuses a move to a contract that counts the seats in use differently, or would not have
+// granted a borrow (U1).
+func (n *naive) takeoverRefusal(to *signed.Contract, p *naivePool) *fsmpb.Refusal {
+	from := n.contract(p.Contract).doc
+	for _, h := range n.holdings(p.Name) {
+		was, is := from.Terms[h.product], to.Terms[h.product]
+		if _, granted := from.Products[h.product]; granted && (was.Seat != is.Seat || was.Sessions != is.Sessions) {
+			return refuse(ContractInUse)
+		}
+	}
+	for _, l := range n.leases {
+		left := &fsmpb.Checkout{Product: l.Product, BorrowDays: uint32(max(1, (l.EndsMs-n.wall+dayMs-1)/dayMs))}
+		if l.Pool == p.Name && l.Borrow && (beyondTerms(to, left) != nil || to.Ends().UnixMilli() < l.EndsMs) {
+			return refuse(ContractInUse)
+		}
+	}
+	return nil
+}
+
+func (n *naive) promiseRefusal(cmd *fsmpb.PutPool, old *naivePool) *fsmpb.Refusal {
+	c := n.contract(cmd.Pool.Contract)
 	for _, x := range cmd.Pool.Products {
 		_, granted := c.doc.Products[x.Name]
 		line := c.line(x.Name)

@@ -48,18 +48,20 @@ type naiveQueue struct {
 	scarce   []naiveScarce
 }
 
-// naiveScarce is a ticket that waits for the contract's quantity. left is true if it only lacks the
-// part that is left for shared pools.
+// naiveScarce is a ticket that waits for the contract's quantity. left is true if it has no claim on what is
+// promised to other pools.
 type naiveScarce struct {
+	ticket        uint64
 	pool, product string
 	left          bool
 }
 
 func (b *naiveQueue) holds(p *naivePool, product, lane string, count uint64) bool {
-	switch own := b.n.own(p, p.product(product), lane); {
-	case b.rivals(p, product) > 0:
-		return true
-	case lane != "" && count <= own:
+	return b.rivals(p, product, 0) > 0 || b.holdsInPool(p, product, lane, count)
+}
+
+func (b *naiveQueue) holdsInPool(p *naivePool, product, lane string, count uint64) bool {
+	if lane != "" && count <= b.n.own(p, p.product(product), lane) {
 		return slices.Contains(b.lanes, [3]string{p.Name, product, lane})
 	}
 	return slices.Contains(b.whole, p.Name) || slices.Contains(b.products, [2]string{p.Name, product})
@@ -67,20 +69,23 @@ func (b *naiveQueue) holds(p *naivePool, product, lane string, count uint64) boo
 
 // rivals counts the tickets in other pools that wait for the same quantity. Tickets in shared pools
 // have no claim on promised seats.
-func (b *naiveQueue) rivals(p *naivePool, product string) (count uint64) {
+func (b *naiveQueue) rivals(p *naivePool, product string, but uint64) (count uint64) {
 	for _, x := range b.scarce {
-		if x.pool != p.Name && x.product == product && (p.Shared || !x.left) {
+		if x.ticket != but && x.pool != p.Name && x.product == product && (p.Shared || !x.left) {
 			count++
 		}
 	}
 	return count
 }
 
-// queue scans the waiting tickets of a contract's pools in order. It stops at the first one that
-// can get seats.
-func (n *naive) queue(contract string) (first *naiveOffer, b *naiveQueue) {
+// queue scans the waiting tickets of a contract's pools in order. It stops at the first one that can get seats,
+// or at the given one.
+func (n *naive) queue(contract string, until uint64) (first *naiveOffer, b *naiveQueue) {
 	b = &naiveQueue{n: n}
 	for _, t := range n.tickets {
+		if t.Id == until {
+			break
+		}
 		for _, p := range slices.SortedFunc(slices.Values(n.pools), (*naivePool).before) {
 			if t.Offered || !n.stands(t, p.Name) || p.Contract != contract || !p.active || n.over(p) || n.limitRefusal(p, t.Ask, false, nil, 0) != nil {
 				continue
@@ -105,17 +110,19 @@ func (b *naiveQueue) serve(t *fsmpb.TicketRecord, p *naivePool) *naiveOffer {
 	n, product := b.n, t.Ask.Product
 	lane := n.asker(p, t.Ask).lane(p.product(product))
 	reserved, short := n.room(p, product, t.Ask.Count, lane)
-	switch held := b.holds(p, product, lane, t.Ask.Count); {
-	case (held || short != nil || t.EndsMs <= n.now()) && n.passable(t, p):
+	switch held, yields := b.holdsInPool(p, product, lane, t.Ask.Count), b.rivals(p, product, t.Id) > 0; {
+	case (held || yields || short != nil || t.EndsMs <= n.now()) && n.passable(t, p):
 		return nil
 	case held:
+	case short == nil && yields:
+		b.scarce = append(b.scarce, naiveScarce{t.Id, p.Name, product, true})
 	case short == nil && t.EndsMs > n.now():
 		return &naiveOffer{t, p, reserved}
 	case short == nil || short.whole:
 		// Q3: an expired ticket gets no offer, but holds back later tickets until it is dropped.
 		b.whole = append(b.whole, p.Name)
 	case short.code == QuantityReached:
-		b.scarce = append(b.scarce, naiveScarce{p.Name, product, short.left})
+		b.scarce = append(b.scarce, naiveScarce{t.Id, p.Name, product, p.Shared})
 	}
 	b.products = append(b.products, [2]string{p.Name, product})
 	b.lanes = append(b.lanes, [3]string{p.Name, product, lane})
@@ -124,22 +131,44 @@ func (b *naiveQueue) serve(t *fsmpb.TicketRecord, p *naivePool) *naiveOffer {
 
 // offerAll makes offers in order until no waiting ticket can get seats (Q2).
 func (n *naive) offerAll() {
-	n.inviteAll()
-	for n.offerFirst() {
+	for n.inviteAll(); n.offerLingering() || n.offerFirst(); {
+		n.inviteAll()
 	}
+}
+
+// offerLingering gives a lingering seat to a ticket of its user, if the same request would get it now (K3).
+func (n *naive) offerLingering() bool {
+	actor := n.actor
+	defer func() { n.actor = actor }()
+	n.actor = ""
+	for _, t := range n.tickets {
+		for _, p := range slices.SortedFunc(slices.Values(n.pools), (*naivePool).before) {
+			r := n.newRequest(naming(t.Ask, p))
+			if r.claims = t.Id; !t.Offered && t.EndsMs > n.now() && n.stands(t, p.Name) && r.decide(false) == nil && r.own != nil && r.open == nil {
+				n.endLease(r.own)
+				n.offer(&naiveOffer{t, p, r.reserved})
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (n *naive) offerFirst() bool {
 	var first *naiveOffer
 	for _, c := range n.contracts {
-		if x, _ := n.queue(c.doc.ID); x != nil && (first == nil || cmp.Or(cmp.Compare(x.t.Id, first.t.Id), x.p.before(first.p)) < 0) {
+		if x, _ := n.queue(c.doc.ID, 0); x != nil && (first == nil || cmp.Or(cmp.Compare(x.t.Id, first.t.Id), x.p.before(first.p)) < 0) {
 			first = x
 		}
 	}
-	if first == nil {
-		return false
+	if first != nil {
+		n.offer(first)
 	}
-	t, p, reserved := first.t, first.p, first.reserved
+	return first != nil
+}
+
+func (n *naive) offer(x *naiveOffer) {
+	t, p, reserved := x.t, x.p, x.reserved
 	t.Ask.Pool, t.OtherPools, t.WakeMs = p.Name, nil, 0
 	n.change(p, t.Ask.Product, func() {
 		if t.Offered, t.Reserved = true, reserved; reserved > 0 {
@@ -153,7 +182,6 @@ func (n *naive) offerFirst() bool {
 		p.mean += (n.now() - p.since - p.mean) / 8
 	}
 	p.since = n.now()
-	return true
 }
 
 // enqueue implements Q1.
@@ -165,7 +193,6 @@ func (n *naive) enqueue(out *fsmpb.Outcome, r *naiveRequest) *fsmpb.Refusal {
 	t := &fsmpb.TicketRecord{Id: n.ticketsEver, Ask: r.ask, SinceMs: n.wall, EndsMs: n.ticketEnd(r.pool), ApiToken: n.limits[n.actor].token}
 	n.begins(r.pool)
 	n.tickets = append(n.tickets, t)
-	n.offerAll()
 	out.Result = n.ticketResult(t)
 	return nil
 }
@@ -233,7 +260,7 @@ func (n *naive) statusIn(t *fsmpb.TicketRecord, p *naivePool) *fsmpb.TicketStatu
 
 func shownTicket(t *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 	shown := clone(t)
-	shown.Ask.Ip, shown.Ask.VouchedGroups, shown.Ask.Logins = "", nil, false
+	shown.Ask.Ip, shown.Ask.VouchedGroups, shown.Ask.Logins, shown.Ask.Apart = "", nil, false, false
 	if shown.Ask.Holder = nil; t.Choice != nil {
 		shown.Choice, shown.OtherPools, shown.WakeMs = new(fsmpb.Choice), nil, 0
 	}

@@ -87,11 +87,15 @@ func (n *naive) promised(contract, product string) (sum uint64) {
 	return sum
 }
 
-// drawn returns the seats of a product in use in a contract's pools, or only in its shared pools.
-func (n *naive) drawn(contract, product string, sharedOnly bool) (sum uint64) {
+// drawn returns the seats of a product in use in a contract's pools, or only those beyond their promises.
+func (n *naive) drawn(contract, product string, unpromised bool) (sum uint64) {
 	for _, p := range n.pools {
-		if p.Contract == contract && (p.Shared || !sharedOnly) {
-			sum += n.used(p.Name, product)
+		used := n.used(p.Name, product)
+		if x := p.product(product); unpromised && !p.Shared && x != nil {
+			used -= min(used, most(p, x))
+		}
+		if p.Contract == contract {
+			sum += used
 		}
 	}
 	return sum

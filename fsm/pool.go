@@ -141,9 +141,9 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 			// The pool may now promise more seats, which leaves fewer for the shared pools.
 			s.dropImpossible(p, changed)
 		}
-		s.scheduleContracts(next)
+		s.wakeContracts(next.Contracts()...)
 		if exists {
-			s.scheduleContracts(old)
+			s.wakeContracts(old.Contracts()...)
 		}
 		s.poolResult(o, next, changed)
 	}
@@ -186,7 +186,7 @@ func (s *State) supplyRefusal(c *Contract, old, next *Pool) *fsmpb.Refusal {
 	case old != nil && VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products only have the same names (rule V2).
 		return refuse(VendorDiffers, "pool", old.Name, "contract", c.Key())
-	case old != nil && old.Stock != nil || s.needsStock(old, next):
+	case old != nil && (old.Stock != nil || s.changesValues(old, c)) || s.needsStock(old, next):
 		return s.stockRefusal(old, next)
 	case old != nil && old.Contract != next.Contract:
 		return cmp.Or(s.moveRefusal(c, old, next), s.poolShare(old, next))
@@ -223,7 +223,20 @@ func (s *State) moveRefusal(to *Contract, old, next *Pool) *fsmpb.Refusal {
 			}
 		}
 	}
-	return s.promiseRefusal(to, nil, next)
+	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
+}
+
+// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
+func (t *tables) takeoverRefusal(to, from *Contract, p *Pool) *fsmpb.Refusal {
+	if !t.follows(seatsMoveAsRequests) {
+		return nil
+	}
+	for _, h := range t.occupants(p, func(*Contract) bool { return true }) {
+		if !t.grants(to, to, t.requestOf(h)) || !to.outlasts(h) || !takesOver(to, from, h.product, "") {
+			return refuse(ContractInUse, "pool", p.Name, "contract", from.Key(), "line", h.product, "used", t.use(p).of(h.product).used)
+		}
+	}
+	return nil
 }
 
 // promiseRefusal checks that the contract covers the seats that a pool promises (rule P1). A
@@ -274,8 +287,8 @@ func (s *State) activatePool(o *fsmpb.Outcome, cmd *fsmpb.ActivatePool) {
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
-		s.inviteAll(p)
-		s.scheduleContracts(p)
+		s.holdingChanged(p, nil)
+		s.wakeContracts(p.Contracts()...)
 	}
 	s.poolResult(o, p, changed)
 }
@@ -332,13 +345,14 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 	if !s.undrained(p) {
 		s.ending.Delete(p.Name)
 		if p.Deleting && !s.hasLeases(p) {
+			s.revise(p.Contracts()...)
 			s.unindexPool(p)
 			s.pools.delete(&s.digest, p.Name)
 			s.uses.Delete(p.ID)
 			s.paces.delete(&s.digest, p.ID)
 		}
 	}
-	s.scheduleContracts(p)
+	s.wakeContracts(p.Contracts()...)
 	s.dropOwnContract(p)
 	return withdrawn
 }
@@ -347,12 +361,7 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 // seats that nobody promises.
 func (t *tables) sharedQueues(of *Pool) (list []*Pool) {
 	for _, key := range of.Contracts() {
-		t.queues.keys.Ascend(contractPool{key, ""}, func(k contractPool) bool {
-			if p, _ := t.pools.get(k.pool); k.contract == key && k.pool != of.Name && (p.Shared || p.Stock != nil) {
-				list = append(list, p)
-			}
-			return k.contract == key
-		})
+		list = append(list, slices.DeleteFunc(t.queuesOf(key), func(p *Pool) bool { return p.ID == of.ID || !p.Shared && p.Stock == nil })...)
 	}
 	return list
 }
@@ -373,11 +382,18 @@ func (s *State) dropImpossible(p *Pool, changed *fsmpb.PoolChanged) {
 		limit = MaxQueue
 	}
 	for _, t := range s.poolTickets(p, limit) {
-		if s.standingRefusal(p, t) != nil && s.turnAway(p, t, causeImpossible) {
+		if t.held.count > 0 && s.follows(seatsMoveAsRequests) && !s.ticketOver(t) && !s.bears(p, t.held, t.Ask) {
+			// Another contract may serve it.
+			if t = s.withdraw(p, t); t.choice != nil {
+				s.spread(t)
+				t, _ = s.tickets.get(t.ID)
+			}
+		}
+		if t.standsIn(p.ID) && s.standingRefusal(p, t) != nil && s.turnAway(p, t, causeImpossible) {
 			nameID(&changed.Tickets, &changed.TicketsTotal, t.ID)
 		}
 	}
-	s.inviteAll(p)
+	s.holdingChanged(p, nil)
 }
 
 // findBarred lists the users who hold seats but could not check them out again. They keep those

@@ -8,6 +8,7 @@ func (s *State) replacePool(old, next *Pool) {
 		s.indexPool(next)
 		return
 	}
+	s.revise(old.Contracts()...)
 	stocked := old.Stock != nil || next.Stock != nil
 	if s.unindexPool(old); old.Contract != next.Contract && stocked {
 		s.chargeAll(old)
@@ -24,6 +25,7 @@ func (s *State) replacePool(old, next *Pool) {
 // setPool stores a pool without reindexing it. Use replacePool if the definition has changed.
 func (s *State) setPool(p *Pool) {
 	p.names = namesOfPool(p.Pool)
+	s.revise(p.Contracts()...)
 	s.pools.set(&s.digest, p.Name, p)
 	u := new(poolUse)
 	if old := s.use(p); old != nil {
@@ -106,8 +108,10 @@ func (a contractPool) less(b contractPool) bool {
 }
 
 // contractPools returns the pools of a contract, sorted by name.
-func (t *tables) contractPools(contract string) (list []*Pool) {
-	t.poolsOf.keys.Ascend(contractPool{contract, ""}, func(k contractPool) bool {
+func (t *tables) contractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
+
+func (t *tables) poolsIn(x index[contractPool], contract string) (list []*Pool) {
+	x.keys.Ascend(contractPool{contract, ""}, func(k contractPool) bool {
 		if k.contract == contract {
 			p, _ := t.pools.get(k.pool)
 			list = append(list, p)

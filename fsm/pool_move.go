@@ -49,6 +49,8 @@ func (s *State) moveSeats(o *fsmpb.Outcome, cmd *fsmpb.MoveSeats) {
 		s.story.turnTo(item)
 		serve[i]()
 	}
+	// The offers are told with the last pool, because readers of a bulk look only at its items.
+	s.settle()
 	s.story.turnTo(o)
 	o.Result = &fsmpb.Outcome_Bulk{Bulk: done}
 }

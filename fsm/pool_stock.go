@@ -160,15 +160,20 @@ func (t *tables) allot(old, next *Pool) (*fsmpb.Stock, []*need) {
 			stock.Units, stock.Costs = terms.Uses, append(stock.Costs, &fsmpb.Quantity{Name: x.Name, N: terms.Cost})
 		}
 	}
-	for _, c := range t.contractsIn(next) {
-		if start := c.startMs(); start > t.clock.WallMs && (stock.DueMs == 0 || start < stock.DueMs) {
-			stock.DueMs = start
-		}
-	}
-	if old != nil && (t.stranded(old) || t.unsettled(old)) {
+	if stock.DueMs = t.nextStart(next); old != nil && (t.stranded(old) || t.unsettled(old)) {
 		stock.DueMs = t.clock.WallMs
 	}
 	return stock, needs
+}
+
+// nextStart returns when the next of a pool's contracts begins, or 0 if all have.
+func (t *tables) nextStart(p *Pool) (ms int64) {
+	for _, c := range t.contractsIn(p) {
+		if start := c.startMs(); start > t.clock.WallMs && (ms == 0 || start < ms) {
+			ms = start
+		}
+	}
+	return ms
 }
 
 // available returns how much a contract adds to a need, within the share of the pool's site (rule
@@ -221,14 +226,6 @@ func (s *State) setDue(old *Pool, ms int64) *Pool {
 	return next
 }
 
-// scheduleContracts offers free seats in all pools that share a contract with p.
-func (s *State) scheduleContracts(p *Pool) {
-	s.scheduleContract(p.Contract)
-	for _, key := range p.MoreContracts {
-		s.scheduleContract(key)
-	}
-}
-
 // rulesForStock returns the revision of the rules that a pool's contracts need.
 func rulesForStock(p *fsmpb.Pool) uint32 {
 	if len(p.GetMoreContracts()) > 0 {
@@ -249,7 +246,7 @@ func (s *State) restockSite(x *Share) {
 		if p.Stock != nil && p.Site == x.Site {
 			p = s.restock(p)
 			s.dropImpossible(p, new(fsmpb.PoolChanged))
-			s.scheduleContracts(p)
+			s.wakeContracts(p.Contracts()...)
 		}
 	}
 }
@@ -259,7 +256,7 @@ func (s *State) restockSite(x *Share) {
 func (s *State) restockAll() {
 	for _, name := range s.pools.rows.Keys() {
 		if p, _ := s.pools.get(name); p.Stock != nil {
-			s.scheduleContracts(s.restock(p))
+			s.wakeContracts(s.restock(p).Contracts()...)
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 
 // twoPurchases returns a replica with three seats of cad until the tenth day, two more for a year, and a
 // pool "both" of all five. change can alter each contract before it is signed.
-func twoPurchases(t *testing.T, change func(*signed.Contract)) *naiveStock {
+func twoPurchases(t *testing.T, change func(*signed.Contract)) *purchases {
 	t.Helper()
-	m := &naiveStock{replica: newReplica(t), docs: map[string]*signed.Contract{}, reached: map[string]int{}}
+	m := &purchases{newReplica(t), map[string]*signed.Contract{}}
 	a, b := purchase("a", 3, 2), purchase("b", 2, 2)
 	a.Expiry = testEpoch.AddDate(0, 0, 10)
 	for _, c := range []*signed.Contract{a, b} {
@@ -31,9 +31,9 @@ func briefly(user string, count uint64) *fsmpb.Body {
 	return checkoutBody(&fsmpb.Checkout{Pool: "both", Product: "cad", User: user, Client: "ws", Holder: holder(1), Count: count, Ttl: 60})
 }
 
-func (m *naiveStock) usedIn(contract string) uint64 { return m.s.draw(contract, "cad").used }
+func (m *purchases) usedIn(contract string) uint64 { return m.s.draw(contract, "cad").used }
 
-func (m *naiveStock) redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
+func (m *purchases) redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
 	p, _ := m.s.pools.get("both")
 	spec := clone(p.Pool)
 	change(spec)
@@ -135,7 +135,7 @@ func TestHoldingsMove(t *testing.T) {
 	checkRestored(t, m.s)
 }
 
-// U1, C7: a new release does not join a seat whose contract does not cover it.
+// U1, C7: a new release takes its person's seat to a contract that covers it.
 func TestHoldingOfAnOldPurchase(t *testing.T) {
 	m := twoPurchases(t, func(c *signed.Contract) {
 		if c.Terms["cad"] = (signed.Terms{Seat: signed.SeatPerson}); c.ID == "a" {
@@ -146,7 +146,7 @@ func TestHoldingOfAnOldPurchase(t *testing.T) {
 	newer := briefly("ann", 1)
 	newer.GetCheckout().ReleasedMs = testEpoch.UnixMilli()
 	m.must(newer)
-	equal(t, "the seats", []uint64{m.usedIn("a"), m.usedIn("b")}, []uint64{1, 1})
+	equal(t, "the seats", []uint64{m.usedIn("a"), m.usedIn("b")}, []uint64{0, 1})
 }
 
 // U1: one Expire moves only so many seats. Until all have moved, newcomers don't take their room.
@@ -181,4 +181,44 @@ func TestListOfContracts(t *testing.T) {
 	equal(t, "the rules that it needs", RulesFor(with("b")), RulesOfYears)
 	m.must(with(more[1:]...))
 	m.must(briefly("ann", 5))
+}
+
+// purchase returns a contract for seats of cad, and for units of which the solver takes twice as many
+// as the modeller.
+func purchase(id string, quantity, cost uint64) *signed.Contract {
+	c := seatContractOf(id, map[string]signed.Product{
+		"cad": {Model: signed.Floating, Quantity: quantity}, "units": {Model: signed.Floating, Quantity: 3 * quantity},
+		"modeller": {Model: signed.Floating}, "solver": {Model: signed.Floating},
+	})
+	c.GraceDays, c.Terms = 0, map[string]signed.Terms{"modeller": {Uses: "units", Cost: cost}, "solver": {Uses: "units", Cost: 2 * cost}}
+	return c
+}
+
+// purchases is a replica whose pools draw on several contracts.
+type purchases struct {
+	*replica
+	docs map[string]*signed.Contract
+}
+
+func (m *purchases) load(doc *signed.Contract) {
+	m.docs[doc.ID] = doc
+	m.must(contractBody(mustSign(m.t, doc, vendorKey)))
+}
+
+func (m *purchases) createPool(name string, size uint64, shared bool, contracts []string, products ...string) {
+	p := &fsmpb.Pool{
+		Name: name, Contract: contracts[0], MoreContracts: contracts[1:], Size: size, Shared: shared,
+		QueueLimit: 4, TtlMax: MaxTTL, TtlDefault: MaxTTL, OfferTtl: MaxTTL, TicketTtl: MaxTTL,
+	}
+	for _, x := range products {
+		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: x, MaxCheckoutDays: 30})
+	}
+	m.must(poolBody(p, true))
+	m.must(activatePoolBody(name, true))
+}
+
+func (m *purchases) expire() {
+	for due, ok := m.s.nextDue(); ok && due <= m.now.UnixMilli(); due, ok = m.s.nextDue() {
+		m.must(expireBody())
+	}
 }

@@ -64,6 +64,31 @@ const (
 	metersFollowContracts ruleChange = RulesOfCounts
 )
 
+// These changes make the rules of seats hold together where they meet.
+const (
+	// seatsMoveAsRequests moves seats only to contracts that would grant their request, at those contracts'
+	// cost (U1).
+	seatsMoveAsRequests ruleChange = RulesOfCounts
+	// sessionsFitTheirSeats lets a session share only seats whose contracts would grant it (H1).
+	sessionsFitTheirSeats ruleChange = RulesOfCounts
+	// loginIsThePerson gives a login and its address one seat, one linger and one queue limit (W1).
+	loginIsThePerson ruleChange = RulesOfCounts
+	// allCostsAreWeighed tries bought seats at any cost before overdraft, and holds the cost of the contract
+	// that bears a seat against the limits (U2, W3).
+	allCostsAreWeighed ruleChange = RulesOfCounts
+	// ridingSeatsBlockNothing keeps no room for the seats of an ended contract that can't move (S4).
+	ridingSeatsBlockNothing ruleChange = RulesOfCounts
+	// excessIsShared takes what a reduced pool uses beyond its promise from the shared pools (P1).
+	excessIsShared ruleChange = RulesOfCounts
+	// proofsGetBoundSeats gives a program that asks for a proof seats that can be proven (C6).
+	proofsGetBoundSeats ruleChange = RulesOfCounts
+	// queuesAreServedLast serves the queues once, at the end of a command. A ticket holds back exactly the
+	// contracts that it could use, and takes its user's lingering seat (Q1, Q2).
+	queuesAreServedLast ruleChange = RulesOfCounts
+	// conversionsTellUnits records the conversion of a project in units, if its tokens take some (R2).
+	conversionsTellUnits ruleChange = RulesOfCounts
+)
+
 // follows reports whether the cluster has adopted a change.
 //
 //nolint:unparam // The changes that have names so far all came with one revision.

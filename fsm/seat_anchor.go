@@ -169,7 +169,7 @@ func (s *State) endWithdrawn(l *Lease) {
 		// The pool may have waited for this lease.
 		s.drain(p, new(fsmpb.Expired), 0)
 	} else {
-		s.scheduleContracts(p)
+		s.wakeContracts(p.Contracts()...)
 	}
 }
 
@@ -233,17 +233,9 @@ func (t *tables) anchorStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 
 // firstOfAnchors yields the first key of each anchor, which is the one that is due first.
 func (t *tables) firstOfAnchors(yield func(anchorKey) bool) {
-	for k, ok := t.anchorFrom(anchorKey{}); ok && yield(k); {
-		k, ok = t.anchorFrom(anchorKey{node: k.node + "\x00"})
+	for k, ok := t.anchored.from(anchorKey{}); ok && yield(k); {
+		k, ok = t.anchored.from(anchorKey{node: k.node + "\x00"})
 	}
-}
-
-func (t *tables) anchorFrom(from anchorKey) (first anchorKey, ok bool) {
-	t.anchored.keys.Ascend(from, func(k anchorKey) bool {
-		first, ok = k, true
-		return false
-	})
-	return first, ok
 }
 
 // DueAnchors returns the anchors that have something to confirm at a time on the lease clock.
@@ -258,7 +250,7 @@ func (v *View) DueAnchors(leaseMs int64) (nodes []string) {
 
 // Confirms reports whether a confirmation would take its anchor off any lease.
 func (v *View) Confirms(c *fsmpb.Confirmation) bool {
-	if k, ok := v.anchorFrom(anchorKey{node: c.Node}); ok && k.node == c.Node && !k.running && uint64(k.at) <= c.Index { //nolint:gosec // G115: it is a log index
+	if k, ok := v.anchored.from(anchorKey{node: c.Node}); ok && k.node == c.Node && !k.running && uint64(k.at) <= c.Index { //nolint:gosec // G115: it is a log index
 		return true
 	}
 	return v.endsBetween(c.Node, math.MinInt64, c.EndedMs)
@@ -271,7 +263,7 @@ func (v *View) RunsOut(node string, leaseMs int64) bool {
 }
 
 func (t *tables) endsBetween(node string, fromMs, toMs int64) bool {
-	k, ok := t.anchorFrom(anchorKey{node, true, fromMs, 0})
+	k, ok := t.anchored.from(anchorKey{node, true, fromMs, 0})
 	return ok && k.node == node && k.at <= toMs
 }
 

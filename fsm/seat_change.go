@@ -16,6 +16,7 @@ const (
 	offerWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN
 	ticketEnded      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED
 	ticketMoved      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED
+	costChanged      = fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED
 	projectConverted = fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
 
 	noCause         = fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED
@@ -90,6 +91,18 @@ func isHeartbeat(body *fsmpb.Body) bool {
 	return false
 }
 
+// decideQuietly decides a heartbeat. Its outcome tells of seats only if a renewal has moved some, and that has
+// changed their cost or led to offers.
+func (s *State) decideQuietly(o *fsmpb.Outcome, body *fsmpb.Body) {
+	if s.follows(queuesAreServedLast) {
+		s.story = story{out: o}
+	}
+	if s.decide(o, body); s.story.bytes > 0 {
+		o.Rules = s.meta.Rules
+	}
+	s.story = story{}
+}
+
 // decideAndTell decides a command, and adds to its outcome what it changed.
 func (s *State) decideAndTell(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
 	o.Rules, s.story = s.meta.Rules, story{out: o, bodyLost: bodyLost}
@@ -117,14 +130,14 @@ func (s *State) tellGrant(r *request, l *Lease) {
 	}
 }
 
-// tellLease records the end of a lease, or that it begins to linger or is withdrawn.
-func (s *State) tellLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, freed uint64) {
+// tellLease records what happens to a lease after its grant.
+func (s *State) tellLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.story.out == nil {
 		return
 	}
 	c := s.story.add()
 	*c = fsmpb.SeatChange{
-		Event: event, Cause: cause, Seats: -int64(freed), //nolint:gosec // G115: a quantity is far below 2^63
+		Event: event, Cause: cause, Seats: taken,
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
 		SinceMs: l.SinceMs, HeardMs: s.clock.WallMs,
 	}
@@ -160,13 +173,17 @@ func (s *State) tellTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, t *Tick
 	}
 }
 
-func (s *State) tellConversion(r *request, from string) {
+func (s *State) tellConversion(r *request, from *Holding) {
 	if s.story.out == nil {
 		return
 	}
-	for i, product := range []string{from, r.product.Name} {
+	seats := []int64{-1, 1}
+	if s.follows(conversionsTellUnits) {
+		seats = []int64{from.held.freed().used, r.seats.taken().used}
+	}
+	for i, product := range []string{from.Product, r.product.Name} {
 		*s.story.add() = fsmpb.SeatChange{
-			Event: projectConverted, Seats: int64(2*i - 1),
+			Event: projectConverted, Seats: seats[i],
 			Pool: r.pool.Name, Product: product, User: r.ask.User, Client: r.ask.Client, Project: r.ask.Project,
 		}
 	}

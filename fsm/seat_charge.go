@@ -67,34 +67,6 @@ func (v *View) bearers(pool string, charge *fsmpb.Charge) []*Contract {
 	return v.contractsOf(p, charge)
 }
 
-// ProvingContract returns the contract whose binding proves the lease, project or ticket of an
-// outcome, or "" (rule C6). Of several, that is the one that ends first, provided that all are bound:
-// otherwise one bound seat would vouch for any number of others.
-func (v *View) ProvingContract(o *fsmpb.Outcome) string {
-	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
-		// A ticket grants nothing, so any bound contract of its pool will do.
-		if p, refusal := v.pool(ask.Pool); refusal == nil {
-			for _, c := range v.contractsIn(p) {
-				if v.origin(c) != nil && !c.ended(v.clock) {
-					return c.Key()
-				}
-			}
-		}
-		return ""
-	}
-	lease, project := o.GetLease().GetLease(), o.GetProject().GetProject()
-	if lease != nil && lease.Pool == "" {
-		// The outcome of a renewal has little but the id.
-		now, _ := v.Lease(lease.Id)
-		lease = now.GetLease()
-	}
-	list := v.bearers(cmp.Or(lease.GetPool(), project.GetPool()), cmp.Or(lease.GetCharge(), project.GetCharge()))
-	if len(list) == 0 || len(list) > 1 && slices.ContainsFunc(list, func(c *Contract) bool { return v.origin(c) == nil }) {
-		return ""
-	}
-	return slices.MinFunc(list, func(a, b *Contract) int { return cmp.Compare(a.endsMs(), b.endsMs()) }).Key()
-}
-
 // lineKey names a line of a contract in poolUse.drawn.
 func lineKey(contract, line string) string { return contract + " " + line }
 
@@ -149,7 +121,7 @@ func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	if refusal == nil || r.pool == nil || r.pool.Stock == nil {
 		return refusal
 	}
-	cost := r.contract.Doc.Terms[r.ask.Product].Cost
+	cost := cmp.Or(r.cost, r.contract.Doc.Terms[r.ask.Product].Cost)
 	switch code := Code(refusal.Code); {
 	case cost == 0:
 		return refusal
@@ -204,26 +176,4 @@ func (c *Contract) overdrawn(product string, used uint64) uint64 {
 		return 0
 	}
 	return beyond(used, line.Quantity)
-}
-
-// checkReleaseOf refuses a release that the contracts of an open holding don't cover. x may be nil.
-func (r *request) checkReleaseOf(x *Holding) *fsmpb.Refusal {
-	if x == nil || len(r.pool.MoreContracts) == 0 {
-		return nil
-	}
-	for _, c := range r.t.contractsOf(r.pool, x.held.charge) {
-		if refusal := (&request{t: r.t, ask: r.ask, contract: c}).checkRelease(); refusal != nil {
-			return refusal
-		}
-	}
-	return nil
-}
-
-// covering returns the seats of a holding that a session of the given release joins.
-func (x seats) covering(releasedMs int64) seats {
-	if x.charge != nil && x.charge.ReleasedMs < releasedMs {
-		x.charge = clone(x.charge)
-		x.charge.ReleasedMs = releasedMs
-	}
-	return x
 }

@@ -123,23 +123,24 @@ func (s *State) grant(r *request) *Lease {
 		return s.admit(r, r.seats)
 	}
 	s.removeLease(r.pool, r.own, causeLingered)
-	// Removing the lingering lease has changed which seats are free.
-	r.seats, _ = s.fit(r.pool, r.claimant())
 	l := s.admit(r, r.seats)
 	// The lingering lease may have held more seats than the new one, so offer the rest.
-	s.schedule(r.pool)
+	s.wake(r.pool)
 	return l
 }
 
 // admit creates a lease with the given seats, or connects it to its holding.
 func (s *State) admit(r *request, held seats) *Lease {
+	if r.share.key != "" && r.holding == nil {
+		s.placeSession(r, held)
+	}
 	if r.share.key != "" {
 		return s.connect(r, held)
 	}
 	l := s.addLease(r, held)
 	if len(r.pool.Limits) > 0 && r.claims == 0 {
 		// A ticket that this lease brings to its limit stops holding others back (rule W3).
-		s.schedule(r.pool)
+		s.wake(r.pool)
 	}
 	return l
 }
@@ -170,6 +171,7 @@ func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
 		if list[i] = (Condition{Name: c.name, Checked: open}); !open {
 			continue
 		}
+		r.cost = 0
 		list[i].Refusal = r.weigh(c.check(r))
 		open = list[i].Refusal == nil || !c.last
 	}

@@ -94,8 +94,9 @@ func (t *tables) allows(c *fsmpb.Choice, p *Pool) bool {
 		(c.Vendor == nil || *c.Vendor == vendor) && (len(c.VendorKeys) == 0 || slices.ContainsFunc(c.VendorKeys, ofVendor))
 }
 
-// candidates returns the pools of a choice that have a product, in the order of trying.
-func (t *tables) candidates(c *fsmpb.Choice, product string) (list []*Pool) {
+// candidates returns the pools of a choice that have the product of a request, in the order of trying.
+func (t *tables) candidates(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
+	product := ask.Product
 	consider := func(name string) {
 		if p, ok := t.pools.get(name); ok && p.product(product) != nil && t.allows(c, p) {
 			list = append(list, p)
@@ -112,7 +113,7 @@ func (t *tables) candidates(c *fsmpb.Choice, product string) (list []*Pool) {
 			return k.product == product
 		})
 	}
-	if len(c.VendorKeys) > 0 && slices.ContainsFunc(list, t.proves) {
+	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.proves) {
 		// The program would give back the seats of the other pools, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.proves(p) })
 	}
@@ -185,7 +186,7 @@ func (r *request) answerOf() answer {
 // choose picks the pool for a request that names none (rule K8). It returns the request with that
 // pool in place of the choice, and all pools that it tried.
 func (s *State) choose(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
-	pools := s.candidates(from.Choice, from.Product)
+	pools := s.candidates(from.Choice, from)
 	if len(pools) == 0 {
 		return nil, nil, s.noPool(from)
 	}
@@ -275,7 +276,7 @@ func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]
 
 // Candidates returns the names of the pools that licet would try for a checkout without a pool.
 func (v *View) Candidates(ask *fsmpb.Checkout) (names []string) {
-	for _, p := range v.candidates(ask.Choice, ask.Product) {
+	for _, p := range v.candidates(ask.Choice, ask) {
 		names = append(names, p.Name)
 	}
 	return names

@@ -31,8 +31,11 @@ func (t *Ticket) queues() []uint64 {
 }
 
 func (t *Ticket) standsIn(pool uint64) bool {
+	if t.pool == pool || t.choice == nil {
+		return t.pool == pool
+	}
 	_, found := slices.BinarySearch(t.choice.others, pool)
-	return found || t.pool == pool
+	return found
 }
 
 // askIn returns a ticket's request as it would be in one of its pools.
@@ -56,9 +59,7 @@ func (t *tables) indexChoice(d direction, x *Ticket) {
 	t.extraPlaces += int(d) * len(x.choice.others)
 	for _, id := range x.choice.others {
 		p := t.poolNumbered(id)
-		updateIndex(t.byPool, d, ticketKey{id, x.ID})
-		updateIndex(t.ticketUsers, d, userKey{id, hash64(x.Ask.User), x.ID})
-		updateIndex(t.ticketPlaces, d, userKey{id, hash64(placeOf(x.Ask)), x.ID})
+		t.indexPlace(d, id, x)
 		t.indexWaiting(d, p, x)
 		t.shiftUse(p, x.Ask.Product, useDelta{waiting: int64(d)})
 	}
@@ -84,7 +85,7 @@ func (s *State) waitAnywhere(t *Ticket, c *fsmpb.Choice) *Ticket {
 func (t *tables) queuesFor(x *Ticket, among *fsmpb.Choice) (pools []uint64, wakeMs int64) {
 	x = edit(x)
 	x.Offered = false
-	for _, p := range t.candidates(among, x.Ask.Product) {
+	for _, p := range t.candidates(among, x.Ask) {
 		switch refusal := t.standingRefusal(p, x); {
 		case refusal == nil:
 			pools = append(pools, p.ID)
@@ -124,7 +125,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	for _, id := range pools {
 		if p := s.poolNumbered(id); !slices.Contains(was, id) {
 			s.arrivals = append(s.arrivals, ticketKey{id, old.ID})
-			if s.stir(id); s.use(p).waiting == 0 {
+			if addOnce(&s.stirred, id); s.use(p).waiting == 0 {
 				s.beginPace(p)
 			}
 		}
@@ -144,39 +145,8 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 // leftQueues notes that a ticket has left some pools, where it may have held others back.
 func (s *State) leftQueues(pools []uint64) {
 	for _, id := range pools {
-		s.stir(id)
+		addOnce(&s.stirred, id)
 		s.unmarkEnding(s.poolNumbered(id))
-	}
-}
-
-// stir has the next offerFirst look at a pool's queue too.
-func (s *State) stir(pool uint64) {
-	if !slices.Contains(s.stirred, pool) {
-		s.stirred = append(s.stirred, pool)
-	}
-}
-
-// firstStirred returns the earliest of an offer and those that the stirred pools could make. It
-// forgets the pools that can make none.
-func (s *State) firstStirred(t *Ticket, got seats, in *Pool) (*Ticket, seats, *Pool) {
-	s.stirred = slices.DeleteFunc(s.stirred, func(id uint64) bool {
-		u, ok := s.uses.Get(id)
-		if !ok {
-			return true
-		}
-		x, free, p := s.scanQueues(u.pool).next()
-		if x != nil && (t == nil || cmp.Or(cmp.Compare(x.ID, t.ID), inOrder(p, in)) < 0) {
-			t, got, in = x, free, p
-		}
-		return x == nil
-	})
-	return t, got, in
-}
-
-// settle makes the offers that the stirred pools can make.
-func (s *State) settle() {
-	s.inviteArrivals()
-	for len(s.stirred) > 0 && s.offerFirst(&queueScan{t: &s.tables}) {
 	}
 }
 
@@ -202,7 +172,7 @@ func (s *State) followHolding(t *Ticket, from *Pool) (*Ticket, *Pool) {
 	if s.holdings.len() == 0 || joins(from) {
 		return t, from
 	}
-	pools := s.candidates(t.choice.among, t.Ask.Product)
+	pools := s.candidates(t.choice.among, t.Ask)
 	i := slices.IndexFunc(pools, joins)
 	if i < 0 {
 		return t, from

@@ -10,7 +10,7 @@ import (
 // request holds a checkout while the conditions of rule K1 are checked. Each check fills in fields
 // for the later ones.
 type request struct {
-	// claims is the ticket whose offer the request claims, or 0.
+	// claims is the ticket whose offer the request claims, or for which it asks again. It is 0 for a new one.
 	claims   uint64
 	t        *tables
 	ask      *fsmpb.Checkout
@@ -26,6 +26,10 @@ type request struct {
 	// own is the user's lingering lease. Its seats count as free for this request.
 	own   *Lease
 	seats seats
+	// cost is what a seat takes in a refusal, if that may differ from the cost in the lead contract.
+	cost uint64
+	// unlimited is as in claimant.
+	unlimited bool
 	// stale is the user's expired ticket, which the new ticket replaces. Only revision 0 of the
 	// rules sets it.
 	stale *Ticket
@@ -234,7 +238,9 @@ func (t *tables) model(p *Pool, product string) signed.Model {
 }
 
 func (r *request) claimant() claimant {
-	return r.t.claimantOf(r.pool, r.ask, r.lane)
+	who := r.t.claimantOf(r.pool, r.ask, r.lane)
+	who.unlimited = r.unlimited
+	return who
 }
 
 func (r *request) checkCount() *fsmpb.Refusal {
@@ -258,13 +264,39 @@ func (r *request) checkSeats() *fsmpb.Refusal {
 	if refusal := r.checkLowWater(); refusal != nil {
 		return refusal
 	}
-	got, lack := r.t.fitBeside(r.pool, r.claimant(), r.lingering())
-	if r.seats = got; lack == nil {
+	r.lingering()
+	lack := r.fit(nil)
+	if lack == nil {
 		return nil
 	}
+	r.cost = lack.cost
 	total := r.t.use(r.pool)
 	return refuse(lack.code, "pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count,
 		"used", lack.used, "limit", lack.limit, "offered", total.offered, "ahead", total.waiting)
+}
+
+// fit finds the seats for the request, behind the claims of earlier tickets.
+func (r *request) fit(behind claims) (short *lack) {
+	who := r.claimant()
+	who.behind = behind
+	r.setAside(goes)
+	defer r.setAside(comes)
+	r.seats, short = r.t.fit(r.pool, who)
+	return short
+}
+
+// setAside takes the user's lingering lease out of the counts, because it makes way for the request. The
+// caller must put it back.
+func (r *request) setAside(d direction) {
+	if r.own == nil {
+		return
+	}
+	by := r.t.seatsBehind(r.own)
+	if d == goes {
+		by = by.negative()
+	}
+	r.t.shiftUse(r.pool, r.own.Product, by)
+	r.t.tallyLease(d, r.own)
 }
 
 // lingering returns the user's own lingering lease, or nil. A checkout can reuse its seats, but a
@@ -276,8 +308,9 @@ func (r *request) lingering() *Lease {
 	case r.holding != nil:
 		r.own = r.t.lingeringIn(r.share.key)
 	case r.pool.Linger > 0:
-		r.own = r.t.lingeringOf(r.pool.Name, r.product.Name, r.ask.User)
-		if r.own != nil && r.share.key != "" && r.own.holdingKey() == r.share.key {
+		r.own = r.t.lingeringOf(r.pool, r.product.Name, r.ask.User)
+		if r.own != nil && r.share.key != "" && r.own.holdingKey() == r.share.key &&
+			(!r.t.follows(sessionsFitTheirSeats) || r.t.mayJoin(r.pool, r.t.holding(r.share.key), r.ask)) {
 			r.own = nil // invited tickets have all its room
 		}
 	}
@@ -286,26 +319,19 @@ func (r *request) lingering() *Lease {
 
 // checkLowWater refuses a borrow that would leave fewer seats than the low-water mark (rule K4).
 func (r *request) checkLowWater() *fsmpb.Refusal {
-	if r.ask.BorrowDays == 0 {
+	if r.ask.BorrowDays == 0 || !r.t.belowLowWater(r.pool, r.claimant()) {
 		return nil
 	}
-	most, u := r.pool.Size, r.t.use(r.pool).of(r.product.Name)
-	if r.product.Cap != 0 {
-		most = min(most, r.product.Cap)
-	}
-	if most -= min(most, r.product.LowWater); u.borrowed+r.claimant().count > most {
-		return refuse(BorrowLowWater, "pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count,
-			"borrowed", u.borrowed, "limit", most, "low_water", r.product.LowWater)
-	}
-	return nil
+	return refuse(BorrowLowWater, "pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count,
+		"borrowed", r.t.use(r.pool).of(r.product.Name).borrowed, "limit", r.pool.lendable(r.product.Name), "low_water", r.product.LowWater)
 }
 
 // checkQueue keeps a new request from taking seats that an earlier ticket is waiting for (rule Q1).
 func (r *request) checkQueue() *fsmpb.Refusal {
-	if r.holding != nil || r.own != nil && r.own.count() >= r.ask.Count {
+	if r.holding != nil || r.retakes() {
 		return nil
 	}
-	ahead, held := r.t.heldBack(r.pool, r.claimant())
+	ahead, held := r.heldBack(r.queueAhead())
 	if !held {
 		return nil
 	}

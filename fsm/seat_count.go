@@ -130,6 +130,14 @@ func (d *draw) nothing() bool {
 	return d.promised == 0 && d.used == 0 && d.shared == 0 && d.excess == 0 && d.waiting == 0 && d.stocks == 0
 }
 
+// unpromised returns how much of a line is in use that no pool has promised.
+func (t *tables) unpromised(d *draw) uint64 {
+	if t.follows(excessIsShared) {
+		return d.shared + d.excess
+	}
+	return d.shared
+}
+
 // beyondPromise returns the count for what a pool uses beyond its promise.
 func (d *draw) beyondPromise(p *Pool) *uint64 {
 	if p.Shared || p.Stock != nil {
@@ -263,7 +271,7 @@ func (t *tables) countSharedQueue(p *Pool, product string, by int64) {
 func (t *tables) poolsCompete(p *Pool, product string) bool {
 	d := t.draw(p.Contract, product)
 	return p.Stock != nil || d.stocks > 0 ||
-		d.promised+d.shared > t.quantity(p.Contract, product) || p.Shared && d.waiting > t.use(p).of(product).waiting
+		d.promised+t.unpromised(d) > t.quantity(p.Contract, product) || p.Shared && d.waiting > t.use(p).of(product).waiting
 }
 
 // unusedSeats returns how many reserved seats of a product are free.
@@ -295,13 +303,19 @@ func (x seats) freed() useDelta {
 
 // take is like shiftUse, but also updates the hourly and monthly usage.
 func (s *State) take(p *Pool, product string, by useDelta) {
+	if by.offered > 0 && s.marking() {
+		// An offer lets no other ticket join a holding.
+		addOnce(&s.stirred, p.ID)
+	} else {
+		s.changed(p)
+	}
 	if by.used == 0 {
 		s.shiftUse(p, product, by)
 		return
 	}
 	before, units := s.use(p), by.charge.GetUnits()
-	if by.used < 0 && p.Stock == nil && (s.poolsCompete(p, product) || !p.Shared && before.of(product).used > p.promiseIn(p.Contract, product)) {
-		s.spilled = p.Contract
+	if by.used < 0 {
+		s.spill(p, product)
 	}
 	type metered struct {
 		contract       string

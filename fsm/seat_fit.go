@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -17,6 +18,10 @@ type claimant struct {
 	// lane is the reservation that the claimant may use, or "".
 	lane string
 	ask  *fsmpb.Checkout
+	// behind is what earlier tickets could use, and the claimant must leave to them.
+	behind claims
+	// unlimited is true if the question is only what is free, whatever the limits say.
+	unlimited bool
 }
 
 // lack says which limit left a claimant without seats.
@@ -29,43 +34,106 @@ type lack struct {
 	shared bool
 	// line is the product of the contract that is short. It is empty if that is the claimant's own.
 	line string
+	// cost is what a seat would have taken, if it takes units.
+	cost uint64
+	// dear is set if a contract has the seats, but they would take so many units that a limit forbids it.
+	dear uint64
+	// rivals counts the earlier tickets of other pools that hold seats back. behind is true if any ticket does.
+	rivals uint64
+	behind bool
 }
 
-// claimantOf returns the claimant for a request or ticket in a pool.
+// claimantOf returns the claimant for a request or ticket in a pool. Its count is the least that the seats
+// can take.
 func (t *tables) claimantOf(p *Pool, ask *fsmpb.Checkout, lane string) claimant {
 	who := claimant{product: ask.Product, count: ask.Count, lane: lane, ask: ask}
 	if p.Stock != nil {
 		who.count *= max(t.leadContract(p, ask).Doc.Terms[ask.Product].Cost, 1)
 	}
+	if t.costsMayDiffer(p) {
+		if all := t.usable(p, who, nil); len(all) > 0 {
+			who.count = ask.Count * max(slices.MinFunc(all, func(a, b source) int { return cmp.Compare(a.cost, b.cost) }).cost, 1)
+		}
+	}
 	return who
 }
 
-// fit looks for free seats for a claimant. If contracts differ in what a seat costs, it tries each cost, and
-// reports the lack of the first.
+func (t *tables) costsMayDiffer(p *Pool) bool {
+	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.follows(allCostsAreWeighed)
+}
+
+// usable is like sourcesFor, but leaves out the groups that could never serve a claimant, if another could.
+func (t *tables) usable(p *Pool, who claimant, list sources) sources {
+	all := t.sourcesFor(p, who.ask, list)
+	if len(all) < 2 || !t.follows(allCostsAreWeighed) || p.product(who.product) == nil {
+		return all
+	}
+	var some sources
+	for g := range all.groups {
+		if g.weight(who.ask) <= min(p.mostFor(who), g.most()) {
+			some = append(some, g...)
+		}
+	}
+	if some == nil {
+		return all
+	}
+	return some
+}
+
+// fit looks for free seats for a claimant. Of contracts that differ in what a seat costs, it takes those that
+// need the lowest tier, or else reports the lack of the first.
 func (t *tables) fit(p *Pool, who claimant) (got seats, first *lack) {
-	for g := range t.sourcesFor(p, who.ask, make(sources, 0, 1)).groups {
+	all, least := t.usable(p, who, make(sources, 0, 1)), who.count
+	rivals, behind := who.behind.narrow(t, p, who, all)
+	var best sources
+	var dear uint64
+	for g := range all.groups {
 		who.count = g.weight(who.ask)
-		got, short := t.fitPool(p, who)
+		free, short := t.fitPool(p, who)
 		if short == nil {
 			short = t.shortOf(p, g, who)
 		}
-		if short == nil {
-			got.charge = t.chargeFor(p, g, who)
-			return got, nil
+		switch weighs := t.follows(allCostsAreWeighed); {
+		case short != nil:
+			short.cost, first = g[0].cost, cmp.Or(first, short)
+		case weighs && who.count > least && !who.unlimited && t.asker(p, who.ask).lacksRoom(who.product, who.count):
+			dear = who.count
+		case weighs && who.count > least && t.belowLowWater(p, who):
+		case best == nil, weighs && g.tierFor(who.count) < best.tierFor(got.count):
+			best, got = g, free
 		}
-		first = cmp.Or(first, short)
 	}
-	return seats{}, cmp.Or(first, &lack{code: QuantityReached, shared: true})
+	if best != nil {
+		got.charge = t.chargeFor(p, best, who.ask)
+		return got, nil
+	}
+	first = cmp.Or(first, &lack{code: QuantityReached, shared: true})
+	first.dear, first.rivals, first.behind = dear, rivals, behind
+	return seats{}, first
 }
 
-// chargeFor says which of some sources bear a claimant's seats. It is nil in a pool without a stock.
-func (t *tables) chargeFor(p *Pool, g sources, who claimant) *fsmpb.Charge {
+// chargeFor says which contracts of a group bear the seats of a request. It is nil in a pool without a stock.
+func (t *tables) chargeFor(p *Pool, g sources, ask *fsmpb.Checkout) *fsmpb.Charge {
 	if p.Stock == nil {
 		return nil
 	}
-	ask := who.ask
 	until := t.clock.WallMs + cmp.Or(int64(ask.BorrowDays)*dayMs, int64(cmp.Or(ask.Ttl, p.TtlDefault))*1000)
-	return g.charge(g.shareUntil(who.count, until), ask.ReleasedMs)
+	charge := g.charge(g.shareUntil(g.weight(ask), until))
+	if !t.follows(seatsMoveAsRequests) {
+		charge.ReleasedMs = ask.ReleasedMs
+	}
+	return charge
+}
+
+// belowLowWater reports whether a claimant would borrow seats that must stay (rule K4).
+func (t *tables) belowLowWater(p *Pool, who claimant) bool {
+	return who.ask.BorrowDays > 0 && t.use(p).of(who.product).borrowed+who.count > p.lendable(who.product)
+}
+
+// lendable returns how much of a product can be borrowed.
+func (p *Pool) lendable(product string) uint64 {
+	x := p.product(product)
+	return beyond(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)
 }
 
 // fitPool is the part of fit that looks at the pool's own limits. Seats that are reserved for others count
@@ -114,7 +182,7 @@ func (t *tables) shortOf(p *Pool, g sources, who claimant) *lack {
 		// With one contract, its own figures say more.
 		d := t.draw(p.Contract, line)
 		if short.used, short.limit = d.used, t.quantity(p.Contract, line); short.shared {
-			short.used, short.limit = d.shared, beyond(short.limit, d.promised)
+			short.used, short.limit = t.unpromised(d), beyond(short.limit, d.promised)
 		}
 	}
 	return short

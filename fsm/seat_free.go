@@ -56,7 +56,7 @@ func (t *tables) freeSeats(p *Pool) []Free {
 
 // anybody returns the request of somebody without a reservation, or why the pool serves no request.
 func (t *tables) anybody(p *Pool, product string) (*request, NoneFree) {
-	r := &request{t: t, ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}}
+	r := &request{t: t, ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, unlimited: true}
 	for _, check := range []func(*request) *fsmpb.Refusal{
 		(*request).checkPool, (*request).checkContract, (*request).checkEnd, (*request).checkActive, (*request).checkProduct,
 	} {
@@ -82,13 +82,14 @@ func (t *tables) freeOf(p *Pool, product string) (uint64, NoneFree) {
 	if _, lack := t.fit(p, one); lack != nil {
 		return 0, t.whyLacking(p, product, lack)
 	}
-	if _, held := t.heldBack(p, one); held {
-		return 0, noneQueue
-	}
+	queue := r.queueAhead()
 	fits := func(count uint64) bool {
 		r.ask.Count = count
-		_, lack := t.fit(p, r.claimant())
-		return lack == nil
+		_, held := r.heldBack(queue)
+		return !held && r.fit(nil) == nil
+	}
+	if !fits(1) {
+		return 0, noneQueue
 	}
 	// Mostly it is all that the pool has left, which spares the search.
 	u := t.use(p)

@@ -91,17 +91,18 @@ func (s *State) setHolding(x *Holding) {
 // is immutable.
 type session struct {
 	// key is that of the lease's holding. It is empty for a project, and for a lease with seats of its
-	// own; the next three fields are then empty, too.
+	// own; the next four fields are then empty, too.
 	key string
 	sharing
 	machine string
 	count   uint64
+	byLogin bool
 	idleness
 }
 
 func (x *session) describe(r *fsmpb.LeaseRecord) {
 	if x.key != "" {
-		r.Seat, r.Sessions, r.Machine, r.Count = string(x.kind), x.sessions, x.machine, x.count
+		r.Seat, r.Sessions, r.Machine, r.Count, r.ByLogin = string(x.kind), x.sessions, x.machine, x.count, x.byLogin
 	}
 	r.Idle, r.Overdue, r.Warned = x.seconds, x.overdue, x.warned
 }
@@ -114,6 +115,7 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 	x := &session{idleness: idleness{r.Idle, r.Overdue, r.Warned}}
 	if r.Seat != "" {
 		x.key, x.sharing, x.machine, x.count = HoldingKey(r), sharing{signed.SeatKind(r.Seat), r.Sessions}, r.Machine, r.Count
+		x.byLogin = r.ByLogin
 	}
 	return x
 }
@@ -128,6 +130,8 @@ func HoldingKey(r *fsmpb.LeaseRecord) string {
 		return ""
 	case r.Seat == string(signed.SeatMachine):
 		return seatKey(r.Pool, r.Product, "", r.Machine, r.Count)
+	case r.ByLogin:
+		return seatKey(r.Pool, r.Product, loginOf(r.User), r.Machine, r.Count)
 	}
 	return seatKey(r.Pool, r.Product, r.User, r.Machine, r.Count)
 }
@@ -174,13 +178,13 @@ func (t *tables) shareOf(p *Pool, ask *fsmpb.Checkout) share {
 	if ask.Project != "" {
 		return share{key: projectKey(p.Name, ask.Project)}
 	}
-	x := share{sharing: t.sharingOf(p, ask.Product)}
+	x := share{sharing: t.sharingFor(p, ask)}
 	// A borrow outlasts all sessions, and nobody can count those that use it offline.
 	if x.kind == signed.SeatSession || ask.BorrowDays > 0 {
 		return share{}
 	}
 	if x.kind != signed.SeatMachine {
-		x.user = ask.User
+		x.user = t.personIn(p, ask.User)
 	}
 	if x.kind != signed.SeatPerson {
 		x.machine = machineOf(ask)
@@ -225,9 +229,9 @@ func (r *request) checkHolding() *fsmpb.Refusal {
 			return refuse(ProjectBusy, facts...)
 		}
 	}
-	if refusal := r.checkReleaseOf(open); refusal != nil {
+	if !r.t.mayJoin(r.pool, open, r.ask) {
 		if open.Project != "" {
-			return refusal
+			return r.t.releaseRefusal(r.pool, open, r.ask)
 		}
 		// The session needs a seat of another contract.
 		return nil
@@ -241,17 +245,11 @@ func (r *request) checkHolding() *fsmpb.Refusal {
 // connect creates a lease that shares seats. If it joins no holding, it opens one with the given
 // seats.
 func (s *State) connect(r *request, held seats) *Lease {
-	if r.holding == nil {
-		// A request that was given seats takes even the room that is kept for an invited ticket, and its
-		// seats go to the queue. A further holding would leave that room unused for good (rule H3).
-		if open := s.holding(r.share.key); s.roomIn(r.pool, open, r.share) > 0 && r.checkReleaseOf(open) == nil {
-			r.holding = open
-		}
-	}
 	var next *Holding
 	if r.holding != nil {
-		next = edit(r.holding)
-		next.held = next.held.covering(r.ask.ReleasedMs)
+		if next = edit(r.holding); !s.follows(sessionsFitTheirSeats) {
+			next.held = next.held.covering(r.ask.ReleasedMs)
+		}
 	} else {
 		next = &Holding{
 			Pool: r.pool.Name, Product: r.product.Name, Project: r.ask.Project, User: r.share.user, Machine: r.share.machine,
@@ -274,8 +272,8 @@ func (s *State) connect(r *request, held seats) *Lease {
 	}
 	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
 	if s.meta.Rules >= RulesOfYears && (r.holding == nil || r.share.sessions != 0 || len(r.pool.Limits) > 0) {
-		s.invite(r.pool, r.ask)
-		s.schedule(r.pool)
+		s.holdingChanged(r.pool, r.ask)
+		s.wake(r.pool)
 	}
 	return l
 }

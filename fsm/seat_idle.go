@@ -208,6 +208,7 @@ func (x *trial) end(l *Lease) {
 		if _, ok := x.leases.get(each.ID); ok && x.left > 0 {
 			x.left--
 			x.endLease(each, causeIdle)
+			x.settle()
 		}
 	}
 	// A claim can open a holding, and so make further offers. An invitation may be withdrawn already.
@@ -216,6 +217,7 @@ func (x *trial) end(l *Lease) {
 			seen[t.ID] = true
 			x.served++
 			x.claimOffer(new(fsmpb.Outcome), &fsmpb.ClaimOffer{Ticket: t.ID, Holder: t.Ask.Holder})
+			x.settle()
 		}
 	}
 }

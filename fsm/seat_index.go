@@ -1,5 +1,11 @@
 package fsm
 
+import (
+	"cmp"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
 // seatIndexes holds the indexes over leases and tickets. To add an index, add a field here, list it
 // in eachSeatIndex, and fill it in indexLease or indexTicket. Loading, copying and checking then
 // need no further code.
@@ -8,7 +14,10 @@ type seatIndexes struct {
 	byUser   index[userKey]
 	// leaseTerms finds leases by user or project.
 	leaseTerms index[leaseTerm]
-	lingering  index[lingerer]
+	// lingering holds the leases that linger. lingerWaits has an entry for each person who has such a lease and
+	// a ticket in the same pool.
+	lingering   index[lingerer]
+	lingerWaits index[userKey]
 	// members holds the leases of each holding, and idlers those that have been idle for too long.
 	members index[member]
 	idlers  index[idler]
@@ -38,6 +47,7 @@ func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 		keys("byUser", &x.byUser, userKey.less),
 		keys("leaseTerms", &x.leaseTerms, leaseTerm.less),
 		keys("lingering", &x.lingering, lingerer.less),
+		keys("lingerWaits", &x.lingerWaits, userKey.less),
 		keys("members", &x.members, member.less),
 		keys("idlers", &x.idlers, idler.less),
 		keys("endingAge", &x.endingAge, leaseDeadline.less),
@@ -93,7 +103,8 @@ func (t *tables) indexLeaseEnd(d direction, l *Lease) {
 		updateIndex(t.leaseDue, d, l.deadline())
 	}
 	if l.Lingering {
-		updateIndex(t.lingering, d, lingerer{l.Pool, l.Product, l.User, l.ID})
+		updateIndex(t.lingering, d, lingerer{l.pool, loginHash(l.User), l.Product, l.ID})
+		t.pairLingering(l.pool, loginHash(l.User))
 	}
 	if l.anchorage != nil {
 		t.indexAnchors(d, l)
@@ -102,15 +113,22 @@ func (t *tables) indexLeaseEnd(d direction, l *Lease) {
 
 // indexTicket adds or removes the index entries that stay the same during a ticket's life.
 func (t *tables) indexTicket(d direction, x *Ticket) {
-	updateIndex(t.byPool, d, x.key())
-	updateIndex(t.ticketUsers, d, userKey{x.pool, hash64(x.Ask.User), x.ID})
-	updateIndex(t.ticketPlaces, d, userKey{x.pool, hash64(placeOf(x.Ask)), x.ID})
+	t.indexPlace(d, x.pool, x)
 	if x.apiToken != 0 {
 		tally(t.tokenTickets, d, x.apiToken)
 	}
 	if x.choice != nil {
 		t.indexChoice(d, x)
 	}
+}
+
+// indexPlace is the part of indexTicket for one of the pools in which a ticket stands.
+func (t *tables) indexPlace(d direction, pool uint64, x *Ticket) {
+	user := loginHash(x.Ask.User)
+	updateIndex(t.byPool, d, ticketKey{pool, x.ID})
+	updateIndex(t.ticketUsers, d, userKey{pool, user, x.ID})
+	updateIndex(t.ticketPlaces, d, userKey{pool, hash64(placeOf(x.Ask)), x.ID})
+	t.pairLingering(pool, user)
 }
 
 // reindexTicket updates the indexes when next replaces old. Either may be nil; otherwise both have
@@ -166,25 +184,6 @@ func (a userKey) less(b userKey) bool {
 	return a.id < b.id
 }
 
-// lingerer is the index key for a user's lingering leases.
-type lingerer struct {
-	pool, product, user string
-	id                  uint64
-}
-
-func (a lingerer) less(b lingerer) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.product != b.product {
-		return a.product < b.product
-	}
-	if a.user != b.user {
-		return a.user < b.user
-	}
-	return a.id < b.id
-}
-
 // ticketKey orders the tickets of a pool by their place in the queue.
 type ticketKey struct{ pool, id uint64 }
 
@@ -195,13 +194,12 @@ func (a ticketKey) less(b ticketKey) bool {
 	return a.id < b.id
 }
 
-func (t *Ticket) key() ticketKey { return ticketKey{t.pool, t.ID} }
-
 // waiter is the index key that groups waiting tickets into lanes. The tickets of a lane have the
-// same pool, product and reservation, so they compete for the same seats.
+// same pool, product, reservation and kind, so they compete for the same seats.
 type waiter struct {
 	pool          uint64
 	product, lane string
+	kind          askKind
 	// count is 0 except in waiterCounts.
 	count, id uint64
 }
@@ -216,14 +214,32 @@ func (a waiter) less(b waiter) bool {
 	if a.lane != b.lane {
 		return a.lane < b.lane
 	}
+	if a.kind != b.kind {
+		return cmp.Or(cmp.Compare(a.kind.releasedMs, b.kind.releasedMs), cmp.Compare(a.kind.count, b.kind.count)) < 0 ||
+			a.kind.releasedMs == b.kind.releasedMs && a.kind.count == b.kind.count && b.kind.proof
+	}
 	if a.count != b.count {
 		return a.count < b.count
 	}
 	return a.id < b.id
 }
 
+// askKind is what decides which of a pool's contracts could serve a ticket.
+type askKind struct {
+	releasedMs int64
+	count      uint64
+	proof      bool
+}
+
+func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
+	if len(p.MoreContracts) == 0 || !ask.Apart {
+		return askKind{}
+	}
+	return askKind{ask.ReleasedMs, ask.Count, ask.Proof}
+}
+
 func (t *tables) waiter(p *Pool, ticket *Ticket) waiter {
-	w := waiter{pool: p.ID, product: ticket.Ask.Product, id: ticket.ID}
+	w := waiter{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), id: ticket.ID}
 	if x := p.product(ticket.Ask.Product); x != nil {
 		// Use the pool's copy of the name: strings with the same pointer compare faster.
 		w.product, w.lane = x.Name, t.lane(p, x, ticket.Ask)

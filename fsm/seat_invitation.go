@@ -25,7 +25,7 @@ func placeOf(ask *fsmpb.Checkout) string {
 func (t *tables) ticketsFor(p *Pool, of share, project string, more func(*Ticket) bool) {
 	by, name := t.ticketPlaces, project+of.machine
 	if of.user != "" {
-		by, name = t.ticketUsers, of.user
+		by, name = t.ticketUsers, loginOf(of.user)
 	}
 	from := userKey{p.ID, hash64(name), 0}
 	by.keys.Ascend(from, func(k userKey) bool {
@@ -41,41 +41,55 @@ func (t *tables) ticketsFor(p *Pool, of share, project string, more func(*Ticket
 // any offer, an expired one counts until it is dropped.
 func (t *tables) invited(p *Pool, of share, before uint64) (n uint64) {
 	t.ticketsFor(p, of, "", func(x *Ticket) bool {
-		if !x.joins() || x.ID == before {
-			return false
+		if x.joins() && x.ID != before {
+			n++
 		}
-		n++
-		return true
+		return x.ID != before && (x.joins() || t.follows(queuesAreServedLast))
 	})
 	return n
 }
 
 // invite gives invitations to as many tickets as the holding of a request has room for, and
-// withdraws the others. The caller must then schedule the pool.
+// withdraws the others.
 func (s *State) invite(p *Pool, ask *fsmpb.Checkout) {
 	if s.meta.Rules < RulesOfYears || !s.hasTickets(p) || !p.Active || s.over(p) {
 		return
 	}
-	of := s.shareOf(p, ask)
-	if of.key == "" {
-		return
+	if of := s.shareOf(p, ask); of.key != "" {
+		for _, x := range s.wronglyInvited(p, of, ask.Project) {
+			s.setInvited(p, x, !x.joins())
+		}
 	}
+}
+
+// wronglyInvited returns the tickets that have an invitation to a holding and shouldn't, or that lack one.
+func (s *State) wronglyInvited(p *Pool, of share, project string) (wrong []*Ticket) {
 	open := s.holding(of.key)
-	room := s.roomIn(p, open, of)
-	var wrong []*Ticket
-	s.ticketsFor(p, of, ask.Project, func(x *Ticket) bool {
-		fits := room > 0 && x.Ask.Product == open.Product && (x.joins() || !s.atLimit(p, x, of))
+	room, exact := s.roomIn(p, open, of), s.follows(queuesAreServedLast)
+	if l := s.lingeringIn(of.key); l != nil && exact {
+		// It makes way for the next session, so it counts for no limit.
+		s.tallyLease(goes, l)
+		defer s.tallyLease(comes, l)
+	}
+	// If a ticket can be unfit, those behind it may have invitations.
+	gaps := project != "" || exact && len(p.Limits)+len(p.MoreContracts) > 0
+	s.ticketsFor(p, of, project, func(x *Ticket) bool {
+		fits := room > 0 && s.suits(p, open, of, x)
 		if fits {
 			room--
 		}
 		if fits != x.joins() && !s.ticketOver(x) {
 			wrong = append(wrong, x)
 		}
-		return room > 0 || x.joins() || ask.Project != ""
+		return room > 0 || x.joins() || gaps
 	})
-	for _, x := range wrong {
-		s.setInvited(p, x, !x.joins())
-	}
+	return wrong
+}
+
+// suits reports whether a ticket can join an open holding that has room.
+func (t *tables) suits(p *Pool, open *Holding, of share, x *Ticket) bool {
+	return x.Ask.Product == open.Product && (x.joins() || !t.atLimit(p, x, of)) &&
+		(!t.follows(sessionsFitTheirSeats) || t.mayJoin(p, open, x.Ask))
 }
 
 func (s *State) setInvited(p *Pool, t *Ticket, invited bool) *Ticket {
@@ -94,30 +108,19 @@ func (s *State) setInvited(p *Pool, t *Ticket, invited bool) *Ticket {
 	return next
 }
 
-// inviteAfter brings the invitations up to date after a lease has been returned or ended. With any number
-// of sessions, only the holding's end changes them.
+// inviteAfter marks the holding of a lease that has been returned or ended. With any number of sessions, only
+// the holding's end changes its invitations.
 func (s *State) inviteAfter(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine, ask.Count = l.session.machine, l.session.count
 	}
-	if freed > 0 || l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 {
-		s.invite(p, ask)
+	if l.payer != nil {
+		ask.ReleasedMs, ask.Proof = l.payer.releasedMs, l.payer.proof
 	}
-}
-
-// inviteNew invites the ticket that a checkout has just got, if any. A limit that is exceeded refuses
-// the request a lingering seat, but lets its ticket join, because the seat is in the count already.
-func (s *State) inviteNew(o *fsmpb.Outcome) {
-	t, _ := s.tickets.get(o.GetTicket().GetTicket().GetId())
-	if !t.waits() {
-		return
+	if freed > 0 || l.Project == "" && s.sharingFor(p, ask).sessions != 0 {
+		s.holdingChanged(p, ask)
 	}
-	if p := s.poolNumbered(t.pool); len(p.Limits) > 0 {
-		s.invite(p, t.Ask)
-	}
-	s.settle()
-	s.ticketResult(o, t)
 }
 
 // inviteAll brings a pool's invitations up to date after a change of the pool or its contract.

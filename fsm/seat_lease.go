@@ -55,12 +55,13 @@ type payer struct {
 	machine string
 	// numbers says which of the company's own seats they are (rule V5).
 	numbers []uint32
-	// releasedMs is the release of a program that is connected to a project (rule T5).
+	// releasedMs and proof are what the program needs of a contract that takes its seats over (rules U1, T5).
 	releasedMs int64
+	proof      bool
 }
 
 func newPayer(x payer) *payer {
-	if x.costCentre == "" && x.ip == "" && x.machine == "" && x.releasedMs == 0 && len(x.groups)+len(x.vouched)+len(x.numbers) == 0 {
+	if x.costCentre == "" && x.ip == "" && x.machine == "" && x.releasedMs == 0 && !x.proof && len(x.groups)+len(x.vouched)+len(x.numbers) == 0 {
 		return nil
 	}
 	return new(x)
@@ -77,7 +78,7 @@ func (l *Lease) record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 	if l.payer != nil {
 		into.CostCentre, into.Groups = l.payer.costCentre, l.payer.groups
 		into.Ip, into.VouchedGroups, into.SpelledClient = l.payer.ip, l.payer.vouched, l.payer.machine
-		into.SeatNumbers, into.ReleasedMs = l.payer.numbers, l.payer.releasedMs
+		into.SeatNumbers, into.ReleasedMs, into.Proof = l.payer.numbers, l.payer.releasedMs, l.payer.proof
 	}
 	if l.session != nil {
 		l.session.describe(into)
@@ -92,7 +93,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		ID: r.Id, Pool: p.Name, pool: p.ID, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project,
 		held: heldSeats(r.Count, r.Reserved, r.Reservation, r.Charge), SinceMs: r.SinceMs, TTL: r.Ttl, EndsMs: r.EndsMs,
 		Borrow: r.Borrow, Lingering: r.Lingering, Renewals: r.Renewals, apiToken: r.ApiToken, anchorage: r.Anchorage,
-		HeardMs: r.HeardMs, payer: newPayer(payer{r.CostCentre, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs}),
+		HeardMs: r.HeardMs, payer: newPayer(payer{r.CostCentre, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs, r.Proof}),
 	}
 	copy(l.Holder[:], r.Holder)
 	if l.session = sessionFromProto(r); r.Seat != "" {
@@ -142,7 +143,7 @@ func (s *State) newLease(r *request, held seats) *Lease {
 		l.payer = payerOf(r)
 	}
 	if x := &r.share; x.kind != signed.SeatSession {
-		l.session = &session{key: x.key, sharing: x.sharing, machine: x.machine, count: r.ask.Count}
+		l.session = &session{key: x.key, sharing: x.sharing, machine: x.machine, count: r.ask.Count, byLogin: x.user != "" && x.user != l.User}
 	}
 	if days := r.ask.BorrowDays; days > 0 {
 		l.Borrow, l.TTL = true, 0
@@ -166,6 +167,7 @@ func (s *State) addLease(r *request, held seats) *Lease {
 	}
 	s.leases.set(&s.digest, l.ID, l)
 	s.indexLease(comes, l)
+	s.changed(r.pool)
 	if held.count > 0 {
 		s.take(r.pool, l.Product, l.shift())
 	}
@@ -173,10 +175,11 @@ func (s *State) addLease(r *request, held seats) *Lease {
 	return l
 }
 
-// removeLease deletes a lease. It does not offer the freed seats to the queue.
+// removeLease deletes a lease.
 func (s *State) removeLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	s.leases.delete(&s.digest, l.ID)
 	s.indexLease(goes, l)
+	s.changed(p)
 	if l.held.count > 0 {
 		s.take(p, l.Product, l.shift().negative())
 	}
@@ -187,18 +190,18 @@ func (s *State) removeLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	if freed == 0 {
 		freed = s.disconnect(p, l.holdingKey())
 	}
-	s.tellLease(leaseEnded, cause, l, freed)
+	s.tellLease(leaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 	if l.held.count == 0 {
 		s.inviteAfter(p, l, freed)
 	}
 	s.unmarkEnding(p)
 }
 
-// endLease deletes a lease and offers its seats to the queue.
+// endLease is like removeLease, and under earlier rules wakes the queue.
 func (s *State) endLease(l *Lease, cause fsmpb.SeatCause) {
 	p := s.poolNumbered(l.pool)
 	s.removeLease(p, l, cause)
-	s.schedule(p)
+	s.wake(p)
 }
 
 // lease finds a lease that is in force. A missing lease with an issued id must have ended.
@@ -277,6 +280,7 @@ func (s *State) renew(o *fsmpb.Outcome, cmd *fsmpb.Renew) {
 		told.Warned, told.Idle, told.Ttl = true, next.session.seconds, s.secondsLeft(next)
 	}
 	o.Result = &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{Lease: told, EndsMs: s.leaseEndsMs(p, next), IdleAfter: idleAfter}}
+	o.GetLease().HasValues = s.chargeOf(p, next).GetMoved()
 	if anchored {
 		o.GetLease().Anchor = s.anchorStatus(p, next)
 	}
@@ -341,37 +345,12 @@ func (s *State) letGo(l *Lease) {
 	next.EndsMs = s.clock.LeaseMs() + int64(p.Linger)*1000
 	s.hear(next)
 	s.replaceLease(l, next)
+	s.changed(p)
 	s.tellLease(leaseLingers, causeReturned, next, 0)
 	if l.held.count == 0 {
 		s.inviteAfter(p, l, 0)
-		s.schedule(p)
+		s.wake(p)
 	}
-}
-
-// lingeringOf returns a user's lingering lease for a product, or nil. It skips expired ones,
-// because their seats belong to the queue.
-func (t *tables) lingeringOf(pool, product, user string) (found *Lease) {
-	t.lingering.keys.Ascend(lingerer{pool, product, user, 0}, func(k lingerer) bool {
-		if k.pool != pool || k.product != product || k.user != user {
-			return false
-		}
-		if l, _ := t.leases.get(k.id); t.clock.LeaseMs() < l.EndsMs {
-			found = l
-		}
-		return found == nil
-	})
-	return found
-}
-
-// fitBeside is like fit, but treats the seats of the user's lingering lease as free.
-func (t *tables) fitBeside(p *Pool, who claimant, own *Lease) (seats, *lack) {
-	if own == nil {
-		return t.fit(p, who)
-	}
-	by := t.seatsBehind(own)
-	t.shiftUse(p, own.Product, by.negative())
-	defer t.shiftUse(p, own.Product, by)
-	return t.fit(p, who)
 }
 
 // returnBorrow ends a borrow early. The caller must present its token (rule K4).

@@ -25,10 +25,47 @@ func (h occupant) runs() bool {
 // occupantOf returns what has the seats that a lease uses.
 func (t *tables) occupantOf(l *Lease) occupant {
 	if key := l.holdingKey(); key != "" {
-		x := t.holding(key)
-		return occupant{product: x.Product, held: x.held, holding: x}
+		return holderOfSeats(t.holding(key))
 	}
 	return occupant{product: l.Product, held: l.held, lease: l}
+}
+
+func holderOfSeats(x *Holding) occupant {
+	return occupant{product: x.Product, held: x.held, holding: x}
+}
+
+// leasesOf returns the leases that use an occupant's seats.
+func (t *tables) leasesOf(h occupant) []*Lease {
+	switch {
+	case h.holding != nil:
+		return t.sessions(h.holding.key(), math.MaxInt)
+	case h.lease != nil:
+		return []*Lease{h.lease}
+	}
+	return nil
+}
+
+// requestOf returns what an occupant would ask for now: enough for each of its sessions, and the days that are
+// left of a borrow.
+func (t *tables) requestOf(h occupant) *fsmpb.Checkout {
+	if h.offer != nil {
+		return h.offer.Ask
+	}
+	ask := &fsmpb.Checkout{Product: h.product, Count: h.held.number(), ReleasedMs: h.held.charge.GetReleasedMs()}
+	for _, l := range t.leasesOf(h) {
+		if x := l.payer; x != nil && t.follows(seatsMoveAsRequests) {
+			ask.ReleasedMs, ask.Proof = max(ask.ReleasedMs, x.releasedMs), ask.Proof || x.proof
+		}
+		if l.Borrow {
+			ask.BorrowDays = uint32(max(1, (l.EndsMs-t.clock.WallMs+dayMs-1)/dayMs)) //nolint:gosec // G115: at most MaxCheckoutDays
+		}
+	}
+	return ask
+}
+
+// outlasts reports whether a contract lasts as long as the token of a borrow that it would take over.
+func (c *Contract) outlasts(h occupant) bool {
+	return h.lease == nil || !h.lease.Borrow || c.endsMs() >= h.lease.EndsMs
 }
 
 // chargeOf returns the charge of the seats that a lease uses.
@@ -58,12 +95,9 @@ func (t *tables) occupants(p *Pool, of func(*Contract) bool) (list []occupant) {
 				add(t.occupantOf(l))
 			case !seen[key]:
 				seen[key] = true
-				t.holdings.rows.Ascend(key, func(_ string, x *Holding) bool {
-					if x.key() == key {
-						add(occupant{product: x.Product, held: x.held, holding: x})
-					}
-					return x.key() == key
-				})
+				for _, x := range t.holdingsOf(key) {
+					add(holderOfSeats(x))
+				}
 			}
 		}
 	}
@@ -73,33 +107,64 @@ func (t *tables) occupants(p *Pool, of func(*Contract) bool) (list []occupant) {
 	return list
 }
 
-// setHeld stores an occupant with another charge. It does not change the seat counts.
-func (s *State) setHeld(h occupant, held seats) {
-	switch {
+// setHeld stores an occupant with other seats, and returns it. It does not change any count.
+func (s *State) setHeld(h occupant, held seats) occupant {
+	switch h.held = held; {
 	case h.lease != nil:
-		next := edit(h.lease)
-		next.held = held
-		s.leases.set(&s.digest, next.ID, next)
+		h.lease = edit(h.lease)
+		h.lease.held = held
+		s.leases.set(&s.digest, h.lease.ID, h.lease)
 	case h.holding != nil:
-		next := edit(h.holding)
-		next.held = held
-		s.setHolding(next)
+		h.holding = edit(h.holding)
+		h.holding.held = held
+		s.setHolding(h.holding)
 	default:
-		next := edit(h.offer)
-		next.held = held
-		s.tickets.set(&s.digest, next.ID, next)
+		h.offer = edit(h.offer)
+		h.offer.held = held
+		s.tickets.set(&s.digest, h.offer.ID, h.offer)
 	}
+	return h
 }
 
-// move charges an occupant's seats of the contracts that it leaves to the pool's other contracts, up to
-// the given tier (rule U1). The seats keep their cost. It reports false, and changes nothing, if the
-// others have no room for them.
-func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, tier int) bool {
-	old := h.held.charge
-	ask := &fsmpb.Checkout{Product: h.product, ReleasedMs: old.GetReleasedMs()}
-	if l := h.lease; l != nil && l.Borrow {
-		ask.BorrowDays = uint32(max(1, (l.EndsMs-s.clock.WallMs+dayMs-1)/dayMs)) //nolint:gosec // G115: at most MaxCheckoutDays
+// move charges an occupant's seats to other contracts than those that it leaves, up to the given tier. It asks
+// for them as a new request would (rule U1). It reports false, and changes nothing, if there is no room.
+func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, last int) bool {
+	from := s.contractsOf(p, h.held.charge)
+	i := slices.IndexFunc(from, leaves)
+	if i < 0 {
+		return false
 	}
+	if !s.follows(seatsMoveAsRequests) {
+		return s.moveAtOldCost(p, h, leaves, last)
+	}
+	ask := s.requestOf(h)
+	s.shiftUse(p, h.product, h.held.freed())
+	all := s.sourcesFor(p, ask, nil)
+	s.shiftUse(p, h.product, h.held.taken())
+	for j, x := range all {
+		if leaves(x.Contract) || !x.outlasts(h) || !takesOver(x.Contract, from[i], h.product, h.held.charge.GetUnits()) {
+			all[j].free = [tiers]uint64{}
+		}
+	}
+	for tier := range last + 1 {
+		for g := range all.groups {
+			held := h.held
+			held.count = g.weight(ask)
+			if parts := g.share(held.count, tier); parts != nil {
+				held.charge, held.reserved = g.charge(parts), min(held.reserved, held.count)
+				if s.recharge(p, h, held) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// moveAtOldCost is move as earlier rules had it. Only the part of the contracts that it leaves moves.
+func (s *State) moveAtOldCost(p *Pool, h occupant, leaves func(*Contract) bool, last int) bool {
+	old, ask := h.held.charge, clone(s.requestOf(h))
+	ask.ReleasedMs = old.GetReleasedMs()
 	var like *Contract
 	var n uint64
 	var stays Quantities
@@ -112,20 +177,79 @@ func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, tier int)
 	}
 	var to sources
 	for _, c := range s.contractsIn(p) {
-		if like != nil && !leaves(c) && s.fitness(c, ask) == serves && takesOver(c, like, h.product, old.GetUnits()) {
+		if !leaves(c) && s.fitness(c, ask) == serves && takesOver(c, like, h.product, old.GetUnits()) {
 			to = append(to, s.source(p, c, h.product, old.GetCost()))
 		}
 	}
-	parts := to.share(n, tier)
-	if like == nil || parts == nil {
+	parts, held := to.share(n, last), h.held
+	held.charge = &fsmpb.Charge{Contracts: stays.plus(parts).proto(), Units: old.GetUnits(), Cost: old.GetCost(), ReleasedMs: ask.ReleasedMs}
+	return parts != nil && s.recharge(p, h, held)
+}
+
+// recharge gives an occupant other seats. If they cost more, its pool and its limits must have room for the
+// difference. Otherwise it reports false, and changes nothing.
+func (s *State) recharge(p *Pool, h occupant, held seats) bool {
+	next := h
+	if s.follows(seatsMoveAsRequests) {
+		held.charge = clone(held.charge)
+		held.charge.ReleasedMs, held.charge.Moved = h.held.charge.GetReleasedMs(), true
+	}
+	next.held = held
+	by := held.taken().used - h.held.taken().used
+	if by != 0 && !s.mayCost(p, h, held.count) {
 		return false
 	}
-	held := h.held
-	held.charge = &fsmpb.Charge{Contracts: stays.plus(parts).proto(), Units: old.GetUnits(), Cost: old.GetCost(), ReleasedMs: ask.ReleasedMs}
-	s.take(p, h.product, h.held.freed())
-	s.take(p, h.product, held.taken())
-	s.setHeld(h, held)
+	s.take(p, h.product, h.shift().negative())
+	if s.take(p, h.product, next.shift()); h.holding != nil && s.marking() {
+		// Its new contracts may grant other tickets than the former ones.
+		addOnce(&s.joinable, holdingMark{pool: p.ID})
+	}
+	if by == 0 {
+		s.setHeld(h, held)
+		return true
+	}
+	s.tallyOccupant(goes, h)
+	s.tallyOccupant(comes, s.setHeld(h, held))
+	if h.offer != nil {
+		s.tellTicket(costChanged, noCause, h.offer, by)
+	} else {
+		s.tellLease(costChanged, noCause, s.leasesOf(h)[0], by)
+	}
 	return true
+}
+
+// mayCost reports whether an occupant's seats can take another number of units than they do.
+func (t *tables) mayCost(p *Pool, h occupant, count uint64) bool {
+	more := claimant{product: h.product, count: beyond(count, h.held.count)}
+	switch {
+	case h.holding != nil && t.holding(h.holding.key()).number > 0:
+		// The holdings of a key cost the same.
+		return false
+	case more.count == 0:
+		return true
+	case p.product(h.product) == nil, h.offer != nil && t.asker(p, h.offer.Ask).lacksRoom(h.product, more.count):
+		return false
+	}
+	_, short := t.fitPool(p, more)
+	return short == nil && !slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool { return t.holderOf(p, l).lacksRoom(h.product, more.count) })
+}
+
+func (t *tables) tallyOccupant(d direction, h occupant) {
+	t.tallyOffer(d, h.offer)
+	for _, l := range t.leasesOf(h) {
+		t.tallyLease(d, l)
+	}
+}
+
+// shift returns the change that an occupant makes to the seat counts.
+func (h occupant) shift() useDelta {
+	by := h.held.taken()
+	if h.offer != nil {
+		by.offered = by.used
+	} else if h.lease != nil && h.lease.Borrow {
+		by.borrowed = by.used
+	}
+	return by
 }
 
 // takesOver reports whether a contract can bear seats that another one granted. A revision may have
@@ -135,18 +259,20 @@ func takesOver(c, from *Contract, product, units string) bool {
 	return c.Doc.Terms[product].Uses == units && (!granted || sameSeat(c, from, product))
 }
 
-// moveAhead moves the seats of a renewed lease if their contract ends before the lease would, or is
-// overdrawn. A program thus changes its contract with a renewal, and gets the proof of the new one.
-// It returns the lease as it is stored then.
+// moveAhead moves the seats of a renewed lease if their contract ends before the lease would, is
+// overdrawn, or would no longer grant it. A program thus changes its contract with a renewal, and gets the proof
+// of the new one. It returns the lease as it is stored then.
 func (s *State) moveAhead(p *Pool, l *Lease) *Lease {
 	h := s.occupantOf(l)
 	line := cmp.Or(h.held.charge.GetUnits(), h.product)
+	ask := s.requestOf(occupant{product: h.product, held: h.held, lease: l})
 	leaves := func(c *Contract) bool {
 		bought, _ := c.line(line)
-		return c.ended(s.clock) || c.startMs() > s.clock.WallMs || c.endsMs() < l.EndsMs+s.clock.PauseMs || s.draw(c.Key(), line).used > bought.Quantity
+		return c.ended(s.clock) || c.startMs() > s.clock.WallMs || c.endsMs() < l.EndsMs+s.clock.PauseMs || s.draw(c.Key(), line).used > bought.Quantity ||
+			s.follows(seatsMoveAsRequests) && s.fitness(c, ask) < serves
 	}
-	// Renewals tell nothing of offers, so Expire makes those that the freed seats allow.
-	if s.move(p, h, leaves, boughtSeats) && s.queues.keys.Len() > 0 {
+	// Under earlier rules, renewals tell nothing of offers, so Expire makes those that the freed seats allow.
+	if s.move(p, h, leaves, boughtSeats) && s.queues.keys.Len() > 0 && !s.follows(queuesAreServedLast) {
 		s.setDue(p, s.clock.WallMs)
 	}
 	l, _ = s.leases.get(l.ID)
@@ -178,12 +304,15 @@ func (s *State) settleStock(p *Pool, done *fsmpb.Expired) {
 			}
 			s.leave(p, h, ended, done)
 		}
-		p = s.restock(s.setDue(p, 0))
+		if p = s.restock(s.setDue(p, 0)); s.stranded(p) && s.follows(ridingSeatsBlockNothing) {
+			// What is left waits for its anchors, and goes with them.
+			p = s.setDue(p, s.nextStart(p))
+		}
 	}
 	for _, x := range append(s.sharedQueues(p), p) {
 		s.dropImpossible(x, new(fsmpb.PoolChanged))
 	}
-	s.scheduleContracts(p)
+	s.wakeContracts(p.Contracts()...)
 }
 
 // leave takes an occupant's seats off the contracts that have ended.
@@ -244,7 +373,9 @@ func (t *tables) aboutToMove(p *Pool, line string) (n uint64) {
 		return 0
 	}
 	for _, c := range t.contractsIn(p) {
-		if c.ended(t.clock) {
+		// Expire moves them, and goes on a millisecond later if they are many.
+		due := !c.Ended || p.Stock.DueMs != 0 && p.Stock.DueMs <= t.clock.WallMs+1
+		if c.ended(t.clock) && (due || !t.follows(ridingSeatsBlockNothing)) {
 			n += t.use(p).drawnBy(c.Key(), line)
 		}
 	}

@@ -12,16 +12,6 @@ func (t *tables) passable(p *Pool, x *Ticket) bool {
 	return p.PassFor > 0 && t.clock.WallMs-x.SinceMs < int64(p.PassFor)*1000
 }
 
-// passAgain serves the queues after the clock was set back, because their tickets have then waited
-// less and may be passed again (rule D5).
-func (s *State) passAgain() {
-	for _, name := range s.pools.rows.Keys() {
-		if p, _ := s.pools.get(name); p.PassFor > 0 {
-			s.schedule(p)
-		}
-	}
-}
-
 // smaller appends to list the tickets that may pass the first one of a lane: the earliest for each
 // smaller count of seats. It steps over expired tickets, which Expire is about to remove.
 func (t *tables) smaller(list []head, first head) []head {
@@ -29,7 +19,7 @@ func (t *tables) smaller(list []head, first head) []head {
 	if !t.passable(first.block.of, x) {
 		return list
 	}
-	from := waiter{pool: first.pool, product: first.product, lane: first.lane}
+	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	var limited lastLimited
 	for range maxPassing {
 		var w waiter
@@ -40,7 +30,7 @@ func (t *tables) smaller(list []head, first head) []head {
 			w = next
 			return false
 		})
-		if w.pool != from.pool || w.product != from.product || w.lane != from.lane {
+		if w.pool != from.pool || w.product != from.product || w.lane != from.lane || w.kind != from.kind {
 			break
 		}
 		from = w
@@ -54,13 +44,4 @@ func (t *tables) smaller(list []head, first head) []head {
 		}
 	}
 	return list
-}
-
-// resumePassing serves the queues whose tickets may be passed again, because the clock was set back.
-func (s *State) resumePassing() {
-	for _, p := range s.pools.rows.Values() {
-		if p.PassFor > 0 && s.use(p).waiting > 0 {
-			s.offerAll(p.Contract)
-		}
-	}
 }

@@ -29,7 +29,7 @@ func (v *View) SeatsOf(users []string, counts func(pool string) bool, limit int)
 }
 
 func (v *View) ticketsOfUser(p *Pool, user string, limit int) (list []*fsmpb.TicketStatus) {
-	from := userKey{p.ID, hash64(user), 0}
+	from := userKey{p.ID, loginHash(user), 0}
 	v.ticketUsers.keys.Ascend(from, func(k userKey) bool {
 		if k.pool != from.pool || k.user != from.user || len(list) >= limit {
 			return false

@@ -26,7 +26,7 @@ func (s *State) convertProject(o *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 		a := s.holderOf(s.poolNumbered(l.pool), l)
 		r.ask.Groups, r.ask.Ip, r.ask.VouchedGroups, r.ask.Logins = a.said, a.ip, a.vouched, true
 		if l.payer != nil {
-			r.ask.ReleasedMs = l.payer.releasedMs
+			r.ask.ReleasedMs, r.ask.Proof = l.payer.releasedMs, l.payer.proof
 		}
 	}
 	if cmd.Product != x.Product {
@@ -60,7 +60,11 @@ func (s *State) convertible(r *request, x *Holding) *fsmpb.Refusal {
 	}
 	s.shiftUse(r.pool, x.Product, x.held.freed())
 	defer s.shiftUse(r.pool, x.Product, x.held.taken())
-	refusal := cmp.Or(r.checkCount(), r.checkConvertedLimits(x))
+	// Either token is mono, so there is only one connection.
+	only := s.sessions(x.key(), 1)[0]
+	s.tallyLease(goes, only)
+	defer s.tallyLease(comes, only)
+	refusal := cmp.Or(r.checkCount(), r.checkLimits())
 	if refusal == nil {
 		refusal = r.checkSeats()
 	}
@@ -92,7 +96,7 @@ func (t *tables) wouldJoin(r *request) (n uint64) {
 func (s *State) convert(r *request, x *Holding) *Holding {
 	s.take(r.pool, x.Product, x.held.freed())
 	s.take(r.pool, r.product.Name, r.seats.taken())
-	s.tellConversion(r, x.Product)
+	s.tellConversion(r, x)
 	s.tallyLease(goes, s.sessions(x.key(), 1)[0])
 	next := edit(x)
 	next.Product, next.held = r.product.Name, r.seats
@@ -103,8 +107,8 @@ func (s *State) convert(r *request, x *Holding) *Holding {
 		s.leases.set(&s.digest, old.ID, moved)
 		s.tallyLease(comes, moved)
 	}
-	s.invite(r.pool, r.ask)
-	s.schedule(r.pool)
+	s.holdingChanged(r.pool, r.ask)
+	s.wake(r.pool)
 	return next
 }
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-
-	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // holdback records which later requests the earlier tickets of a pool hold back (rule Q1).
@@ -16,14 +14,14 @@ type holdback struct {
 	// products and lanes list what the earlier tickets wait for. They hold back only requests for
 	// the same seats.
 	products []string
-	lanes    []claimant
+	lanes    [][2]string
 }
 
 // holds reports whether a claimant must wait behind earlier tickets. own is the number of free
 // seats in its reservation. If those are enough, only tickets in the same lane hold it back.
 func (b *holdback) holds(who claimant, own uint64) bool {
 	if who.lane != "" && who.count <= own {
-		return slices.Contains(b.lanes, claimant{product: who.product, lane: who.lane})
+		return slices.Contains(b.lanes, [2]string{who.product, who.lane})
 	}
 	return b.pool || slices.Contains(b.products, who.product)
 }
@@ -32,7 +30,7 @@ func (b *holdback) holds(who claimant, own uint64) bool {
 func (b *holdback) add(who claimant, whole bool) {
 	b.pool = b.pool || whole
 	b.products = append(b.products, who.product)
-	b.lanes = append(b.lanes, claimant{product: who.product, lane: who.lane})
+	b.lanes = append(b.lanes, [2]string{who.product, who.lane})
 }
 
 // ownUnused returns the number of free seats in a claimant's reservation.
@@ -46,8 +44,8 @@ func (t *tables) ownUnused(p *Pool, who claimant) uint64 {
 
 // heads appends to list the first waiting ticket of each lane of a pool, and those that may pass it.
 func (t *tables) heads(p *Pool, list []head, b *holdback) []head {
-	// left counts the waiting tickets that may be in lanes not yet seen. A product without
-	// reservations has only one lane, so the loop can often stop early.
+	// left counts the waiting tickets that may be in lanes not yet seen. A product with one
+	// contract and no reservations has only one lane, so the loop can often stop early.
 	left, from := t.use(p).waiting, waiter{pool: p.ID}
 	var limited lastLimited
 	for left > 0 {
@@ -65,10 +63,10 @@ func (t *tables) heads(p *Pool, list []head, b *holdback) []head {
 		if list = append(list, head{first, b}); p.PassFor > 0 {
 			list = t.smaller(list, head{first, b})
 		}
-		if x := p.product(first.product); x != nil && len(x.Reservations) == 0 {
+		if x := p.product(first.product); x != nil && len(x.Reservations)+len(p.MoreContracts) == 0 {
 			left -= t.use(p).of(first.product).waiting
 		}
-		from = waiter{pool: p.ID, product: first.product, lane: first.lane, id: math.MaxUint64}
+		from = waiter{pool: p.ID, product: first.product, lane: first.lane, kind: first.kind, id: math.MaxUint64}
 	}
 	return list
 }
@@ -79,75 +77,69 @@ type head struct {
 	block *holdback
 }
 
-// scarceProduct is a product whose contract quantity is too small for a waiting ticket. Later
-// requests must not take that product, in any pool (rule Q1).
-type scarceProduct struct {
-	pool    uint64
-	product string
-	// shared is true if the shortage affects only the seats left for shared pools.
-	shared bool
-}
-
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the head of
 // each lane, in order of arrival.
 type queueScan struct {
-	t         *tables
-	heads     []head
-	blocks    []*holdback
+	t      *tables
+	heads  []head
+	blocks []*holdback
+	// contracts lists those whose queues are in the scan.
+	contracts []string
+	// claims is what the skipped tickets lack of contracts. Earlier rules have shortages in its place.
+	claims    claims
 	shortages []scarceProduct
+	// due is true if a ticket is about to get seats.
+	due bool
 }
 
-// scanQueues starts a scan of p's queue. It includes other pools only if they have tickets for a
-// product that p competes for, so unrelated queues are not read.
-func (t *tables) scanQueues(p *Pool) *queueScan {
-	var products []string
-	for _, x := range p.Products {
-		if t.poolsCompete(p, x.Name) {
-			products = append(products, x.Name)
-		}
-	}
-	if len(products) == 0 {
-		q := &queueScan{t: t}
-		q.add(p)
-		q.sort()
-		return q
-	}
-	return t.scanContractQueues(p.Contracts(), func(other *Pool) bool {
-		u := t.use(other)
-		return other.Name == p.Name || p.Stock != nil || other.Stock != nil ||
-			slices.ContainsFunc(products, func(x string) bool { return u.of(x).waiting > 0 })
-	})
-}
-
-// scanContractQueues starts a scan over the contracts' pools that pass the filter. A pool with several
-// contracts brings in the queues of those, too.
-func (t *tables) scanContractQueues(contracts []string, takes func(*Pool) bool) *queueScan {
+// scanQueues starts a scan of the queues of some pools. It includes the other pools of their contracts only
+// where they compete for a product, so unrelated queues are not read.
+func (t *tables) scanQueues(pools ...*Pool) *queueScan {
 	q := &queueScan{t: t}
-	for i := 0; i < len(contracts); i++ {
-		t.queues.keys.Ascend(contractPool{contracts[i], ""}, func(k contractPool) bool {
-			if k.contract != contracts[i] {
-				return false
+	for _, p := range pools {
+		var products []string
+		for _, x := range p.Products {
+			if t.poolsCompete(p, x.Name) {
+				products = append(products, x.Name)
 			}
-			switch p, _ := t.pools.get(k.pool); {
-			case !takes(p):
-			case len(p.MoreContracts) == 0:
-				q.add(p)
-			case !slices.ContainsFunc(contracts[:i], p.drawsOn):
-				q.add(p)
-				contracts = append(contracts, slices.DeleteFunc(p.Contracts(), func(key string) bool { return slices.Contains(contracts, key) })...)
-			}
-			return true
+		}
+		if q.add(p); len(products) == 0 {
+			continue
+		}
+		q.addContracts(p.Contracts(), func(other *Pool) bool {
+			return t.follows(queuesAreServedLast) || p.Stock != nil || other.Stock != nil ||
+				slices.ContainsFunc(products, func(x string) bool { return t.use(other).of(x).waiting > 0 })
 		})
 	}
 	q.sort()
 	return q
 }
 
+// addContracts includes the pools of some contracts that pass the filter. A pool with several contracts brings
+// in the queues of those, too.
+func (q *queueScan) addContracts(contracts []string, takes func(*Pool) bool) {
+	for _, key := range contracts {
+		if slices.Contains(q.contracts, key) {
+			continue
+		}
+		q.contracts = append(q.contracts, key)
+		for _, p := range q.t.queuesOf(key) {
+			if takes(p) {
+				q.add(p)
+				q.addContracts(p.Contracts(), takes)
+			}
+		}
+	}
+}
+
+// queuesOf returns the pools of a contract in which tickets wait.
+func (t *tables) queuesOf(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
+
 // add includes a pool's queue in the scan, if the pool is active and has not ended.
 func (q *queueScan) add(p *Pool) {
-	if p.Active && !q.t.over(p) {
+	if at, found := q.find(p.ID); !found && p.Active && !q.t.over(p) {
 		b := &holdback{of: p}
-		q.blocks = append(q.blocks, b)
+		q.blocks = slices.Insert(q.blocks, at, b)
 		q.heads = q.t.heads(p, q.heads, b)
 	}
 }
@@ -161,8 +153,13 @@ func (q *queueScan) sort() {
 	})
 }
 
+// find returns the place of a pool among the blocks, which are sorted by id.
+func (q *queueScan) find(pool uint64) (int, bool) {
+	return slices.BinarySearchFunc(q.blocks, pool, func(b *holdback, id uint64) int { return cmp.Compare(b.of.ID, id) })
+}
+
 func (q *queueScan) block(p *Pool) *holdback {
-	if i := slices.IndexFunc(q.blocks, func(b *holdback) bool { return b.of.ID == p.ID }); i >= 0 {
+	if i, found := q.find(p.ID); found {
 		return q.blocks[i]
 	}
 	return new(holdback)
@@ -185,99 +182,76 @@ func (q *queueScan) next() (*Ticket, seats, *Pool) {
 			}
 			continue
 		}
+		who.behind = q.claims.without(ticket)
 		got, lack := q.t.fit(b.of, who)
 		if lack == nil && !q.t.ticketOver(ticket) {
 			return ticket, got, b.of
 		}
-		if passable {
-			continue
-		}
-		// An expired ticket blocks the pool until Expire removes it. Its seats then go to the
-		// tickets behind it.
-		b.add(who, lack == nil || lack.whole)
-		if lack != nil && lack.code == QuantityReached {
-			q.shortages = append(q.shortages, scarceProduct{head.pool, cmp.Or(lack.line, head.product), lack.shared})
+		if !passable {
+			q.skip(head, who, lack)
 		}
 	}
 	return nil, seats{}, nil
 }
 
-// holds reports whether a claimant in pool p must wait behind the tickets that the scan has
-// skipped.
+// skip records what a ticket that gets no seats holds back. An expired one lacks nothing, and blocks its pool
+// until Expire removes it. Its seats then go to the tickets behind it.
+func (q *queueScan) skip(x head, who claimant, short *lack) {
+	b, exact := x.block, q.t.follows(queuesAreServedLast)
+	if short == nil || short.code != QuantityReached {
+		b.add(who, short == nil || short.whole)
+		return
+	}
+	if !exact || len(b.of.MoreContracts) == 0 {
+		b.add(who, short.whole)
+	}
+	if exact {
+		q.claims = q.claims.plus(q.t, b.of, who, x.id)
+	} else {
+		q.shortages = append(q.shortages, scarceProduct{x.pool, cmp.Or(short.line, x.product), short.shared})
+	}
+}
+
+// holds reports whether a claimant in pool p must wait behind the tickets that the scan has skipped, whichever
+// contract would bear its seats.
 func (q *queueScan) holds(p *Pool, who claimant) bool {
 	return q.block(p).holds(who, q.t.ownUnused(p, who)) || q.rivals(p, who) > 0
 }
 
-// rivals counts the skipped tickets in other pools that wait for the contract's quantity of the
-// claimant's product.
-func (q *queueScan) rivals(p *Pool, who claimant) (n uint64) {
-	for _, x := range q.shortages {
-		if x.pool != p.ID && q.t.rival(x, p, who) {
-			n++
-		}
-	}
-	return n
-}
-
-// heldBack reports whether a new request must wait behind earlier tickets, and how many tickets are
-// ahead of it (rule Q1).
-func (t *tables) heldBack(p *Pool, who claimant) (ahead uint64, held bool) {
-	if t.use(p).waiting == 0 && !t.poolsCompete(p, who.product) {
-		return 0, false
+// queueAhead returns a scan that has passed the tickets before a request, or nil if there are none.
+func (r *request) queueAhead() *queueScan {
+	t, p := r.t, r.pool
+	if t.use(p).waiting == 0 && !t.poolsCompete(p, r.ask.Product) {
+		return nil
 	}
 	q := t.scanQueues(p)
+	if r.claims != 0 {
+		q.heads = slices.DeleteFunc(q.heads, func(x head) bool { return x.id >= r.claims })
+	}
 	if len(q.heads) == 0 {
-		return 0, false
+		return nil
 	}
 	// If a contract has just begun, its seats are due to the tickets that wait.
 	first, _, in := q.next()
-	return t.use(p).waiting + q.rivals(p, who), first != nil && in.ID == p.ID && t.unsettled(p) || q.holds(p, who)
+	q.due = first != nil && (r.claims != 0 || in.ID == p.ID && t.unsettled(p))
+	return q
 }
 
-// schedule offers a pool's free seats to waiting tickets, in order of arrival (rule Q2).
-func (s *State) schedule(p *Pool) {
-	if len(p.Limits) > 0 {
-		// A ticket that waited for its limit may now join an open holding.
-		s.inviteAll(p)
+// heldBack reports whether a request must wait behind earlier tickets, and how many are ahead of it (rule Q1).
+// If it need not, its seats are then those that the tickets can't use.
+func (r *request) heldBack(q *queueScan) (ahead uint64, held bool) {
+	if q == nil {
+		return 0, false
 	}
-	s.inviteArrivals()
-	if s.spilled == p.Contract && p.Stock == nil {
-		s.spilled = ""
-		s.offerAll(p.Contract)
-		return
+	who := r.claimant()
+	ahead, held = r.t.use(r.pool).waiting+q.rivals(r.pool, who), q.due || q.holds(r.pool, who)
+	if found := r.seats.count > 0; len(q.claims) > 0 {
+		// An explanation comes here even if there were no seats.
+		if short := r.fit(q.claims); short != nil {
+			return ahead + short.rivals, held || found || short.behind
+		}
 	}
-	if len(s.stirred) == 0 && s.use(p).waiting == 0 && !slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return s.poolsCompete(p, x.Name) }) {
-		return
-	}
-	for s.offerFirst(s.scanQueues(p)) {
-	}
-}
-
-// scheduleContract brings the queues of a contract's pools up to date after it or one of them has
-// changed.
-func (s *State) scheduleContract(contract string) {
-	s.widenQueues(contract)
-	s.offerAll(contract)
-}
-
-// offerAll is like schedule, but covers all pools of a contract.
-func (s *State) offerAll(contract string) {
-	s.inviteArrivals()
-	for s.offerFirst(s.scanContractQueues([]string{contract}, func(*Pool) bool { return true })) {
-	}
-}
-
-// offerFirst makes an offer to the first ticket that can get seats, in the scan or in a stirred
-// pool. It returns false if there is none.
-func (s *State) offerFirst(q *queueScan) bool {
-	t, got, p := q.next()
-	if len(s.stirred) > 0 {
-		t, got, p = s.firstStirred(t, got, p)
-	}
-	if t != nil {
-		s.offer(p, t, got)
-	}
-	return t != nil
+	return ahead, held
 }
 
 // offer keeps seats of a pool for a waiting ticket, which leaves all other queues.

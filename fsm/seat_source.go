@@ -17,6 +17,8 @@ const (
 	hasNotBegun
 	lacksRelease
 	lacksBorrowing
+	// lacksProof serves only if no contract of the pool does better.
+	lacksProof
 	serves
 )
 
@@ -34,6 +36,8 @@ func (t *tables) fitness(c *Contract, ask *fsmpb.Checkout) fitness {
 		return lacksRelease
 	case c.borrowRefusal(ask.Product, ask.BorrowDays) != nil:
 		return lacksBorrowing
+	case ask.Proof && t.origin(c) == nil:
+		return lacksProof
 	}
 	return serves
 }
@@ -82,6 +86,23 @@ func sameSeat(a, b *Contract, product string) bool {
 	return a.Doc.Products[product].Model == b.Doc.Products[product].Model && x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
 }
 
+// grants reports whether a contract would grant a request in a pool whose lead contract for it is given. This
+// is the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
+func (t *tables) grants(c, lead *Contract, ask *fsmpb.Checkout) bool {
+	return t.fitness(c, ask) >= max(t.fitness(lead, ask), lacksProof) && sameSeat(c, lead, ask.Product)
+}
+
+// bears reports whether the contracts of some seats would grant a request. In a pool with one contract, the
+// conditions of the request have settled that.
+func (t *tables) bears(p *Pool, held seats, ask *fsmpb.Checkout) bool {
+	if len(p.MoreContracts) == 0 {
+		return true
+	}
+	lead, list := t.leadContract(p, ask), t.contractsOf(p, held.charge)
+	return !slices.ContainsFunc(list, func(c *Contract) bool { return !t.grants(c, lead, ask) }) &&
+		(!t.provesFor(lead, ask) || t.prover(list) != nil)
+}
+
 // The tiers of a contract's seats, in the order in which a pool takes them. Each includes those
 // before it. A customer thus pays for no overdraft while bought seats are idle.
 const (
@@ -100,8 +121,9 @@ type source struct {
 	// free is what it has now, by tier. most is what it would have if nothing were in use.
 	free [tiers]uint64
 	most uint64
-	// left is what other pools leave, and uncapped what is free without the product's own quantity.
-	left, uncapped uint64
+	// left is what other pools leave, and uncapped what is free without the product's own quantity. own is
+	// what the pool has promised and doesn't use.
+	left, uncapped, own uint64
 	// leads marks the first source of a group.
 	leads bool
 }
@@ -121,11 +143,11 @@ func (t *tables) source(p *Pool, c *Contract, product string, cost uint64) sourc
 		share = p.allotted(key, name)
 	}
 	all := line.Quantity + line.Overdraft
-	x.most = min(promised+beyond(all, d.promised), all, share)
+	x.most, x.own = min(promised+beyond(all, d.promised), all, share), beyond(promised, used)
 	for tier, quantity := range [tiers]uint64{line.Quantity, line.Quantity, all} {
-		x.left = beyond(promised, used)
+		x.left = x.own
 		if tier != promisedSeats {
-			x.left = min(x.left+beyond(quantity, d.promised+d.shared), beyond(share, used))
+			x.left = min(x.left+beyond(quantity, d.promised+t.unpromised(d)), beyond(share, used))
 		}
 		x.free[tier] = min(x.left, beyond(quantity, d.used))
 	}
@@ -143,21 +165,22 @@ func (t *tables) source(p *Pool, c *Contract, product string, cost uint64) sourc
 // the pool's order.
 type sources []source
 
-// sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs. The group of
-// the lead contract comes first.
+// sourcesFor appends the sources of a request to an empty list, grouped by what a seat costs, and by what one
+// proof can cover. The group of the lead contract comes first.
 func (t *tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources {
 	lead := t.leadContract(p, ask)
 	if p.Stock == nil {
 		return append(list, t.source(p, lead, ask.Product, 0))
 	}
 	for _, c := range t.contractsIn(p) {
-		if t.fitness(c, ask) != serves || !sameSeat(c, lead, ask.Product) {
+		if !t.grants(c, lead, ask) {
 			continue
 		}
 		x, at := t.source(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost), 0
 		x.leads = true
+		apart := func(y source) bool { return t.provesFor(lead, ask) && t.prover([]*Contract{c, y.Contract}) == nil }
 		for g := range list.groups {
-			if at += len(g); g[0].cost == x.cost {
+			if at += len(g); g[0].cost == x.cost && !slices.ContainsFunc(g, apart) {
 				x.leads = false
 				break
 			}
@@ -182,8 +205,8 @@ func (g sources) groups(yield func(sources) bool) {
 // weight returns what a request takes of a group, in seats or units.
 func (g sources) weight(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
 
-func (g sources) charge(parts Quantities, releasedMs int64) *fsmpb.Charge {
-	return &fsmpb.Charge{Contracts: parts.proto(), Units: g[0].units, Cost: g[0].cost, ReleasedMs: releasedMs}
+func (g sources) charge(parts Quantities) *fsmpb.Charge {
+	return &fsmpb.Charge{Contracts: parts.proto(), Units: g[0].units, Cost: g[0].cost}
 }
 
 func (g sources) most() uint64 { return g.sum(func(x source) uint64 { return x.most }) }
@@ -197,16 +220,21 @@ func (g sources) sum(of func(source) uint64) (n uint64) {
 
 func (g sources) free(tier int) uint64 { return g.sum(func(x source) uint64 { return x.free[tier] }) }
 
+// tierFor returns the first tier that has n, or tiers if none has.
+func (g sources) tierFor(n uint64) (tier int) {
+	for tier < tiers && g.free(tier) < n {
+		tier++
+	}
+	return tier
+}
+
 // share divides n among the sources, using no tier beyond last. It splits only what no single
 // contract can bear. It returns nil if they have too little.
 func (g sources) share(n uint64, last int) (parts Quantities) {
 	if g.free(last) < n {
 		return nil
 	}
-	tier := promisedSeats
-	for g.free(tier) < n {
-		tier++
-	}
+	tier := g.tierFor(n)
 	if i := slices.IndexFunc(g, func(x source) bool { return x.free[min(tier, boughtSeats)] >= n }); i >= 0 {
 		return Quantities{{g[i].Key(), n}}
 	}
@@ -226,29 +254,4 @@ func (g sources) shareUntil(n uint64, untilMs int64) Quantities {
 		return parts
 	}
 	return g.share(n, overdraftSeats)
-}
-
-// rival reports whether a ticket that is short of a contract's line holds back a claimant in another
-// pool (rule Q1). Tickets have no claim on seats that the claimant's pool has promised.
-func (t *tables) rival(x scarceProduct, p *Pool, who claimant) bool {
-	waitsIn := t.poolNumbered(x.pool)
-	if p.Stock == nil {
-		return x.product == who.product && waitsIn.drawsOn(p.Contract) && (p.Shared || !x.shared)
-	}
-	// The claimant may pass if it can do without the seats that the ticket could get.
-	held := false
-	for g := range t.sourcesFor(p, who.ask, nil).groups {
-		terms, free := g[0].Doc.Terms[who.product], uint64(0)
-		for _, from := range g {
-			if x.product != who.product && x.product != terms.Uses || !waitsIn.drawsOn(from.Key()) {
-				free += from.free[overdraftSeats]
-			} else if held = true; x.shared {
-				free += from.free[promisedSeats]
-			}
-		}
-		if free >= who.ask.Count*max(terms.Cost, 1) {
-			return false
-		}
-	}
-	return held
 }

@@ -115,7 +115,7 @@ func (s *State) enqueue(o *fsmpb.Outcome, r *request) *fsmpb.Refusal {
 	}
 	s.setTicket(r.pool, nil, t)
 	if r.stale != nil {
-		s.schedule(r.pool)
+		s.wake(r.pool)
 		s.ticketResult(o, t)
 		return nil
 	}
@@ -160,13 +160,13 @@ func (t *tables) ticketOf(ask *fsmpb.Checkout) (found *Ticket) {
 
 // ticketsOfUser visits a user's tickets in a pool in queue order, until more returns false.
 func (t *tables) ticketsOfUser(p *Pool, user string, more func(*Ticket) bool) {
-	from := userKey{p.ID, hash64(user), 0}
+	from, person := userKey{p.ID, loginHash(user), 0}, t.personIn(p, user)
 	t.ticketUsers.keys.Ascend(from, func(k userKey) bool {
 		if k.pool != from.pool || k.user != from.user {
 			return false
 		}
 		x, _ := t.tickets.get(k.id)
-		return x.Ask.User != user || more(x)
+		return t.personIn(p, x.Ask.User) != person || more(x)
 	})
 }
 
@@ -279,7 +279,7 @@ func (s *State) claimOffer(o *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 	l := s.admit(r, t.held)
 	if r.holding != nil {
 		// The holding already has its seats, so the offered ones go to the next ticket.
-		s.schedule(p)
+		s.wake(p)
 	}
 	s.leaseResult(o, p, l)
 	r.noteValues(o)
@@ -304,9 +304,9 @@ func (s *State) leaveQueue(o *fsmpb.Outcome, cmd *fsmpb.LeaveQueue) {
 func (s *State) dropTicket(p *Pool, t *Ticket, cause fsmpb.SeatCause) {
 	s.removeTicket(p, t, cause)
 	if t.joins() {
-		s.invite(p, t.Ask)
+		s.holdingChanged(p, t.Ask)
 	}
-	s.schedule(p)
+	s.wake(p)
 }
 
 func withoutHolder(t *Ticket) *fsmpb.TicketRecord {

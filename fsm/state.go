@@ -46,15 +46,7 @@ type State struct {
 	actor string
 	// command is the current command, for what the node observed of its request.
 	command *fsmpb.Command
-	// spilled names a contract if the current command has freed seats that its other pools compete
-	// for. schedule must then check all of its pools, because poolsCompete may already be false
-	// again.
-	spilled string
-	// stirred lists the pools that a ticket without a pool has just joined or left, and that may
-	// therefore make an offer. It is empty between commands.
-	stirred []uint64
-	// arrivals lists the places that such tickets have just taken, where a holding may be open.
-	arrivals []ticketKey
+	marks
 	// waits holds the waiting time of each ticket that got an offer in the current entry, in
 	// milliseconds. It is not replicated.
 	waits []int64
@@ -161,12 +153,15 @@ func (s *State) refused(r *fsmpb.Refusal) *fsmpb.Outcome {
 
 func (s *State) step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.index, Term: s.term}
-	s.spilled, s.recounted = "", s.recounted[:0]
+	s.spilled, s.recounted = nil, s.recounted[:0]
 	before := s.meta
 	s.adopt(RulesFor(body))
-	if s.meta.Rules < RulesOfYears || isHeartbeat(body) {
+	switch {
+	case s.meta.Rules < RulesOfYears:
 		s.decide(o, body)
-	} else {
+	case isHeartbeat(body):
+		s.decideQuietly(o, body)
+	default:
 		s.decideAndTell(o, body, len(c.Body) > maxKeptBody)
 	}
 	s.meterAccounts()
@@ -182,9 +177,7 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if decide := kindFor(body).decide; decide != nil {
 		decide(s, o, body)
 	}
-	if len(s.stirred) > 0 {
-		s.settle()
-	}
+	s.finish(o, body)
 }
 
 // MaxBulk is the maximum number of commands in one Bulk.

@@ -25,6 +25,15 @@ func updateIndex[T any](x index[T], d direction, key T) {
 	}
 }
 
+// from returns the first key that is not before the given one.
+func (x index[T]) from(key T) (first T, ok bool) {
+	x.keys.Ascend(key, func(k T) bool {
+		first, ok = k, true
+		return false
+	})
+	return first, ok
+}
+
 // tally increments or decrements a count, and deletes the entry at zero.
 func tally[K cmp.Ordered](counts ordered[K, uint64], d direction, key K) {
 	n, _ := counts.Get(key)

@@ -46,6 +46,14 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	return o, nil
 }
 
+// After returns the view that a command would leave at wall time nowMs.
+func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
+	s := v.Fork()
+	s.tick(nowMs, 0)
+	s.Step(c, body)
+	return s.View()
+}
+
 // Fork returns a new State that starts from the view. Changes to it don't affect the view.
 func (v *View) Fork() *State {
 	// Copying a tree marks it as shared, which is a write and needs the lock.

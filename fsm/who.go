@@ -131,6 +131,22 @@ func (a *asker) person() string {
 	return a.user + "@" + a.p.LoginDomain
 }
 
+// personIn returns one name for a login and its address at a pool's login domain (rule W1).
+func (t *tables) personIn(p *Pool, user string) string {
+	if login, domain, _ := strings.Cut(user, "@"); login != "" && domain == p.LoginDomain && domain != "" && t.follows(loginIsThePerson) {
+		return login
+	}
+	return user
+}
+
+func loginOf(user string) string {
+	login, _, _ := strings.Cut(user, "@")
+	return login
+}
+
+// loginHash is the key by which indexes find a person's rows under either name.
+func loginHash(user string) uint64 { return hash64(loginOf(user)) }
+
 func (a *asker) domain() string { return domainOf(a.person()) }
 
 // isOneOf reports whether a list has the user. A login stands for its address at the pool's login
@@ -295,6 +311,8 @@ func (s *State) witness(ask *fsmpb.Checkout) {
 	if ask.Logins = true; len(c.GetIp()) <= longestIP {
 		ask.Ip = c.GetIp()
 	}
+	ask.Proof = s.follows(proofsGetBoundSeats) && (c.GetProof() || len(ask.Choice.GetVendorKeys()) > 0)
+	ask.Apart = s.follows(queuesAreServedLast) && ask.Queue
 	// The strings of a command share the memory of its whole entry, which a ticket must not hold.
 	if ask.Queue {
 		ask.Ip = strings.Clone(ask.Ip)
@@ -343,7 +361,7 @@ func payerOf(r *request) *payer {
 	if r.ask.Machine != "" && host(r.ask.Machine) != host(lower(r.ask.Client)) {
 		x.machine = r.ask.Machine
 	}
-	if r.ask.Project != "" {
+	if x.proof = r.ask.Proof; r.ask.Project != "" || r.t.follows(seatsMoveAsRequests) {
 		x.releasedMs = r.ask.ReleasedMs
 	}
 	return newPayer(x)

@@ -150,6 +150,7 @@ func (s *State) rematch(pools []*Pool, changed *fsmpb.PoolChanged) {
 	for _, p := range pools {
 		s.relane(p)
 		s.recount(p)
+		s.revise(p.Contracts()...)
 	}
 	for _, p := range pools {
 		s.dropImpossible(p, changed)
@@ -158,11 +159,11 @@ func (s *State) rematch(pools []*Pool, changed *fsmpb.PoolChanged) {
 	// A ticket that several of the pools can serve must get its offer from the first (rule K8).
 	for _, p := range pools {
 		if s.use(p).waiting > 0 {
-			s.stir(p.ID)
+			addOnce(&s.stirred, p.ID)
 		}
 	}
 	for _, p := range pools {
-		s.schedule(p)
+		s.wake(p)
 	}
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -205,21 +206,21 @@ func (r *request) checkLimits() *fsmpb.Refusal {
 	if len(r.pool.Limits) == 0 {
 		return nil
 	}
-	count, quotas := r.claimant().count, r.t.asker(r.pool, r.ask).quotas(r.ask.Product)
+	who, quotas := r.claimant(), r.t.asker(r.pool, r.ask).quotas(r.ask.Product)
 	for _, q := range quotas {
-		if count > q.Seats {
-			return r.refuseLimit(LimitTooSmall, q, 0)
+		if who.count > q.Seats {
+			return r.refuseLimit(LimitTooSmall, q, 0, who.count)
 		}
 	}
 	if r.at == waiting {
 		return nil
 	}
 	// The seats that make way for the new lease don't count.
-	if own := r.lingering(); own != nil {
-		r.t.tallyLease(goes, own)
-		defer r.t.tallyLease(comes, own)
-	}
-	if offer, ok := r.t.tickets.get(r.claims); ok {
+	r.lingering()
+	r.setAside(goes)
+	defer r.setAside(comes)
+	offer, ok := r.t.tickets.get(r.claims)
+	if ok {
 		r.t.tallyOffer(goes, offer)
 		defer r.t.tallyOffer(comes, offer)
 	}
@@ -227,10 +228,34 @@ func (r *request) checkLimits() *fsmpb.Refusal {
 	if r.holding != nil {
 		joins = r.share
 	}
+	count := r.t.weightOf(r.pool, who, joins, offer)
 	if q, used, full := r.t.fullQuota(r.pool, quotas, count, joins); full {
-		return r.refuseLimit(LimitReached, q, used)
+		return r.refuseLimit(LimitReached, q, used, count)
 	}
 	return nil
+}
+
+// weightOf returns what a claimant's seats count in limits. That follows the contract that bears them: those of
+// the holding that it joins, those of its offer, or else those that are free for it. x may be nil.
+func (t *tables) weightOf(p *Pool, who claimant, joins share, x *Ticket) uint64 {
+	switch {
+	case !t.follows(allCostsAreWeighed):
+	case joins.key != "":
+		return t.holding(joins.key).held.count
+	case x != nil && x.held.count > 0:
+		return x.held.count
+	case t.costsMayDiffer(p):
+		if _, short := t.fit(p, who); short != nil {
+			return cmp.Or(short.dear, who.count)
+		}
+	}
+	return who.count
+}
+
+// lacksRoom reports whether further seats would exceed one of the asker's limits.
+func (a *asker) lacksRoom(product string, count uint64) bool {
+	_, _, full := a.t.fullQuota(a.p, a.quotas(product), count, share{})
+	return full
 }
 
 // fullQuota returns the first count that has no room for some seats, and how many it has. A holding
@@ -255,11 +280,17 @@ func (t *tables) atLimit(p *Pool, x *Ticket, joins share) bool {
 	if len(p.Limits) == 0 {
 		return false
 	}
-	_, _, full := t.fullQuota(p, t.asker(p, x.Ask).quotas(x.Ask.Product), t.claimantOf(p, x.Ask, "").count, joins)
+	who := t.claimantOf(p, x.Ask, t.lane(p, p.product(x.Ask.Product), x.Ask))
+	_, _, full := t.fullQuota(p, t.asker(p, x.Ask).quotas(who.product), t.weightOf(p, who, joins, nil), joins)
 	return full
 }
 
-func (r *request) refuseLimit(code Code, q quota, used uint64) *fsmpb.Refusal {
+func (r *request) refuseLimit(code Code, q quota, used, count uint64) *fsmpb.Refusal {
+	// If the checks go on for an explanation, they need not say this again.
+	r.unlimited = true
+	if r.pool.Stock.GetUnits() != "" && r.t.follows(allCostsAreWeighed) {
+		r.cost = count / r.ask.Count
+	}
 	// The person and the machine are the request's own, so the facts need not name them.
 	whose := "all whom it names"
 	switch q.Each {
@@ -270,17 +301,6 @@ func (r *request) refuseLimit(code Code, q quota, used uint64) *fsmpb.Refusal {
 	}
 	return refuse(code, "pool", r.pool.Name, "product", r.product.Name, "name", q.Name, "whose", whose,
 		"asked", r.ask.Count, "used", used, "max", q.Seats)
-}
-
-// checkConvertedLimits is like checkLimits, for a project that gives up its only connection's token.
-func (r *request) checkConvertedLimits(x *Holding) *fsmpb.Refusal {
-	if len(r.pool.Limits) == 0 {
-		return nil
-	}
-	l := r.t.sessions(x.key(), 1)[0]
-	r.t.tallyLease(goes, l)
-	defer r.t.tallyLease(comes, l)
-	return r.checkLimits()
 }
 
 // lastLimited is the request of the last ticket that a scan of a queue found at its limit. Thousands
@@ -295,7 +315,8 @@ func (l *lastLimited) skips(t *tables, p *Pool, w waiter) bool {
 	x, _ := t.tickets.get(w.id)
 	a, b := x.Ask, l.ask
 	alike := b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Product == b.Product && a.Count == b.Count &&
-		a.Ip == b.Ip && a.Logins == b.Logins && slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
+		a.Ip == b.Ip && a.Logins == b.Logins && kindOfAsk(p, a) == kindOfAsk(p, b) &&
+		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
 	if !alike && !t.atLimit(p, x, share{}) {
 		return false
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/seatmix"
 )
 
 func manyNames(format string, n int) (list []string) {
@@ -71,7 +73,7 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 	for _, p := range []*fsmpb.Pool{
 		{LoginDomain: "x.org"},
 		{TrustCallerGroups: new(false)},
-		{Limits: someLimits[1]},
+		{Limits: seatmix.Limits[1]},
 		{Restriction: &fsmpb.Restriction{ExcludeUsers: []string{"a"}}},
 		{Products: []*fsmpb.PoolProduct{{BorrowRestriction: spec.Restriction}}},
 		{Products: []*fsmpb.PoolProduct{{Reservations: []*fsmpb.Reservation{{Machines: []string{"h"}}}}}},
@@ -91,7 +93,7 @@ func TestForgettingReachesGroups(t *testing.T) {
 		return m.apply(&fsmpb.Entry{Term: 1, WallMs: m.now.UnixMilli(), Commands: []*fsmpb.Command{mustCommand(t, fmt.Sprint("f", m.ids), body)}})[0]
 	}
 	p := clone(m.n.pool("p0").Pool)
-	p.Limits = someLimits[2]
+	p.Limits = seatmix.Limits[2]
 	send(poolBody(p, false))
 	ask := func(user string) string {
 		return send(checkoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: user, Client: "h", Holder: holder(1)})).Refusal.GetCode()
@@ -180,18 +182,22 @@ func TestChangedGroupOffersInOrderOfPools(t *testing.T) {
 	}
 }
 
-// W3, H3: a ticket may join a lingering seat that its limit counts already, even above the limit.
-func TestNewTicketJoinsALingeringSeat(t *testing.T) {
+// W3, H3: above its limit, a ticket joins its lingering seat no more than a request does.
+func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 	t.Parallel()
 	m := newModelRun(t, &whoWorkload, 30, map[string]string{})
 	ask := func(user string) *fsmpb.Body {
 		return checkoutBody(&fsmpb.Checkout{Pool: "p3", Product: "f", User: user, Client: "h", Queue: true, Holder: holder(1)})
 	}
 	for i, body := range []*fsmpb.Body{
-		ask("dan"), ask("bob"), checkInBody(1, holder(1)), groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: someMembers[1]}), ask("dan"),
+		ask("dan"), ask("bob"), checkInBody(1, holder(1)), groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}
+	if x, _ := m.s.tickets.get(1); !x.waits() {
+		t.Errorf("the ticket does not wait: %v", x)
+	}
+	m.entryOf([]op{{actor: "ann", id: "last", body: &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: 2}}}}}, 0)
 	if x, _ := m.s.tickets.get(1); x == nil || !x.joins() {
 		t.Errorf("the ticket has no invitation: %v", x)
 	}
@@ -203,4 +209,20 @@ func goldenGroups() []goldenEntry {
 		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Group: "heads", Replace: true, Add: members})},
 		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Group: "heads", Remove: &fsmpb.Members{Users: []string{"bob"}}})},
 	}
+}
+
+// whoWorkload begins with pools that have limits, and with the group eng.
+var whoWorkload = workload{
+	begin: func(m *modelRun) {
+		ops := seatBeginning()
+		ops[0].doc.Terms = map[string]signed.Terms{"g": {Seat: signed.SeatMachine}}
+		ops[1].doc.Terms = map[string]signed.Terms{"f": {Seat: signed.SeatPerson, Sessions: 2}}
+		for i, o := range ops {
+			if p := o.body.GetPutPool().GetPool(); p != nil {
+				p.Limits, p.QueueLimitEach, p.TtlDefault, p.TicketTtl = seatmix.Limits[1+i/2%3], 0, 90, 120
+			}
+		}
+		m.first(append(ops, op{body: groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]})})...)
+	},
+	compare: (*modelRun).compareSeats,
 }

@@ -51,12 +51,16 @@ type Checkout struct {
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
 	Machine string `protobuf:"bytes,45,opt,name=machine,proto3" json:"machine,omitempty"`
-	// The state machine sets the next three fields, and ignores them in a command. The first two are
+	// The state machine sets the next five fields, and ignores them in a command. The first three are
 	// as in Command.
 	Ip            string   `protobuf:"bytes,60,opt,name=ip,proto3" json:"ip,omitempty"`
 	VouchedGroups []string `protobuf:"bytes,61,rep,name=vouched_groups,json=vouchedGroups,proto3" json:"vouched_groups,omitempty"`
+	Proof         bool     `protobuf:"varint,63,opt,name=proof,proto3" json:"proof,omitempty"`
 	// A login matches addresses (rule W1). Tickets from before revision 4 of the rules lack this.
-	Logins        bool `protobuf:"varint,62,opt,name=logins,proto3" json:"logins,omitempty"`
+	Logins bool `protobuf:"varint,62,opt,name=logins,proto3" json:"logins,omitempty"`
+	// The ticket waits apart from those that other contracts would serve (rule Q1). Tickets from before
+	// revision 5 of the rules lack this.
+	Apart         bool `protobuf:"varint,64,opt,name=apart,proto3" json:"apart,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,9 +214,23 @@ func (x *Checkout) GetVouchedGroups() []string {
 	return nil
 }
 
+func (x *Checkout) GetProof() bool {
+	if x != nil {
+		return x.Proof
+	}
+	return false
+}
+
 func (x *Checkout) GetLogins() bool {
 	if x != nil {
 		return x.Logins
+	}
+	return false
+}
+
+func (x *Checkout) GetApart() bool {
+	if x != nil {
+		return x.Apart
 	}
 	return false
 }
@@ -611,7 +629,8 @@ type LeaseStatus struct {
 	// When the lease ends unless it is renewed, in Unix milliseconds. An outage postpones this. Only
 	// a return, or the end of the pool or contract, can end the lease earlier.
 	EndsMs int64 `protobuf:"varint,2,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
-	// True if the lease was just granted and the vendor has values for its product (rule C8).
+	// True if the lease was just granted and the vendor has values for its product (rule C8), or if it was
+	// renewed and its seats have moved.
 	HasValues bool `protobuf:"varint,30,opt,name=has_values,json=hasValues,proto3" json:"has_values,omitempty"`
 	// The seconds after which the pool takes an idle seat back, or 0 if it never does.
 	IdleAfter uint32 `protobuf:"varint,40,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
@@ -798,6 +817,8 @@ type LeaseRecord struct {
 	Seat     string `protobuf:"bytes,40,opt,name=seat,proto3" json:"seat,omitempty"`
 	Sessions uint32 `protobuf:"varint,41,opt,name=sessions,proto3" json:"sessions,omitempty"`
 	Machine  string `protobuf:"bytes,42,opt,name=machine,proto3" json:"machine,omitempty"`
+	// The user is an address at the pool's login domain, and shares the seat of that login (rule W1).
+	ByLogin bool `protobuf:"varint,46,opt,name=by_login,json=byLogin,proto3" json:"by_login,omitempty"`
 	// The idle seconds of the last renewal; whether that was too long; and whether the lease was
 	// therefore not extended (rule L2).
 	Idle    uint32 `protobuf:"varint,43,opt,name=idle,proto3" json:"idle,omitempty"`
@@ -808,8 +829,10 @@ type LeaseRecord struct {
 	VouchedGroups []string `protobuf:"bytes,61,rep,name=vouched_groups,json=vouchedGroups,proto3" json:"vouched_groups,omitempty"`
 	// The one spelling of the client, if that differs by more than a domain and the capitals A to Z.
 	SpelledClient string `protobuf:"bytes,62,opt,name=spelled_client,json=spelledClient,proto3" json:"spelled_client,omitempty"`
-	// As in the checkout. It is kept only for a project, whose token can be converted (rule T5).
+	// As in the checkout, so that the seats move only to contracts that would grant it. Before revision 5 of
+	// the rules, only the release of a project's connection was kept.
 	ReleasedMs int64 `protobuf:"varint,63,opt,name=released_ms,json=releasedMs,proto3" json:"released_ms,omitempty"`
+	Proof      bool  `protobuf:"varint,64,opt,name=proof,proto3" json:"proof,omitempty"`
 	// In an outcome, a lease that shares seats has the charge of its holding.
 	Charge        *Charge    `protobuf:"bytes,50,opt,name=charge,proto3" json:"charge,omitempty"`
 	Anchorage     *Anchorage `protobuf:"bytes,70,opt,name=anchorage,proto3" json:"anchorage,omitempty"`
@@ -1015,6 +1038,13 @@ func (x *LeaseRecord) GetMachine() string {
 	return ""
 }
 
+func (x *LeaseRecord) GetByLogin() bool {
+	if x != nil {
+		return x.ByLogin
+	}
+	return false
+}
+
 func (x *LeaseRecord) GetIdle() uint32 {
 	if x != nil {
 		return x.Idle
@@ -1062,6 +1092,13 @@ func (x *LeaseRecord) GetReleasedMs() int64 {
 		return x.ReleasedMs
 	}
 	return 0
+}
+
+func (x *LeaseRecord) GetProof() bool {
+	if x != nil {
+		return x.Proof
+	}
+	return false
 }
 
 func (x *LeaseRecord) GetCharge() *Charge {
@@ -1340,7 +1377,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\"\xe6\x03\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\"\x92\x04\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1362,8 +1399,10 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06choice\x18( \x01(\v2\x14.licet.fsm.v1.ChoiceR\x06choice\x12\x18\n" +
 	"\amachine\x18- \x01(\tR\amachine\x12\x0e\n" +
 	"\x02ip\x18< \x01(\tR\x02ip\x12%\n" +
-	"\x0evouched_groups\x18= \x03(\tR\rvouchedGroups\x12\x16\n" +
-	"\x06logins\x18> \x01(\bR\x06logins\"\x97\x01\n" +
+	"\x0evouched_groups\x18= \x03(\tR\rvouchedGroups\x12\x14\n" +
+	"\x05proof\x18? \x01(\bR\x05proof\x12\x16\n" +
+	"\x06logins\x18> \x01(\bR\x06logins\x12\x14\n" +
+	"\x05apart\x18@ \x01(\bR\x05apart\"\x97\x01\n" +
 	"\x06Choice\x12\x14\n" +
 	"\x05pools\x18\x01 \x03(\tR\x05pools\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x1a\n" +
@@ -1405,7 +1444,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x18\n" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\x9e\a\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xcf\a\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -1432,7 +1471,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\fseat_numbers\x18\xb4\x01 \x03(\rR\vseatNumbers\x12\x12\n" +
 	"\x04seat\x18( \x01(\tR\x04seat\x12\x1a\n" +
 	"\bsessions\x18) \x01(\rR\bsessions\x12\x18\n" +
-	"\amachine\x18* \x01(\tR\amachine\x12\x12\n" +
+	"\amachine\x18* \x01(\tR\amachine\x12\x19\n" +
+	"\bby_login\x18. \x01(\bR\abyLogin\x12\x12\n" +
 	"\x04idle\x18+ \x01(\rR\x04idle\x12\x18\n" +
 	"\aoverdue\x18, \x01(\bR\aoverdue\x12\x16\n" +
 	"\x06warned\x18- \x01(\bR\x06warned\x12\x0e\n" +
@@ -1440,7 +1480,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x0evouched_groups\x18= \x03(\tR\rvouchedGroups\x12%\n" +
 	"\x0espelled_client\x18> \x01(\tR\rspelledClient\x12\x1f\n" +
 	"\vreleased_ms\x18? \x01(\x03R\n" +
-	"releasedMs\x12,\n" +
+	"releasedMs\x12\x14\n" +
+	"\x05proof\x18@ \x01(\bR\x05proof\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x125\n" +
 	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\"\xdc\x02\n" +
 	"\rProjectRecord\x12\x12\n" +

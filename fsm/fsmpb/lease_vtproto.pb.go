@@ -48,6 +48,30 @@ func (m *Checkout) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Apart {
+		i--
+		if m.Apart {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0x80
+	}
+	if m.Proof {
+		i--
+		if m.Proof {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xf8
+	}
 	if m.Logins {
 		i--
 		if m.Logins {
@@ -742,6 +766,18 @@ func (m *LeaseRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb2
 	}
+	if m.Proof {
+		i--
+		if m.Proof {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x4
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.ReleasedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReleasedMs))
 		i--
@@ -789,6 +825,18 @@ func (m *LeaseRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		dAtA[i] = 0x3
 		i--
 		dAtA[i] = 0x92
+	}
+	if m.ByLogin {
+		i--
+		if m.ByLogin {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0xf0
 	}
 	if m.Warned {
 		i--
@@ -1290,6 +1338,12 @@ func (m *Checkout) SizeVT() (n int) {
 	if m.Logins {
 		n += 3
 	}
+	if m.Proof {
+		n += 3
+	}
+	if m.Apart {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1578,6 +1632,9 @@ func (m *LeaseRecord) SizeVT() (n int) {
 	if m.Warned {
 		n += 3
 	}
+	if m.ByLogin {
+		n += 3
+	}
 	if m.Charge != nil {
 		l = m.Charge.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
@@ -1598,6 +1655,9 @@ func (m *LeaseRecord) SizeVT() (n int) {
 	}
 	if m.ReleasedMs != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.ReleasedMs))
+	}
+	if m.Proof {
+		n += 3
 	}
 	if m.Anchorage != nil {
 		l = m.Anchorage.SizeVT()
@@ -2243,6 +2303,46 @@ func (m *Checkout) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Logins = bool(v != 0)
+		case 63:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Proof", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Proof = bool(v != 0)
+		case 64:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Apart", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Apart = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4127,6 +4227,26 @@ func (m *LeaseRecord) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Warned = bool(v != 0)
+		case 46:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ByLogin", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ByLogin = bool(v != 0)
 		case 50:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Charge", wireType)
@@ -4278,6 +4398,26 @@ func (m *LeaseRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 64:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Proof", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Proof = bool(v != 0)
 		case 70:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Anchorage", wireType)

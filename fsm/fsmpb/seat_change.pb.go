@@ -42,6 +42,9 @@ const (
 	SeatEvent_SEAT_EVENT_TICKET_MOVED SeatEvent = 20
 	// The lease has ended for its holder, but keeps its seats until its anchors know (rule S4).
 	SeatEvent_SEAT_EVENT_LEASE_WITHDRAWN SeatEvent = 21
+	// The seats of a lease or an offer have moved to a contract in which they cost more or fewer units (rule
+	// U1). Seats is the difference.
+	SeatEvent_SEAT_EVENT_COST_CHANGED SeatEvent = 22
 )
 
 // Enum value maps for SeatEvent.
@@ -58,6 +61,7 @@ var (
 		8:  "SEAT_EVENT_PROJECT_CONVERTED",
 		20: "SEAT_EVENT_TICKET_MOVED",
 		21: "SEAT_EVENT_LEASE_WITHDRAWN",
+		22: "SEAT_EVENT_COST_CHANGED",
 	}
 	SeatEvent_value = map[string]int32{
 		"SEAT_EVENT_UNSPECIFIED":       0,
@@ -71,6 +75,7 @@ var (
 		"SEAT_EVENT_PROJECT_CONVERTED": 8,
 		"SEAT_EVENT_TICKET_MOVED":      20,
 		"SEAT_EVENT_LEASE_WITHDRAWN":   21,
+		"SEAT_EVENT_COST_CHANGED":      22,
 	}
 )
 
@@ -343,7 +348,7 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\vcost_centre\x18\v \x01(\tR\n" +
 	"costCentre\x12\x19\n" +
 	"\bsince_ms\x18\f \x01(\x03R\asinceMs\x12\x19\n" +
-	"\bheard_ms\x18\r \x01(\x03R\aheardMs*\xd1\x02\n" +
+	"\bheard_ms\x18\r \x01(\x03R\aheardMs*\xee\x02\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +
@@ -355,7 +360,8 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x17SEAT_EVENT_TICKET_ENDED\x10\a\x12 \n" +
 	"\x1cSEAT_EVENT_PROJECT_CONVERTED\x10\b\x12\x1b\n" +
 	"\x17SEAT_EVENT_TICKET_MOVED\x10\x14\x12\x1e\n" +
-	"\x1aSEAT_EVENT_LEASE_WITHDRAWN\x10\x15*\xec\x01\n" +
+	"\x1aSEAT_EVENT_LEASE_WITHDRAWN\x10\x15\x12\x1b\n" +
+	"\x17SEAT_EVENT_COST_CHANGED\x10\x16*\xec\x01\n" +
 	"\tSeatCause\x12\x1a\n" +
 	"\x16SEAT_CAUSE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SEAT_CAUSE_RETURNED\x10\x01\x12\x16\n" +

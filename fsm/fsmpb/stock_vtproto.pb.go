@@ -169,6 +169,16 @@ func (m *Charge) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Moved {
+		i--
+		if m.Moved {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x28
+	}
 	if m.ReleasedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReleasedMs))
 		i--
@@ -272,6 +282,9 @@ func (m *Charge) SizeVT() (n int) {
 	}
 	if m.ReleasedMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.ReleasedMs))
+	}
+	if m.Moved {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -714,6 +727,26 @@ func (m *Charge) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Moved", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.Moved = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

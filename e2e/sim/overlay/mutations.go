@@ -11,6 +11,11 @@ type mutation struct {
 
 const inRaft = "github.com/hashicorp/raft "
 
+// without takes a named change out of today's rules.
+func without(change string) []edit {
+	return []edit{{"fsm/rules.go", change + " ruleChange = RulesOfCounts", change + " ruleChange = Rules + 1"}}
+}
+
 var mutations = []mutation{
 	// Reads.
 	{name: "a leader that is cut off answers reads", edits: []edit{
@@ -79,14 +84,14 @@ var mutations = []mutation{
 		{"fsm/seat_lease.go", "next.EndsMs = max(l.EndsMs, s.clock.LeaseMs()+int64(ttl)*1000)", "next.EndsMs = l.EndsMs"},
 	}},
 	{name: "a pool has a seat more than it has", edits: []edit{
-		{"fsm/seat_count.go", "case total.used+who.count > p.Size:", "case total.used+who.count > p.Size+1:"},
-		{"fsm/seat_count.go", "case total.used+who.count+total.unused-own > p.Size:", "case total.used+who.count+total.unused-own > p.Size+1:"},
-		{"fsm/seat_count.go", "case u.used+who.count > most:", "case u.used+who.count > most+1:"},
-		{"fsm/seat_count.go", "case u.used+who.count+u.unused-own > most:", "case u.used+who.count+u.unused-own > most+1:"},
+		{"fsm/seat_fit.go", "case total.used+who.count > p.Size:", "case total.used+who.count > p.Size+1:"},
+		{"fsm/seat_fit.go", "case total.used+who.count+total.unused-own > p.Size:", "case total.used+who.count+total.unused-own > p.Size+1:"},
+		{"fsm/seat_fit.go", "case u.used+who.count > most:", "case u.used+who.count > most+1:"},
+		{"fsm/seat_fit.go", "case u.used+who.count+u.unused-own > most:", "case u.used+who.count+u.unused-own > most+1:"},
 	}},
 	{name: "a cap is not looked at", edits: []edit{
-		{"fsm/seat_count.go", "case u.used+who.count > most:", "case u.used+who.count > most+p.Size:"},
-		{"fsm/seat_count.go", "case u.used+who.count+u.unused-own > most:", "case u.used+who.count+u.unused-own > most+p.Size:"},
+		{"fsm/seat_fit.go", "case u.used+who.count > most:", "case u.used+who.count > most+p.Size:"},
+		{"fsm/seat_fit.go", "case u.used+who.count+u.unused-own > most:", "case u.used+who.count+u.unused-own > most+p.Size:"},
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{"fsm/seat_lease.go", "s.take(p, l.Product, l.shift().negative())", "s.take(p, l.Product, l.shift().negative())\n\t\tif s.use(p).used >= l.held.count {\n\t\t\ts.take(p, l.Product, l.shift().negative())\n\t\t}"},
@@ -99,7 +104,7 @@ var mutations = []mutation{
 	}},
 	{name: "some tickets are passed over", edits: []edit{
 		{"fsm/seat_queue.go", "if lack == nil && !q.t.ticketOver(ticket) {", "if lack == nil && !q.t.ticketOver(ticket) && ticket.ID%5 != 0 {"},
-		{"fsm/seat_queue.go", "b.add(who, lack == nil || lack.whole)", "if ticket.ID%5 != 0 {\n\t\t\tb.add(who, lack == nil || lack.whole)\n\t\t}"},
+		{"fsm/seat_queue.go", "if !passable {\n\t\t\tq.skip(", "if !passable && ticket.ID%5 != 0 {\n\t\t\tq.skip("},
 	}},
 	{name: "a seat that was claimed stays on offer", edits: []edit{
 		{"fsm/seat_ticket.go", "\ts.removeTicket(p, t, causeClaimed)\n\tl := ", "\tl := "},
@@ -243,7 +248,7 @@ var mutations = []mutation{
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
-		{"fsm/pool_stock_change.go", "if !countsAlike(old, next) &&", "if old == nil &&"},
+		{"fsm/pool_index.go", "if !countsAlike(old, next) &&", "if old == nil &&"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a returned lease stays in the counts of limits", edits: []edit{
 		{"fsm/seat_index.go", "if t.limits > 0 {\n\t\tt.tallyLease(d, l)", "if t.limits > 0 && d == comes {\n\t\tt.tallyLease(d, l)"},
@@ -254,6 +259,22 @@ var mutations = []mutation{
 	{name: "the leader mends only its own counts", edits: []edit{
 		{"cluster/internal/term/recount.go", "r.AppliedIndex >= v.CountedAt()", "r == nil"},
 	}, test: "./cluster TestFollowerAloneHasWrongCounts"},
+	// Rules of seats that meet.
+	{name: "seats move at their old cost and without their release", edits: without("seatsMoveAsRequests"), test: "./fsm TestTogether.*"},
+	{name: "a session shares a seat that would not be granted to it", edits: without("sessionsFitTheirSeats"), test: "./fsm TestTogether.*"},
+	{name: "a login and its address are two people", edits: without("loginIsThePerson"), test: "./fsm TestTogether.*"},
+	{name: "only the first contract's cost is weighed", edits: without("allCostsAreWeighed"), test: "./fsm TestTogether.*"},
+	{name: "a seat that rides out its contract's end blocks the others", edits: without("ridingSeatsBlockNothing"), test: "./fsm TestTogether.*"},
+	{name: "shared pools overlook the excess of a reduced pool", edits: without("excessIsShared"), test: "./fsm TestTogether.*"},
+	{name: "a program that needs a proof gets any seat", edits: without("proofsGetBoundSeats"), test: "./fsm TestTogether.*"},
+	{name: "commands wake the queues that they think of", edits: without("queuesAreServedLast"), test: "./fsm TestTogether.*"},
+	{name: "a conversion tells seats instead of units", edits: without("conversionsTellUnits"), test: "./fsm TestTogether.*"},
+	{name: "free seats overlook the claims of tickets", edits: []edit{
+		{"fsm/seat_free.go", "return !held && r.fit(nil) == nil", "return (!held || count > 1) && r.fit(nil) == nil"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "one key proves what another has signed", edits: []edit{
+		{"fsm/seat_proof.go", "return c.Signer == key ||", "return c != nil ||"},
+	}, test: "./fsm TestTogether.*"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{"cluster/internal/raftnet/heartbeat.go", "(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.heartbeat)", "(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)"},

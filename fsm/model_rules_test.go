@@ -1,0 +1,464 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// mixedRules tells the rules of seats a second time, for pools with any settings. Each counts from the rows and
+// the contracts' documents. Which contract bears a seat is the state machine's choice; the rules say whether that
+// choice is allowed, and whether a seat must be given.
+var mixedRules = []struct {
+	promise string
+	fault   func(*mixedStep) string
+}{
+	{"U1, H1: seats are charged to contracts that would grant their requests", (*mixedStep).charges},
+	{"P1, P2, W3: nothing grows beyond its contract, pool or limit", (*mixedStep).growth},
+	{"U1: overdraft comes last", (*mixedStep).overdraft},
+	{"U1: a program ends with its contract only if no other has room", (*mixedStep).losses},
+	{"P1, U1: a request is refused only for want of seats", (*mixedStep).refusal},
+	{"Q1: nobody takes a seat that an earlier ticket could use", (*mixedStep).passing},
+	{"Q2, K3: no ticket waits for what its request would get", (*mixedStep).waiting},
+	{"P9: free seats can be had", (*mixedStep).free},
+	{"W1: a login and its address share a seat", (*mixedStep).people},
+	{"D4: an expiry comes to an end", (*mixedStep).rests},
+	{"C4: the page of usage has what is in use", (*mixedStep).usage},
+}
+
+var mixedMilestones = []string{
+	"borne by two", "borne by two, in units", "moved at an end", "moved by a renewal", "moved by a change of the pool", "cost changed",
+	"ended with its contract", "contract_in_use", "passed a ticket", "seat for a new release",
+}
+
+// mixedStep is one command, with the state before and after it.
+type mixedStep struct {
+	*mixedRun
+	was, now *View
+	body     *fsmpb.Body
+	outcome  *fsmpb.Outcome
+	// ask is the request of a checkout or a claim, in the pool that answered.
+	ask *fsmpb.Checkout
+	// before and after are what is out. settled is false while Expire has work.
+	before, after []seatsOfRow
+	settled       bool
+}
+
+func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
+	if m.asks == nil {
+		return
+	}
+	body, _ := DecodeBody(c.Body)
+	x := &mixedStep{mixedRun: m, was: was, now: m.s.View(), body: body, outcome: o}
+	if ask := AskOf(body, o); body.GetCheckout() != nil {
+		x.ask = clone(ask)
+		x.ask.Proof, x.ask.Ip, x.ask.Logins, x.ask.Count = c.Proof, c.Ip, true, max(ask.Count, 1)
+	} else if t, ok := was.tickets.get(body.GetClaimOffer().GetTicket()); ok {
+		x.ask = t.Ask
+	}
+	if l := o.GetLease().GetLease(); x.ask != nil && l != nil {
+		m.asks[l.Id] = x.ask
+	}
+	due, pending := x.now.nextDue()
+	x.before, x.after, x.settled = rowsOut(was), rowsOut(x.now), !pending || due > x.now.clock.WallMs
+	for _, rule := range mixedRules {
+		if fault := rule.fault(x); fault != "" {
+			m.t.Fatalf("%s: %s\nafter %v\nwhich came to %v\nin %v", rule.promise, fault, body, o, x.describe())
+		}
+	}
+	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
+	if fault := told.seatChanges(); fault != "" {
+		m.t.Fatalf("R2: outcomes tell all that happened to seats: %s", fault)
+	}
+	x.reached("contract_in_use", o.Refusal.GetCode() == string(ContractInUse))
+}
+
+func (x *mixedStep) describe() (text string) {
+	for _, c := range x.now.contracts.rows.Values() {
+		text += fmt.Sprintln(c.Key(), c.Doc.Start, c.Doc.Expiry, c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
+	}
+	for _, p := range x.now.pools.rows.Values() {
+		text += fmt.Sprintln(p.proto())
+	}
+	for _, l := range x.now.leases.rows.Values() {
+		text += fmt.Sprintln(x.now.statusOf(l).Lease)
+	}
+	for _, t := range x.now.tickets.rows.Values() {
+		text += fmt.Sprintln(t.proto())
+	}
+	return text
+}
+
+func (x *mixedStep) reached(milestone string, is bool) {
+	if is {
+		x.met[[2]string{milestone, ""}] = true
+	}
+}
+
+// seatsOfRow is what one contract bears of a lease, a holding or an offer.
+type seatsOfRow struct {
+	row, pool, product, contract, line string
+	// n is its part of all, and cost that of one seat.
+	n, all, cost uint64
+	// leases are those that may be using the seats.
+	leases []*Lease
+	offer  *Ticket
+}
+
+func rowsOut(v *View) (list []seatsOfRow) {
+	add := func(row, pool, product string, held seats, leases []*Lease, offer *Ticket) {
+		p, _ := v.pools.get(pool)
+		for _, x := range p.borneBy(held.charge, held.count) {
+			list = append(list, seatsOfRow{row, pool, product, x.Name, cmp.Or(held.charge.GetUnits(), product), x.N, held.count, held.charge.GetCost(), leases, offer})
+		}
+	}
+	for _, l := range v.leases.rows.Values() {
+		if l.held.count > 0 {
+			add(fmt.Sprint("lease ", l.ID), l.Pool, l.Product, l.held, []*Lease{l}, nil)
+		}
+	}
+	for _, h := range v.holdings.rows.Values() {
+		add(h.key(), h.Pool, h.Product, h.held, slices.DeleteFunc(v.leases.rows.Values(), func(l *Lease) bool { return l.holdingKey() != h.key() }), nil)
+	}
+	for _, t := range v.tickets.rows.Values() {
+		if t.held.count > 0 {
+			add(fmt.Sprint("ticket ", t.ID), t.Ask.Pool, t.Ask.Product, t.held, nil, t)
+		}
+	}
+	return list
+}
+
+// sumOf adds up the seats that match. An empty name matches all.
+func sumOf(out []seatsOfRow, pool, contract, line string) (n uint64) {
+	for _, x := range out {
+		if cmp.Or(pool, x.pool) == x.pool && cmp.Or(contract, x.contract) == x.contract && cmp.Or(line, x.line) == x.line {
+			n += x.n
+		}
+	}
+	return n
+}
+
+func (x *mixedStep) contract(id string) *Contract {
+	c, _ := x.now.contracts.get(id)
+	return c
+}
+
+// covers reports whether a contract is in force, and its document grants a request.
+func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
+	c := x.contract(id)
+	until, limited := c.Doc.Updates[ask.Product]
+	borrow := c.Doc.Terms[ask.Product].Borrow
+	return !c.ended(x.now.clock) && c.startMs() <= x.now.clock.WallMs && (!limited || ask.ReleasedMs < until.UnixMilli()) &&
+		(borrow == nil || ask.BorrowDays <= borrow.Days)
+}
+
+// serving returns the contracts of a pool that would grant a request.
+func (x *mixedStep) serving(p *Pool, ask *fsmpb.Checkout) []string {
+	list := slices.DeleteFunc(p.Contracts(), func(id string) bool { return !x.covers(id, ask) })
+	if bound := slices.DeleteFunc(slices.Clone(list), func(id string) bool { return x.contract(id).Binding == "" }); ask.Proof && len(bound) > 0 {
+		list = bound
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(id string) bool { return !sameSeat(x.contract(id), x.contract(list[0]), ask.Product) })
+}
+
+// weight returns the line from which a contract grants a request, and how much of it.
+func (x *mixedStep) weight(id string, ask *fsmpb.Checkout) (line string, n uint64) {
+	terms := x.contract(id).Doc.Terms[ask.Product]
+	return cmp.Or(terms.Uses, ask.Product), ask.Count * max(terms.Cost, 1)
+}
+
+// hasRoom reports whether one contract alone, and the pool's size, surely have the seats for a request.
+func (x *mixedStep) hasRoom(out []seatsOfRow, p *Pool, id string, ask *fsmpb.Checkout, overdraft bool) bool {
+	line, need := x.weight(id, ask)
+	grant, taken := x.contract(id).Doc.Products[line], uint64(0)
+	if overdraft {
+		grant.Quantity += grant.Overdraft
+	}
+	for _, other := range x.now.pools.rows.Values() {
+		if used := sumOf(out, other.Name, id, line); other.Name == p.Name {
+			taken += used
+		} else {
+			taken += max(used, other.promiseIn(id, line))
+		}
+	}
+	product := p.product(ask.Product)
+	plain := product != nil && product.Cap == 0 && len(p.Limits) == 0 && (line == ask.Product || x.contract(id).Doc.Products[ask.Product].Quantity == 0) &&
+		!slices.ContainsFunc(p.Products, func(y *fsmpb.PoolProduct) bool { return len(y.Reservations) > 0 })
+	return plain && taken+need <= grant.Quantity && sumOf(out, p.Name, "", "")+need <= p.Size
+}
+
+func (x *mixedStep) charges() string {
+	for _, now := range x.after {
+		p, _ := x.now.pools.get(now.pool)
+		same := func(was seatsOfRow) bool { return was.row == now.row && was.contract == now.contract }
+		known := func(was seatsOfRow) bool { return was.row == now.row }
+		claimed := x.body.GetClaimOffer() != nil
+		fresh, moved := !slices.ContainsFunc(x.before, same), slices.ContainsFunc(x.before, known) && x.ask == nil && x.body.GetConvertProject() == nil
+		x.reached("borne by two"+map[bool]string{true: ", in units"}[now.cost > 0], now.n < now.all)
+		x.reached(map[string]string{"expire": "moved at an end", "renew": "moved by a renewal", "put_pool": "moved by a change of the pool"}[kindOf(x.body)], fresh && moved)
+		x.reached("seat for a new release", fresh && x.ask != nil && slices.ContainsFunc(x.before, known))
+		switch {
+		case !p.drawsOn(now.contract):
+			return fmt.Sprintf("%+v is of a contract that has left the pool", now)
+		case fresh && !claimed && now.cost != x.contract(now.contract).Doc.Terms[now.product].Cost:
+			return fmt.Sprintf("%+v has another cost than its contract", now)
+		case now.offer != nil && fresh && !slices.Contains(x.serving(p, now.offer.Ask), now.contract):
+			return fmt.Sprintf("%+v would not be granted", now)
+		}
+		for _, l := range now.leases {
+			if fault := x.chargeOfLease(p, now, l, fresh); fault != "" {
+				return fault
+			}
+		}
+	}
+	x.reached("cost changed", slices.ContainsFunc(x.outcome.SeatChanges, func(c *fsmpb.SeatChange) bool { return c.Event == costChanged }))
+	return ""
+}
+
+// chargeOfLease checks a lease that has just come to some seats, or whose seats have just come to a contract.
+func (x *mixedStep) chargeOfLease(p *Pool, now seatsOfRow, l *Lease, fresh bool) string {
+	_, old := x.was.leases.get(l.ID)
+	if x.asks[l.ID] == nil || old && !fresh || !x.settled && x.contract(now.contract).ended(x.now.clock) {
+		return ""
+	}
+	ask := clone(x.asks[l.ID])
+	if ask.Product = l.Product; l.Borrow {
+		ask.BorrowDays = uint32((l.EndsMs - x.now.clock.WallMs + dayMs - 1) / dayMs)
+	}
+	c := x.contract(now.contract)
+	granted := x.covers(now.contract, ask) && (!ask.Proof || c.Binding != "" || slices.Contains(x.serving(p, ask), now.contract))
+	if l.Project != "" && !fresh {
+		// A project has only one token, so its users join it whatever else has changed (rule T4).
+		granted = c.Doc.Updates[l.Product].IsZero() || ask.ReleasedMs < c.Doc.Updates[l.Product].UnixMilli()
+	}
+	if !granted || l.Borrow && l.EndsMs > c.endsMs() {
+		return fmt.Sprintf("contract %s bears lease %d, and would not grant %v", now.contract, l.ID, ask)
+	}
+	return ""
+}
+
+// limitsOf adds up what is out for each count of each limit, and returns the limits beside it. Sessions that share
+// seats count with one of them.
+func limitsOf(v *View, out []seatsOfRow) (used, most map[string]uint64) {
+	used, most = map[string]uint64{}, map[string]uint64{}
+	for _, x := range out {
+		p, _ := v.pools.get(x.pool)
+		var quotas []quota
+		if x.offer != nil {
+			quotas = v.asker(p, x.offer.Ask).quotas(x.product)
+		}
+		for _, l := range x.leases {
+			quotas = append(quotas, v.holderOf(p, l).quotas(x.product)...)
+		}
+		counts := map[string]int{}
+		for _, q := range quotas {
+			counts[q.key(p)], most[q.key(p)] = counts[q.key(p)]+1, q.Seats
+		}
+		for key, n := range counts {
+			// It is open which of a key's seats a part of its sessions uses.
+			if h := v.holding(x.row); h == nil || h.number == 0 || n == len(x.leases) {
+				used[key] += x.n
+			} else {
+				used[key] += 1 << 32
+			}
+		}
+	}
+	return used, most
+}
+
+func (x *mixedStep) growth() string {
+	for _, now := range x.after {
+		p, _ := x.now.pools.get(now.pool)
+		grant := x.contract(now.contract).Doc.Products[now.line]
+		for what, of := range map[[3]string]uint64{{"", now.contract, now.line}: grant.Quantity + grant.Overdraft, {now.pool, "", ""}: p.Size} {
+			if used := sumOf(x.after, what[0], what[1], what[2]); used > max(of, sumOf(x.before, what[0], what[1], what[2])) {
+				return fmt.Sprintf("%v has %d out of %d", what, used, of)
+			}
+		}
+	}
+	// The limits and the groups are today's, for both counts.
+	before, _ := limitsOf(x.now, slices.DeleteFunc(slices.Clone(x.before), func(y seatsOfRow) bool { return !x.hasPool(y.pool) }))
+	after, most := limitsOf(x.now, x.after)
+	for _, key := range slices.Sorted(maps.Keys(after)) {
+		if after[key] > max(most[key], before[key]) && after[key] < 1<<32 {
+			return fmt.Sprintf("limit %q has %d out of %d", key, after[key], most[key])
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) hasPool(name string) bool {
+	_, ok := x.now.pools.get(name)
+	return ok
+}
+
+// newcomer returns the pool of a checkout that met no lingering lease and no work for Expire, or nil.
+func (x *mixedStep) newcomer() *Pool {
+	p, _ := x.now.pools.get(x.ask.GetPool())
+	if due, pending := x.was.nextDue(); x.body.GetCheckout() == nil || pending && due <= x.now.clock.WallMs || x.was.lingering.keys.Len() > 0 {
+		return nil
+	}
+	return p
+}
+
+func (x *mixedStep) overdraft() string {
+	p := x.newcomer()
+	if p == nil || x.was.tickets.len() > 0 || x.ask.BorrowDays > 0 {
+		return ""
+	}
+	for _, id := range p.Contracts() {
+		line, _ := x.weight(id, x.ask)
+		if used := sumOf(x.after, "", id, line); used > max(x.contract(id).Doc.Products[line].Quantity, sumOf(x.before, "", id, line)) &&
+			slices.ContainsFunc(x.serving(p, x.ask), func(other string) bool { return x.hasRoom(x.before, p, other, x.ask, false) }) {
+			return "it took overdraft of " + id
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) losses() string {
+	var lost []*fsmpb.SeatChange
+	for _, c := range x.outcome.SeatChanges {
+		if c.Event == leaseEnded || c.Event == ticketEnded || c.Event == costChanged || c.Event == offerWithdrawn {
+			lost = append(lost, c)
+		}
+	}
+	// With several, the room may have come too late for this one.
+	if x.body.GetExpire() == nil || len(lost) != 1 || lost[0].Cause != causePoolEnded || x.asks[lost[0].Lease] == nil || x.outcome.GetExpired().Moved > 0 {
+		return ""
+	}
+	l, _ := x.was.leases.get(lost[0].Lease)
+	p, _ := x.now.pools.get(l.Pool)
+	if p == nil || x.now.over(p) || l.Borrow || l.Lingering || l.withdrawn() || l.held.count == 0 {
+		return ""
+	}
+	x.reached("ended with its contract", true)
+	from := x.contract(l.held.charge.Contracts[0].Name)
+	for _, id := range x.serving(p, x.asks[l.ID]) {
+		if sameSeat(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
+			return fmt.Sprintf("lease %d has ended, and %s has room", l.ID, id)
+		}
+	}
+	return ""
+}
+
+// couldUse reports whether a waiting ticket could have seats of a contract that a request wants in a pool.
+func (x *mixedStep) couldUse(t *Ticket, p *Pool, id string) bool {
+	return t.waits() && slices.ContainsFunc(t.queues(), func(in uint64) bool {
+		its := x.was.poolNumbered(in)
+		if its.ID == p.ID {
+			// It may wait for the pool's size.
+			_, short := x.was.fit(its, x.was.claimantOf(its, t.Ask, x.was.lane(its, its.product(t.Ask.Product), t.Ask)))
+			if short == nil || short.code != QuantityReached || len(p.MoreContracts) == 0 {
+				return true
+			}
+		}
+		line, need := x.weight(id, x.ask)
+		promised := its.ID != p.ID && its.Shared && sumOf(x.before, p.Name, id, line)+need <= p.promiseIn(id, line)
+		return !promised && slices.Contains(x.serving(its, t.Ask), id)
+	})
+}
+
+func (x *mixedStep) refusal() string {
+	p, code := x.newcomer(), Code(x.outcome.Refusal.GetCode())
+	if p == nil || x.outcome.GetTicket() == nil && !slices.Contains([]Code{PoolFull, QuantityReached, QueueAhead, CountAboveLimit}, code) {
+		return ""
+	}
+	for _, id := range x.serving(p, x.ask) {
+		line, need := x.weight(id, x.ask)
+		grant := x.contract(id).Doc.Products[line]
+		promised := sumOf(x.before, p.Name, id, line)+need <= p.promiseIn(id, line) && sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
+		if (x.hasRoom(x.before, p, id, x.ask, true) || promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
+			!slices.ContainsFunc(x.was.tickets.rows.Values(), func(t *Ticket) bool { return x.couldUse(t, p, id) }) {
+			return id + " has room, and no ticket could use it"
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) passing() string {
+	p, l := x.newcomer(), x.outcome.GetLease().GetLease()
+	if p == nil || l == nil {
+		return ""
+	}
+	for _, t := range x.was.poolTickets(p, MaxQueue) {
+		if !t.waits() || t.Ask.Product != l.Product || l.Reserved > 0 || len(p.Limits) > 0 || x.now.passable(p, t) {
+			continue
+		}
+		for _, id := range p.Contracts() {
+			line, _ := x.weight(id, t.Ask)
+			if sumOf(x.after, p.Name, id, line) <= sumOf(x.before, p.Name, id, line) || x.outcome.SeatChanges[0].Seats == 0 || len(x.outcome.SeatChanges) > 1 {
+				continue
+			}
+			if x.reached("passed a ticket", true); slices.Contains(x.serving(p, t.Ask), id) && x.hasRoom(nil, p, id, t.Ask, true) {
+				return fmt.Sprintf("ticket %d could use %s", t.ID, id)
+			}
+		}
+	}
+	return ""
+}
+
+// granted reports whether a request would get a lease now.
+func (x *mixedStep) granted(ask *fsmpb.Checkout) bool {
+	return (&request{t: &x.now.Fork().tables, ask: ask}).decide(asking) == nil
+}
+
+func (x *mixedStep) waiting() string {
+	for _, t := range x.now.tickets.rows.Values() {
+		for _, in := range t.queues() {
+			if t.waits() && x.settled && x.granted(t.askIn(x.now.poolNumbered(in))) {
+				return fmt.Sprint("ticket ", t.ID)
+			}
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) free() string {
+	for _, p := range x.now.Pools("", "", 10) {
+		for i, product := range p.Products {
+			ask := &fsmpb.Checkout{Pool: p.Name, Product: product.Name, User: "eve", Client: "h9", Count: p.Free[i].Seats}
+			if ask.Count == 0 || len(p.Limits) > 0 {
+				continue
+			}
+			if refusal := (&request{t: &x.now.Fork().tables, ask: ask}).decide(asking); lacksSeats(refusal) {
+				return fmt.Sprintf("%d of %s in %s: %v", ask.Count, product.Name, p.Name, refusal)
+			}
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) people() string {
+	l := x.outcome.GetLease().GetLease()
+	if p, _ := x.now.pools.get(l.GetPool()); p == nil || p.LoginDomain != "x.org" || l.Seat != "person" || l.User != "ann@x.org" {
+		return ""
+	}
+	login := clone(l)
+	if login.User, login.ByLogin = "ann", false; HoldingKey(l) != HoldingKey(login) {
+		return "ann has another holding"
+	}
+	return ""
+}
+
+func (x *mixedStep) rests() string {
+	if x.outcome.GetExpired().GetMore() && len(x.outcome.SeatChanges) == 0 && x.outcome.GetExpired().Moved == 0 {
+		return "it has done nothing, and wants to go on"
+	}
+	return ""
+}
+
+func (x *mixedStep) usage() string {
+	now := x.now.clock.Wall()
+	for _, c := range x.now.contracts.rows.Values() {
+		for _, row := range x.now.Metered(c, MonthOf(now), now) {
+			if used := sumOf(x.after, "", c.Key(), row.Product); row.Peak < used {
+				return fmt.Sprintf("%s has a peak of %d %s, and %d are in use", c.Key(), row.Peak, row.Product, used)
+			}
+		}
+	}
+	return ""
+}

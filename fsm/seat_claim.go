@@ -1,0 +1,84 @@
+package fsm
+
+import "slices"
+
+// claim is a line of a contract that a waiting ticket could use, and that later requests must therefore leave
+// alone (rule Q1). They may still have seats of other contracts.
+type claim struct {
+	ticket, pool         uint64
+	lane, contract, line string
+	// promised is true if the contract can't keep its promise to the ticket's pool. Only then does the claim
+	// reach what is promised to other pools.
+	promised bool
+}
+
+// covers reports whether a source would give a product from the claimed line.
+func (c claim) covers(x source, product string) bool {
+	return x.Key() == c.contract && (c.line == x.units || c.line == product)
+}
+
+// claims is in the order of the queue.
+type claims []claim
+
+// plus adds the claims of a ticket that lacks seats of its contracts.
+func (list claims) plus(t *tables, p *Pool, who claimant, ticket uint64) claims {
+	all := t.usable(p, who, nil)
+	left := slices.Clone(all)
+	who.behind.narrow(t, p, who, left)
+	i := 0
+	for g := range left.groups {
+		// If only the product's own quantity is short, other products may take the units.
+		need, line := g.weight(who.ask), who.product
+		if g[0].units != "" && need > g.sum(func(x source) uint64 { return x.uncapped }) {
+			line = g[0].units
+		}
+		for _, x := range all[i : i+len(g)] {
+			list = append(list, claim{ticket, p.ID, who.lane, x.Key(), line, x.free[overdraftSeats] < min(x.own, need)})
+		}
+		i += len(g)
+	}
+	return list
+}
+
+// without leaves out the claims of a ticket that stands in several pools. They are the last ones.
+func (list claims) without(x *Ticket) claims {
+	for len(list) > 0 && list[len(list)-1].ticket == x.ID {
+		list = list[:len(list)-1]
+	}
+	return list
+}
+
+// narrow takes from a claimant's sources what is claimed. It returns how many tickets of other pools stand in
+// its way, and whether any ticket does.
+func (list claims) narrow(t *tables, p *Pool, who claimant, all sources) (rivals uint64, behind bool) {
+	// Tickets of its pool have no claim on the seats of a reservation that is not theirs.
+	reserved := len(list) > 0 && who.lane != "" && who.count <= t.ownUnused(p, who)
+	var last claim
+	for _, c := range list {
+		i := slices.IndexFunc(all, func(x source) bool { return c.covers(x, who.product) })
+		if i < 0 || reserved && c.pool == p.ID && c.lane != who.lane {
+			continue
+		}
+		x, keeps := &all[i], uint64(0)
+		if c.pool != p.ID && !c.promised {
+			keeps = x.own
+		}
+		if x.keep(keeps, c.line); keeps >= who.ask.Count*max(x.cost, 1) {
+			continue
+		}
+		if behind = true; c.pool != p.ID && (c.pool != last.pool || c.ticket != last.ticket) {
+			rivals, last = rivals+1, c
+		}
+	}
+	return rivals, behind
+}
+
+// keep leaves a source no more than n, because the rest of a line is claimed.
+func (x *source) keep(n uint64, line string) {
+	for tier := range x.free {
+		x.free[tier] = min(x.free[tier], n)
+	}
+	if line == x.units {
+		x.uncapped = min(x.uncapped, n)
+	}
+}

@@ -1,0 +1,86 @@
+package seatmix
+
+import (
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Releases are the dates of an old, a newer and the newest release. A contract covers the first one or two, or
+// all.
+var Releases = []time.Time{
+	time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(1991, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(1992, 1, 1, 0, 0, 0, 0, time.UTC),
+}
+
+// Seats holds what a contract can count as one seat.
+var Seats = []signed.Terms{
+	{},
+	{Seat: signed.SeatPerson, Sessions: 2},
+	{Seat: signed.SeatMachine},
+	{Seat: signed.SeatPerson},
+	{Seat: signed.SeatMachine, Sessions: 2},
+	{Seat: signed.SeatPersonMachine, Sessions: 3, IdleMinutes: 1},
+}
+
+// Borrows holds what a contract can say about borrowing.
+var Borrows = []*signed.BorrowTerms{nil, {Days: 1}, {}, {Days: 3}, {Days: 1, EarlyReturn: true}}
+
+// Terms says which settings a product has from a contract.
+var Terms = map[string]func(doc *signed.Contract, product string) bool{
+	"units":            func(doc *signed.Contract, product string) bool { return doc.Terms[product].Uses != "" },
+	"one seat":         func(doc *signed.Contract, product string) bool { return doc.Terms[product].Seat != "" },
+	"terms of borrows": func(doc *signed.Contract, product string) bool { return doc.Terms[product].Borrow != nil },
+	"releases":         func(doc *signed.Contract, product string) bool { return !doc.Updates[product].IsZero() },
+	"overdraft": func(doc *signed.Contract, _ string) bool {
+		return doc.Products["cad"].Overdraft+doc.Products["units"].Overdraft > 0
+	},
+}
+
+func takesUnits(product string) bool { return product == "modeller" || product == "solver" }
+
+// Contract draws a purchase that is in force for years. seat says what counts as one seat, because purchases that
+// differ in it don't add up.
+func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
+	quantity, cost := Pick[uint64](w.Dice, "quantity", 2, 4, 1, 6), Pick[uint64](w.Dice, "cost", 2, 1, 2, 3)
+	doc := &signed.Contract{
+		ID: id, Revision: 1, Customer: "ACME", Email: "licenses@acme.example", Start: w.Now.AddDate(0, 0, -1), Expiry: w.Now.AddDate(50, 0, 0),
+		Products: map[string]signed.Product{
+			"cad":      {Model: signed.Floating, Quantity: quantity, Overdraft: Pick[uint64](w.Dice, "overdraft", 0, 2)},
+			"units":    {Model: signed.Floating, Quantity: 3*quantity + 1, Overdraft: Pick[uint64](w.Dice, "overdraft of units", 0, 6)},
+			"modeller": {Model: signed.Floating, Quantity: Pick[uint64](w.Dice, "modellers", 0, 0, 2)}, "solver": {Model: signed.Floating},
+			"m": {Model: signed.Mono, Quantity: 4}, "t": {Model: signed.Team, Quantity: 4},
+		},
+	}
+	seat.Borrow = Pick(w.Dice, "terms of borrows", Borrows...)
+	modeller, solver := seat, seat
+	modeller.Uses, modeller.Cost, solver.Uses, solver.Cost = "units", cost, "units", cost+1
+	if doc.Terms = map[string]signed.Terms{"modeller": modeller, "solver": solver}; !seat.IsZero() {
+		doc.Terms["cad"] = seat
+	}
+	if covers := w.Dice("releases that it lacks", len(Releases)); covers > 0 {
+		until := Releases[len(Releases)-covers]
+		doc.Updates = map[string]time.Time{"cad": until, "solver": until, "modeller": until, "t": until}
+	}
+	return doc
+}
+
+// Ask draws a request for seats of a pool. It lacks the holder.
+func (w World) Ask(p *fsmpb.Pool) *fsmpb.Checkout {
+	ask := &fsmpb.Checkout{
+		Pool: p.Name, Product: Pick(w.Dice, "product", p.Products...).Name, User: Pick(w.Dice, "user", "ann@x.org", "ann", "bob@x.org", "dan"),
+		Client: Pick(w.Dice, "client", "h1", "h2"), Count: Pick[uint64](w.Dice, "count", 1, 1, 1, 2, 3), Queue: !w.OneIn(4, "no queue"),
+		Groups: Pick(w.Dice, "groups", nil, []string{"eng"}), ReleasedMs: w.Release(),
+	}
+	if ask.Product == "m" || ask.Product == "t" {
+		ask.Project, ask.Count = Pick(w.Dice, "project", "j1", "j2"), 1
+	} else if w.OneIn(8, "borrow") {
+		ask.BorrowDays = Pick[uint32](w.Dice, "days", 1, 3)
+	}
+	return ask
+}
+
+// Release draws the release that a program states, or 0.
+func (w World) Release() int64 {
+	return Pick(w.Dice, "released", 0, Releases[2].UnixMilli(), Releases[0].UnixMilli(), Releases[1].UnixMilli())
+}

@@ -1,0 +1,187 @@
+// Package seatmix is the one random workload for seats. It draws all settings of pools and contracts
+// independently, and the requests to go with them. The models of the state machine and the simulator draw from
+// it, and change the settings of pools that are in use. Only tests import it.
+//
+// A new setting gets a row in Settings or in Terms. TestMixedSettings then fails unless the setting has met every
+// other one in a pool.
+package seatmix
+
+import (
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// Dice returns a number below n. what says what the number is for. The plainest choice comes first.
+type Dice func(what string, n int) int
+
+// Pick returns one of the values.
+func Pick[T any](d Dice, what string, values ...T) T { return values[d(what, len(values))] }
+
+// OneIn returns true about once in n calls.
+func (d Dice) OneIn(n int, what string) bool { return d(what, n) == n/2 }
+
+// World is what a drawing knows of its surroundings.
+type World struct {
+	Dice
+	Now time.Time
+	// Contracts are the ids of those that pools can draw on.
+	Contracts []string
+}
+
+// Setting is one thing that an administrator can set. x is one of the pool's products.
+type Setting struct {
+	Name string
+	Draw func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct)
+	Has  func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool
+}
+
+// Limits, Restrictions and Members are the lists from which the settings about people are drawn.
+var (
+	Limits = [][]*fsmpb.Limit{
+		nil,
+		{{Name: "each", Seats: 1, Each: "person"}},
+		{{Name: "eng", Seats: 1, Groups: []string{"eng"}}},
+		{{Name: "ann", Seats: 2, Each: "person", Users: []string{"ann"}}, {Name: "each", Seats: 1, Each: "person"}},
+		{{Name: "hosts", Seats: 1, Each: "machine"}, {Name: "lab", Seats: 2, Networks: []string{"10.0.0.0/8"}}},
+		{{Name: "teams", Seats: 2, Each: "group", Groups: []string{"eng", "ops"}}},
+	}
+	Restrictions = []*fsmpb.Restriction{
+		nil, nil, nil, nil,
+		{ExcludeUsers: []string{"bob"}},
+		{ExcludeEmails: []string{"dan@x.org"}},
+		{ExcludeDomains: []string{"*.y.org"}},
+		{IncludeDomains: []string{"x.org"}, IncludeEmails: []string{"cy@lab.y.org"}},
+		{IncludeGroups: []string{"eng"}, IncludeMachines: []string{"h2"}},
+		{ExcludeGroups: []string{"ops"}, IncludeDomains: []string{"x.org"}},
+		{ExcludeMachines: []string{"h2*"}},
+		{ExcludeNetworks: []string{"2001:db8::/32"}},
+		{IncludeNetworks: []string{"10.0.0.0/8"}, IncludeUsers: []string{"ann"}, ExcludeDomains: []string{"x.org"}},
+	}
+	Members = []*fsmpb.Members{
+		{Users: []string{"ann@x.org", "bob"}}, {Users: []string{"dan@x.org"}}, {Machines: []string{"h2"}}, {Networks: []string{"10.0.0.0/8"}},
+	}
+)
+
+// scale returns about what a seat takes of a pool.
+func scale(p *fsmpb.Pool) uint64 {
+	if slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return takesUnits(x.Name) }) {
+		return 3
+	}
+	return 1
+}
+
+func always(*fsmpb.Pool, *fsmpb.PoolProduct) bool { return true }
+
+// Settings holds all settings of a pool that bear on who gets a seat.
+var Settings = []Setting{
+	{"purchases", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		left := slices.Clone(w.Contracts)
+		var list []string
+		for range min(Pick(w.Dice, "contracts", 2, 1, 3), len(left)) {
+			i := w.Dice("contract", len(left))
+			list = append(list, left[i])
+			left = slices.Delete(left, i, i+1)
+		}
+		p.Contract, p.MoreContracts = list[0], list[1:]
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.MoreContracts) > 0 }},
+	{"limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Limits = nil
+		for _, x := range Pick(w.Dice, "limits", Limits...) {
+			p.Limits = append(p.Limits, &fsmpb.Limit{
+				Name: x.Name, Each: x.Each, Users: x.Users, Groups: x.Groups, Networks: x.Networks,
+				Seats: x.Seats * scale(p) * Pick[uint64](w.Dice, "times", 1, 2, 1, 4),
+			})
+		}
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return len(p.Limits) > 0 }},
+	{"shared", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Shared = Pick(w.Dice, "shared", true, false)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.Shared }},
+	{"size", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Size = Pick[uint64](w.Dice, "size", 4, 2, 3, 8, 1, 6) * scale(p)
+	}, always},
+	{"end", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.ValidUntilMs = 0
+		if w.OneIn(4, "with an end") {
+			p.ValidUntilMs = w.Now.Add(Pick(w.Dice, "valid for", 1000*time.Hour, 4*time.Minute, 10*time.Second, 30*time.Hour, -time.Hour)).UnixMilli()
+		}
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.ValidUntilMs != 0 }},
+	{"cap", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		x.Cap = Pick[uint64](w.Dice, "cap", 0, 0, 2, 1, 3, 0) * scale(p)
+	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Cap > 0 }},
+	{"reservations", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		x.Reservations = Pick(w.Dice, "reservations", nil, nil, nil,
+			[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}},
+			[]*fsmpb.Reservation{{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}}},
+			[]*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}}},
+			[]*fsmpb.Reservation{{Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"}}})
+	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }},
+	{"restriction", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		*Pick(w.Dice, "of", &x.Restriction, &p.Restriction) = Pick(w.Dice, "restriction", Restrictions...)
+	}, func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Restriction != nil || p.Restriction != nil }},
+	{"borrowing", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		x.MaxCheckoutDays, x.LowWater = Pick[uint32](w.Dice, "days", 3, 3, 0, 30), Pick[uint64](w.Dice, "low water", 0, 1, 2)*scale(p)
+		x.BorrowRestriction = Pick(w.Dice, "borrowers", Restrictions...)
+	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.MaxCheckoutDays > 0 }},
+	{"stricter seat", func(w World, _ *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		if x.Seat, x.Sessions = "", 0; w.OneIn(3, "stricter") {
+			if x.Seat = Pick(w.Dice, "seat", "person_machine", "session", "", "machine", "person"); x.Seat == "" {
+				x.Sessions = Pick[uint32](w.Dice, "sessions", 2, 1, 3)
+			}
+		}
+	}, func(_ *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Seat != "" || x.Sessions != 0 }},
+	{"linger", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Linger = Pick[uint32](w.Dice, "linger", 0, 60, 20)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.Linger > 0 }},
+	{"queue limits", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.QueueLimit, p.QueueLimitEach = Pick[uint32](w.Dice, "queue limit", 6, 6, 6, 1, 0), Pick[uint32](w.Dice, "of each", 0, 0, 1, 2)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.QueueLimitEach > 0 }},
+	{"passing", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.PassFor = Pick[uint32](w.Dice, "pass for", 0, 30, 0, 10)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.PassFor > 0 }},
+	{"order", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Order = Pick[uint32](w.Dice, "order", 0, 1, 2)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.Order > 0 }},
+	{"idle", func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
+		p.IdleAfter, x.IdleAfter = Pick[uint32](w.Dice, "idle after", 0, 10, 60), Pick[uint32](w.Dice, "of the product", 0, 0, 20)
+		p.IdleAlways = p.IdleAfter > 0 && w.OneIn(2, "always")
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.IdleAfter > 0 }},
+	{"ride out", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.RideOut = Pick[uint32](w.Dice, "ride out", 0, 120)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.RideOut > 0 }},
+	{"login domain", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.LoginDomain = Pick(w.Dice, "login domain", "", "x.org", "x.org", "z.org")
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.LoginDomain != "" }},
+	{"trust", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.TrustCallerGroups = Pick(w.Dice, "trust", new(false), new(true), nil)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetTrustCallerGroups() }},
+}
+
+// Without returns the settings except the named ones.
+func Without(names ...string) []Setting {
+	return slices.DeleteFunc(slices.Clone(Settings), func(x Setting) bool { return slices.Contains(names, x.Name) })
+}
+
+// Change draws one of some settings of a pool anew.
+func (w World) Change(p *fsmpb.Pool, among []Setting) {
+	Pick(w.Dice, "setting", among...).Draw(w, p, Pick(w.Dice, "product", p.Products...))
+}
+
+// Pool draws a pool with some settings. Often the contracts can't give what it wants.
+func (w World) Pool(name string, among []Setting) *fsmpb.Pool {
+	p := &fsmpb.Pool{Name: name, TtlMin: 10, TtlDefault: 600, OfferTtl: 60, TicketTtl: 600}
+	w.Products(p)
+	for _, setting := range among {
+		setting.Draw(w, p, p.Products[0])
+	}
+	return p
+}
+
+// Products draws what a pool lends.
+func (w World) Products(p *fsmpb.Pool) {
+	p.Products = nil
+	for _, name := range Pick(w.Dice, "products", []string{"cad"}, []string{"modeller", "solver"}, []string{"solver"}, []string{"cad", "m", "t"}) {
+		p.Products = append(p.Products, &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: 3})
+	}
+}
