@@ -87,6 +87,10 @@ func (s *service) putContract(c *call) (*answer, error) {
 	if after, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err == nil {
 		v = after
 	}
+	if tried, err := fsm.NewCommand(c.actor, c.requestKey, body); err == nil && c.dryRun {
+		// Pools with several contracts divide their promises anew.
+		v = v.After(tried, body, s.Node.Wall().UnixMilli())
+	}
 	accepted, err := v.ContractOf(document, binding, s.Node.Wall().UnixMilli())
 	if err != nil {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", o.Index, err)

@@ -6678,7 +6678,7 @@ components:
     Prove:
       name: Licet-Prove
       in: header
-      description: "`true` asks for `Licet-Proof`."
+      description: "`true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster."
       schema: {type: boolean, default: false}
     ProofVersion:
       name: Licet-Proof-Version
@@ -7665,7 +7665,7 @@ components:
       description: One thing that happened to a lease, a ticket or a request for seats.
       required: [event, pool, product, user, client]
       properties:
-        event: {type: string, description: "lease_began, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, project_converted or refused. Later versions may add others."}
+        event: {type: string, description: "lease_began, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, cost_changed, project_converted or refused. Later versions may add others."}
         cause: {type: string, description: "Why it ended: returned, revoked, idle, ran_out, lingered, pool_ended, impossible or claimed. For a refusal, its code.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: int64, description: "The change in the product's seats in use, which include offers.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
@@ -8924,6 +8924,10 @@ components:
         idle_after: {type: integer, format: uint32, minimum: 1, description: The pool may take the seat back after so many idle seconds; absent if it never does., x-go-type-skip-optional-pointer: true}
         warned: {type: boolean, description: "The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program.", x-go-type-skip-optional-pointer: true}
         ends: {type: string, format: date-time}
+        values:
+          type: object
+          additionalProperties: {type: string}
+          description: The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
         anchor: {type: string, description: The site whose node may extend it while that is cut off (rule S1)., x-go-type-skip-optional-pointer: true}
         cut_off: {type: string, description: The site that is cut off. Its node extended the lease by itself (rule S2)., x-go-type-skip-optional-pointer: true}
         ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so.", x-go-type-skip-optional-pointer: true}

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
@@ -38,17 +39,25 @@ func TestSeatsOfSeveralPurchases(t *testing.T) {
 	f.buy("oct", 3, 30, "pro")
 	f.buy("any", 1, 300, "")
 	f.pool(`{"name":"lab","contract":"may","more_contracts":["oct","any"],"size":7,"products":{"sim":{}}}`)
-	for _, tt := range []struct{ count, contracts, proof, order string }{{"4", "may, oct", "oct", ""}, {"1", "oct", "oct", "oct"}, {"2", "any, oct", "", ""}} {
+	for _, tt := range []struct{ count, contracts, proof, order string }{{"4", "may, oct", "oct", ""}, {"1", "oct", "oct", "oct"}} {
 		ask := request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws","count":` + tt.count + `}`}
 		a := f.do(ask.with("Licet-Prove", "true").with("Idempotency-Key", "k"+tt.count)).want(201)
 		from, err := signed.VerifyProof(a.header.Get("Licet-Proof"), []ed25519.PublicKey{public(vendorKey)}, "k"+tt.count, a.body)
 		x := lease(a)
-		if x.Contracts != tt.contracts || (err == nil) != (tt.proof != "") || err == nil && from.Contract != tt.proof {
+		if x.Contracts != tt.contracts || err != nil || from.Contract != tt.proof {
 			t.Errorf("%s seats are of %q, with the proof %+v, %v", tt.count, x.Contracts, from, err)
 		}
-		if tt.proof != "" && (x.Values == nil || (*x.Values)["edition"] != "pro" || (*x.Values)["order"] != tt.order) {
+		if x.Values == nil || (*x.Values)["edition"] != "pro" || (*x.Values)["order"] != tt.order {
 			t.Errorf("%s seats have the values %v", tt.count, x.Values)
 		}
+	}
+	// Two seats are left, and only one of them can be proven.
+	two := request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws","count":2}`}
+	f.do(two.with("Licet-Prove", "true")).want(409).refused(apiv1.CodeQuantityReached)
+	x := lease(f.do(two).want(201))
+	renewed := f.do(request{method: "POST", path: "/v1/leases/3/renew", body: `{"handle":"` + x.Handle + `"}`}.with("Licet-Prove", "true")).want(200)
+	if x.Contracts != "any, oct" || renewed.header.Get("Licet-Proof") != "" {
+		t.Errorf("2 seats are of %q, with the proof %q", x.Contracts, renewed.header.Get("Licet-Proof"))
 	}
 	supply := into[apiv1.Pool](f.get("/v1/pools/lab").want(200)).Supply
 	want := apiv1.PoolShrinking{Contract: "oct", Product: "sim", At: epoch.AddDate(0, 0, 30), From: 7, To: 4}
@@ -56,4 +65,54 @@ func TestSeatsOfSeveralPurchases(t *testing.T) {
 		t.Errorf("%+v", supply)
 	}
 	f.send("PUT", "/v1/pools/lab", apiv1.PoolDefinition{Name: "lab", Contract: "may", Size: 3, Products: map[string]apiv1.PoolProduct{"sim": {}}}).want(409).refused(apiv1.CodeContractInUse)
+}
+
+// U2: a ticket says how many units it waits for.
+func TestTicketHasItsUnits(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: contractDoc(t, "may", 1, nil, func(c *signed.Contract) {
+		c.Products = map[string]signed.Product{"units": {Model: signed.Floating, Quantity: 5}, "sim": {Model: signed.Floating}}
+		c.Terms = map[string]signed.Terms{"sim": {Uses: "units", Cost: 3}}
+	})}).want(200)
+	f.pool(`{"name":"lab","contract":"may","size":5,"queue_limit":1,"products":{"sim":{}}}`)
+	ask := request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws","queue":true}`}
+	f.do(ask).want(201)
+	if x := into[apiv1.CheckoutDone](f.do(ask).want(202)).Ticket; x.Units != 3 {
+		t.Errorf("%+v", x)
+	}
+}
+
+// U1, C8: after a seat has moved, renewals bring the values of its new contract, even if that has none.
+func TestValuesFollowTheSeat(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.buy("may", 1, 300, "pro")
+	f.buy("oct", 1, 300, "lite")
+	f.buy("any", 1, 300, "")
+	f.pool(`{"name":"lab","contract":"may","size":1,"products":{"sim":{}}}`)
+	x := lease(f.do(request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws"}`}).want(201))
+	values := func() string {
+		renewed := f.do(request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + x.Handle + `"}`}).want(200)
+		return fmt.Sprint(into[apiv1.Renewed](renewed).Values)
+	}
+	wantText(t, values(), "<nil>")
+	for _, tt := range []struct{ contract, values string }{{"oct", "&map[edition:lite order:oct]"}, {"any", "&map[]"}} {
+		f.send("PUT", "/v1/pools/lab", apiv1.PoolDefinition{Name: "lab", Contract: tt.contract, Size: 1, Products: map[string]apiv1.PoolProduct{"sim": {}}}).want(200)
+		wantText(t, values(), tt.values)
+	}
+}
+
+// K7, U1: the dry run of a revision shows what pools will promise of it.
+func TestDryRunOfARevisionHasItsPromises(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.buy("may", 3, 300, "")
+	f.buy("oct", 3, 300, "")
+	f.pool(`{"name":"lab","contract":"may","more_contracts":["oct"],"size":6,"products":{"sim":{}}}`)
+	more := apiv1.ContractImport{Document: contractDoc(t, "may", 2, nil, func(c *signed.Contract) {
+		c.Products = map[string]signed.Product{"sim": {Model: signed.Floating, Quantity: 5}}
+	})}
+	for _, path := range []string{"/v1/contracts?dry_run=true", "/v1/contracts"} {
+		if x := into[apiv1.Contract](f.send("POST", path, more).want(200)).Products["sim"]; x.Promised != 5 {
+			t.Errorf("%s: %+v", path, x)
+		}
+	}
 }

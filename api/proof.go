@@ -1,6 +1,7 @@
 package api
 
 import (
+	"maps"
 	"math"
 	"net/http"
 	"strconv"
@@ -35,7 +36,7 @@ func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, erro
 		body.Asked = c.asked
 		a.body = body
 	case apiv1.Renewed:
-		body.Asked = c.asked
+		body.Values, body.Asked = valuesAfterMove(v, o.GetLease()), c.asked
 		a.body = body
 	case apiv1.Project:
 		body.Asked = c.asked
@@ -56,6 +57,21 @@ func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, erro
 		c.header.Set("Licet-Proof", proof)
 	}
 	return &answer{a.status, document{"application/json", text}}, nil
+}
+
+// valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved, or nil. An empty set
+// says that the new contract has none.
+func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string {
+	if !renewed.GetHasValues() {
+		return nil
+	}
+	now, ended := v.Lease(renewed.Lease.Id)
+	if ended != nil {
+		return nil
+	}
+	values := map[string]string{}
+	maps.Copy(values, v.Grant(now.Lease).Values)
+	return &values
 }
 
 // prove returns the chain of signed documents from the contract's vendor to content. content is the

@@ -163,7 +163,7 @@ func ticketOf(x *fsmpb.TicketStatus) apiv1.Ticket {
 	t, ask := x.GetTicket(), x.GetTicket().GetAsk()
 	out := apiv1.Ticket{
 		ID: t.GetId(), Pool: ask.GetPool(), Product: ask.GetProduct(), User: ask.GetUser(), Client: ask.GetClient(), Count: ask.GetCount(),
-		Project: ask.GetProject(), State: apiv1.TicketStateWaiting, Ahead: x.GetAhead(), Position: x.GetAhead() + 1,
+		Units: x.GetUnits(), Project: ask.GetProject(), State: apiv1.TicketStateWaiting, Ahead: x.GetAhead(), Position: x.GetAhead() + 1,
 		AnyPool: t.GetChoice() != nil, Since: time.UnixMilli(t.GetSinceMs()).UTC(), Ends: time.UnixMilli(x.GetEndsMs()).UTC(),
 	}
 	if ms := uint64(x.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a duration or a time after 1970, which is not negative

@@ -295,7 +295,7 @@ func (c *Client) askForAnchor(header http.Header, r *request) {
 
 // askForProofs sets the headers with which the client checks the cluster.
 func (c *Client) askForProofs(header http.Header, r *request) {
-	if r.checks != nil && len(c.vendors) > 0 {
+	if r.checks != nil && (len(c.vendors) > 0 || c.provable) {
 		header.Set("Licet-Prove", "true")
 	}
 	if len(c.vendors) > 0 || r.borrows || r.method == http.MethodGet {

@@ -54,6 +54,9 @@ type Options struct {
 	// this vendor signed for the answering cluster (rule C6). Anything else fails with
 	// CodeUnproven. With nil, the client trusts any node.
 	VendorKeys []byte
+	// ProvableSeats asks for seats that the cluster can prove, if the pool has any. VendorKeys implies
+	// it. It is for a tool that has no keys, and passes a borrow on to a program that has.
+	ProvableSeats bool
 	// SetBack, if set, is called when the cluster has continued from an older copy of its data, so
 	// that seats may be lent twice. seen is the highest log index that the client had seen, and met
 	// is the lower index that it now got. The cluster records the event too. SetBack may be called
@@ -82,6 +85,8 @@ type Client struct {
 	// vendors holds the parsed Options.VendorKeys.
 	vendors []ed25519.PublicKey
 	older   *olderTickets
+	// provable is Options.ProvableSeats.
+	provable bool
 	// anchors is true for the client of a Seat, which knows what to do with extensions (rule S1).
 	anchors bool
 	// oneRound is true if a call tries each endpoint only once.
@@ -112,7 +117,7 @@ func New(o Options) (*Client, error) {
 	timeout := cmp.Or(o.Timeout, DefaultTimeout)
 	return &Client{
 		endpoints: endpoints, token: o.Token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
-		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors,
+		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
 		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets),
 	}, nil
 }

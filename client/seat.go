@@ -170,8 +170,9 @@ func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
 func (s *Seat) Lease() apiv1.Lease { return *s.lease.Load() }
 
 // Values returns the vendor's own values for the product, such as its edition, or nil if the contract
-// has none (rule C8). They are those at the time of the checkout. With VendorKeys they are proven,
-// and so are those of a borrow.
+// has none (rule C8). They are those at the time of the checkout, unless the seat moves to another
+// contract (rule U1): the next renewal then brings that contract's. With VendorKeys they are proven, and
+// so are those of a borrow.
 func (s *Seat) Values() map[string]string {
 	if values := s.lease.Load().Values; values != nil {
 		return maps.Clone(*values)

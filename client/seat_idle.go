@@ -147,6 +147,13 @@ func (s *Seat) cameBack() bool {
 // renewed takes the answer to a renewal that was sent at the given time.
 func (s *Seat) renewed(sent time.Duration, x apiv1.Renewed) {
 	ends, was := s.ends, s.idle.warned
+	if x.Values != nil {
+		moved := s.Lease()
+		if moved.Values = x.Values; len(*x.Values) == 0 {
+			moved.Values = nil
+		}
+		s.lease.Store(&moved)
+	}
 	s.extend(sent, seconds(x.TTL))
 	if x.CutOff != "" {
 		s.ride(sent, x)

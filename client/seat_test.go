@@ -504,3 +504,28 @@ func TestSeatLetsRenewalsWait(t *testing.T) {
 		})
 	}
 }
+
+// U1, C8: a seat has the values that the last renewal after its move has brought.
+func TestSeatTakesTheValuesOfItsNewContract(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(t, map[string][]step{"a:1": {
+			fine(`{"lease":{"id":7,"ttl":300,"handle":"h","values":{"edition":"pro"}}}`),
+			fine(`{"lease":7,"ttl":300,"values":{"edition":"lite"}}`), fine(`{"lease":7,"ttl":300,"values":{}}`), fine(`{"lease":7}`),
+		}})
+		c, start := n.client(t, client.Options{}, "a:1"), time.Now()
+		c.SetClock(func() time.Duration { return time.Since(start) })
+		s, err := c.Hold(t.Context(), apiv1.Checkout{Pool: "lab", Product: "editor", User: "ann", Client: "ws"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		for _, want := range []string{"pro", "lite", ""} {
+			if got := s.Values(); got["edition"] != want || (got == nil) != (want == "") {
+				t.Errorf("%v instead of the edition %q", got, want)
+			}
+			if want != "" {
+				pass(101 * time.Second)
+			}
+		}
+	})
+}

@@ -1250,7 +1250,7 @@ type AuditSeat struct {
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`
 
-	// Event lease_began, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, project_converted or refused. Later versions may add others.
+	// Event lease_began, lease_lingers, lease_withdrawn, lease_ended, ticket_began, offer_made, offer_withdrawn, ticket_ended, cost_changed, project_converted or refused. Later versions may add others.
 	Event string `json:"event"`
 
 	// LastHeard When the holder of a lease that ends was last heard.
@@ -3363,6 +3363,9 @@ type Renewed struct {
 	// TTL For how many seconds the lease lasts from now on. With `warned`, it is 1 during the last second, too.
 	TTL uint32 `json:"ttl"`
 
+	// Values The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
+	Values *map[string]string `json:"values,omitempty"`
+
 	// Warned The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program.
 	Warned bool `json:"warned,omitempty"`
 }
@@ -5057,7 +5060,7 @@ type CheckoutParams struct {
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`.
+	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
 	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
@@ -5933,7 +5936,7 @@ type RenewLeaseParams struct {
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`.
+	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
 	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
@@ -6224,7 +6227,7 @@ type ConvertProjectParams struct {
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`.
+	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
 	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
@@ -6497,7 +6500,7 @@ type ClaimOfferParams struct {
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
-	// LicetProve `true` asks for `Licet-Proof`.
+	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
 	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.

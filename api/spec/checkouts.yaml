@@ -45,7 +45,7 @@ parameters:
   Prove:
     name: Licet-Prove
     in: header
-    description: "`true` asks for `Licet-Proof`."
+    description: "`true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster."
     schema: {type: boolean, default: false}
   ProofVersion:
     name: Licet-Proof-Version

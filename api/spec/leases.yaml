@@ -191,6 +191,7 @@ schemas:
       idle_after: {type: integer, format: uint32, minimum: 1, description: "The pool may take the seat back after so many idle seconds; absent if it never does."}
       warned: {type: boolean, description: "The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program."}
       ends: {type: string, format: date-time}
+      values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout."}
       anchor: {like: Lease}
       cut_off: {type: string, description: "The site that is cut off. Its node extended the lease by itself (rule S2)."}
       ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so."}

@@ -24,16 +24,28 @@ const (
 func Heartbeat(w *fsm.Write) bool {
 	switch w.KindName() {
 	case "renew", "keep_ticket":
-		return outcomeOf(w) == "ok"
+		return outcomeOf(w) == "ok" && !changesSeats(w.Outcome())
 	case "bulk":
 		// The body of a long bulk is not in the row, but only a renewal answers with a renewed lease.
 		o, err := w.Decided()
 		items := o.GetBulk().GetOutcomes()
 		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(x *fsmpb.Outcome) bool {
-			return x.GetLease().GetLease().GetRenewals() == 0
+			return x.GetLease().GetLease().GetRenewals() == 0 || len(x.SeatChanges) > 0
 		})
 	}
 	return false
+}
+
+// changesSeats reports whether an encoded outcome has seat changes. Most rows are renewals, so it decodes nothing.
+func changesSeats(outcome []byte) bool {
+	const seatChanges = 6
+	for {
+		number, _, n := protowire.ConsumeField(outcome)
+		if n < 0 || number == seatChanges {
+			return n > 0
+		}
+		outcome = outcome[n:]
+	}
 }
 
 // refusalsOf returns the codes of an outcome that refused everything, with the pools that licet

@@ -21,6 +21,7 @@ var seatEvents = map[string]string{
 	"lease_ended ran_out":     "{whose} {seat} on {machine} ran out{times}[; the program was last heard on {heard}]",
 	"lease_ended lingered":    "{whose} {seat}, which was kept ready, went back to {pool}",
 	"lease_ended pool_ended":  "{whose} {seat} on {machine} ended with {pool}[, after a change by {by}]",
+	"cost_changed":            "{whose} {seat} in {pool} moved to a contract with another cost in units",
 	"ticket_began":            "{user} joined the queue for {what} in {pool}{times}",
 	"lease_withdrawn":         "{whose} {seat} on {machine} was ended[ by {by}]; {pool} kept it until the site knew",
 	"ticket_moved":            "{whose} place in the queue for {what} moved to {pool}",

@@ -23,6 +23,7 @@ var seatEvents = map[string]string{
 	"lease_began": "taken", "lease_withdrawn": "ended, and kept until its site knows", "lease_lingers": "returned, and kept for its user",
 	"lease_ended returned": "returned", "lease_ended revoked": "revoked", "lease_ended idle": "taken back as idle", "lease_ended ran_out": "ran out",
 	"lease_ended lingered": "no longer kept", "lease_ended pool_ended": "ended with its pool",
+	"cost_changed": "moved to a contract with another cost",
 	"ticket_began": "queued", "offer_made": "offered", "offer_withdrawn": "offer withdrawn", "ticket_moved": "moved to this pool",
 	"ticket_ended returned": "left the queue", "ticket_ended ran_out": "ran out", "ticket_ended claimed": "claimed",
 	"ticket_ended pool_ended": "ended with its pool", "ticket_ended impossible": "dropped, as the pool can't serve it",

@@ -75,7 +75,7 @@ func (h *Holders) List(l *Ledger, at time.Time) []Holder {
 			Since: x.Since, Sign: x.Renewed,
 		}
 		if x.shares.pool != "" && x.Project == "" {
-			if listed[x.shares] += int64(x.weight); listed[x.shares] > l.holdingOf(x).seats { //nolint:gosec // G115: a quantity is far below 2^63
+			if listed[x.shares] += l.projects[x.shares].weight; listed[x.shares] > l.holdingOf(x).seats {
 				o.Seats = 0
 			}
 		}

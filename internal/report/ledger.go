@@ -41,8 +41,6 @@ type Lease struct {
 	Since, Renewed, Ends time.Time
 	Borrowed, Lingering  bool
 	held                 holding
-	// weight is Seats in the measure of its pool, which may be units.
-	weight uint64
 	// unused is true if its program reported that nobody has used it for longer than the pool allows.
 	unused bool
 	// shares names the holding that has its seats. It is zero if the lease has its own.
@@ -65,6 +63,8 @@ type poolState struct {
 type project struct {
 	held        holding
 	connections int
+	// weight is what one session's seats take of the pool, which may be units.
+	weight int64
 }
 
 type projectKey struct{ pool, project string }
@@ -198,6 +198,9 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 	if lease != nil {
 		h := l.holdingOf(lease)
 		l.hold(h, max(h.seats+c.Seats, 0))
+		if x := l.projects[lease.shares]; x != nil && c.Event == fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED {
+			x.weight += c.Seats
+		}
 	}
 	switch c.Event {
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN:
@@ -228,6 +231,10 @@ func (l *Ledger) changeTicket(c *fsmpb.SeatChange) {
 	case fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE, fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN:
 		if t != nil {
 			l.setOffer(t, max(c.Seats, 0))
+		}
+	case fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED:
+		if t != nil {
+			l.setOffer(t, max(t.held.seats+c.Seats, 0))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED:
 		if t != nil {
@@ -323,7 +330,7 @@ func (l *Ledger) begin(x *fsmpb.LeaseStatus, seats int64, ask *fsmpb.Checkout, t
 	r, since := x.Lease, l.past(x.Lease.SinceMs)
 	lease := &Lease{
 		ID: r.Id, Pool: r.Pool, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project, Seats: r.Count,
-		Since: since, Renewed: since, Ends: timeOf(x.EndsMs), Borrowed: r.Borrow, shares: sharesOf(r), weight: fsm.Weight(r),
+		Since: since, Renewed: since, Ends: timeOf(x.EndsMs), Borrowed: r.Borrow, shares: sharesOf(r),
 		held: holding{pool: r.Pool, product: r.Product, user: r.User, costCentre: r.CostCentre, groups: r.Groups},
 	}
 	if lease.held.groups == nil {
@@ -337,6 +344,7 @@ func (l *Ledger) begin(x *fsmpb.LeaseStatus, seats int64, ask *fsmpb.Checkout, t
 			l.projects[key] = &project{held: lease.held}
 		}
 		l.projects[key].connections++
+		l.projects[key].weight = int64(fsm.Weight(r)) //nolint:gosec // G115: a quantity is far below 2^63
 	}
 	h := l.holdingOf(lease)
 	l.hold(h, h.seats+seats)

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -68,5 +69,36 @@ func TestReportsOfUnits(t *testing.T) {
 	a = r.answer(report.Question{Kind: "verdict", Span: report.Span{From: epoch}}, r.files.Last())
 	if len(a.Verdicts) != 1 || a.Verdicts[0].Product != "tokens" || a.Verdicts[0].Buy != 5 {
 		t.Errorf("verdicts: %+v", a.Verdicts)
+	}
+}
+
+// U2, R2: a renewal that moves a seat to another cost is no mere heartbeat, so reports follow it.
+func TestReportsFollowAChangeOfCost(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	for i, id := range []string{"more", "acme"} {
+		document, err := (&signed.Contract{
+			ID: id, Revision: 2, Customer: "Acme", Email: "it@example.com", Start: epoch.AddDate(0, -1, 0), Expiry: r.now.AddDate(0, 0, []int{900, 2}[i]),
+			Products: map[string]signed.Product{"tokens": {Model: signed.Floating, Quantity: 50}, "cad": {Model: signed.Floating}},
+			Terms:    map[string]signed.Terms{"cad": {Uses: "tokens", Cost: []uint64{30, 20}[i]}},
+		}).Sign(vendor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+	}
+	r.pool(&fsmpb.Pool{Name: "cae", MoreContracts: []string{"more"}, Size: 100, TtlDefault: 7200, TtlMax: fsm.MaxTTL, Products: []*fsmpb.PoolProduct{{Name: "cad"}}})
+	lease := r.do(checkout(&fsmpb.Checkout{Pool: "cae", Product: "cad", User: "ann"})).GetLease().GetLease()
+	r.wait(time.Hour)
+	// This renewal would outlast the first contract.
+	r.do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease.Id, Holder: checkIn(0).GetCheckIn().Holder, Ttl: fsm.MaxTTL}}})
+	if row := r.state.View().WritesAfter(r.files.Last()-1, 1)[0]; row.KindName() != "renew" || audit.Heartbeat(row) {
+		t.Errorf("the row of %s counts as a heartbeat", row.KindName())
+	}
+	r.wait(time.Hour)
+	r.do(checkIn(lease.Id))
+	a := r.answer(report.Question{Kind: "usage", By: "all", Per: "product", Span: report.Span{From: epoch}}, r.files.Last())
+	if len(a.Points) != 1 || a.Points[0].Peak != 30 {
+		t.Errorf("usage: %+v", a.Points)
 	}
 }

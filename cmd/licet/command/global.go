@@ -102,6 +102,7 @@ func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, 
 	o.SetBack = func(uint64, uint64) {
 		s.Note("the cluster has gone on from an older copy of its data, so that seats may be lent twice")
 	}
+	o.ProvableSeats = s.Bool("proof")
 	c, err := client.New(o)
 	if err != nil {
 		return nil, s.Usagef("%v", err)
