@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/cluster"
@@ -195,6 +196,13 @@ func (c *client) checkout() {
 	if borrow {
 		ask.BorrowDays, ask.Ttl, ask.Queue = 1, 0, false
 	}
+	if c.rng.IntN(6) == 0 {
+		if p := c.mixDefinition(); p != nil {
+			holder, ttl := ask.Holder, max(ask.Ttl, 10)
+			ask = mixWorld(c.rng).Ask(p)
+			ask.Holder, ask.Ttl, borrow = holder, ttl, ask.BorrowDays > 0
+		}
+	}
 	asked := time.Now()
 	o, err := c.write(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if err != nil {
@@ -334,6 +342,10 @@ func (c *client) instance() {
 // changePool resizes a pool, or takes a product out of one for a moment, whoever waits for it.
 func (c *client) changePool() {
 	if c.rng.IntN(3) == 0 {
+		c.changeMix()
+		return
+	}
+	if c.rng.IntN(3) == 0 {
 		_, _ = c.write(stockPoolBody(c.rng.IntN(len(purchases)), false))
 		return
 	}
@@ -414,7 +426,11 @@ func (c *client) prepare() error {
 	if err != nil {
 		return err
 	}
-	return c.carryOut(append(append(bodies, more...), stock...))
+	mix, err := c.mixBodies()
+	if err != nil {
+		return err
+	}
+	return c.carryOut(slices.Concat(bodies, more, stock, mix))
 }
 
 // carryOut has commands carried out one after the other, none of which may be refused.

@@ -238,8 +238,10 @@ func (x *witness) checkSeats() {
 	defer clear(x.granted)
 	x.checkCharges()
 	for _, p := range x.view.Pools("", "", 100) {
-		x.recount(p)
-		x.checkLimits(p)
+		if p.Name != mixPool {
+			x.recount(p)
+			x.checkLimits(p)
+		}
 		x.within(p.Name, p.Use.Used, p.Size)
 		for _, use := range p.Use.Products {
 			for _, product := range p.Products {
@@ -301,6 +303,9 @@ func (x *witness) within(what string, used, most uint64) {
 // checkQueue: an offer goes to who has waited longest for the same (rules Q1, Q4).
 func (x *witness) checkQueue() {
 	for _, p := range x.view.Pools("", "", 100) {
+		if p.Name == mixPool {
+			continue
+		}
 		first := map[string]uint64{}
 		for _, t := range x.view.Tickets(p.Name, 0, 1000) {
 			id, product := t.Ticket.Id, t.Ticket.Ask.Product
