@@ -20,7 +20,7 @@ const confirmPatience = time.Second
 // anchorOf returns this node's name as an anchor if the caller can ride out a cut (rule S1). Older
 // versions stop at that field of a command.
 func (s *service) anchorOf(c *call) string {
-	if !c.ridesOut || s.Node.View().Rules() < fsm.RulesOfYears {
+	if !c.ridesOut || !s.Node.View().Follows(fsm.LeasesRideOutCuts) {
 		return ""
 	}
 	return s.Node.Anchor()

@@ -62,12 +62,12 @@ func (s *service) checkout(c *call) (*answer, error) {
 // versions can't read one, so it would stop a non-voter and prevent a rollback.
 func (s *service) checkCostCentres(c *call, asks ...*fsmpb.Checkout) error {
 	named := func(ask *fsmpb.Checkout) bool { return ask.GetCostCentre() != "" }
-	if s.Node.View().Rules() >= fsm.RulesOfYears || !slices.ContainsFunc(asks, named) {
+	if s.Node.View().Follows(fsm.LeasesKeepTheirOrigin) || !slices.ContainsFunc(asks, named) {
 		return nil
 	}
 	// This node may be behind.
 	v, _, err := s.Node.Read(c.ctx, Read{})
-	if err != nil || v.Rules() >= fsm.RulesOfYears {
+	if err != nil || v.Follows(fsm.LeasesKeepTheirOrigin) {
 		return err
 	}
 	p := problemf(apiv1.CodeUnsupported, "The cluster takes cost centres once it has adopted this version's rules, a day after the last node's upgrade. Nothing was done.")

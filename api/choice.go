@@ -54,12 +54,12 @@ func (s *service) leaveChoice(c *call, asks ...*fsmpb.Checkout) error {
 // rollback.
 func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	v := s.Node.View()
-	if v.Rules() >= fsm.RulesOfYears && vendor == "" {
+	if v.Follows(fsm.LicetChoosesPools) && vendor == "" {
 		return v, nil
 	}
 	// This node may be behind.
 	v, _, err := s.Node.Read(c.ctx, Read{})
-	if err != nil || v.Rules() >= fsm.RulesOfYears {
+	if err != nil || v.Follows(fsm.LicetChoosesPools) {
 		return v, err
 	}
 	p := problemf(apiv1.CodeUnsupported, "The cluster chooses pools once it has adopted this version's rules, a day after the last node's upgrade. Nothing was done.")

@@ -35,7 +35,7 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	switch {
 	case refused != nil:
 		return "", refusal(refused)
-	case c.requestKey != "" && v.Rules() < fsm.RulesOfYears && strings.Contains(key, ":"):
+	case c.requestKey != "" && !v.Follows(fsm.VendorsAreMany) && strings.Contains(key, ":"):
 		// Older versions would refuse such a command for another reason, and so diverge.
 		return "", noContract(name)
 	}

@@ -127,7 +127,7 @@ func (s *service) returnMyLease(c *call) (*answer, error) {
 	if err := c.actAsOwner(v, id, 0); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.CheckIn{Lease: id, Holder: v.Holder(id, 0), ByPerson: v.Rules() >= fsm.RulesOfYears}
+	command := &fsmpb.CheckIn{Lease: id, Holder: v.Holder(id, 0), ByPerson: v.Follows(fsm.LeasesRideOutCuts)}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 

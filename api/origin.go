@@ -80,9 +80,9 @@ func (s *service) observe(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 		}
 	}
 	// Older versions stop at these fields.
-	if v := s.Node.View(); len(asks) > 0 && v.Rules() >= fsm.RulesOfYears {
+	if v := s.Node.View(); len(asks) > 0 && v.Follows(fsm.PoolsKnowWhoAsks) {
 		command.Ip, command.Groups = addressOf(c.Request, s.TrustedProxies), c.vouchedGroups(v, asks...)
-		command.Proof = c.prove && v.Rules() >= fsm.RulesOfCounts
+		command.Proof = c.prove && v.Follows(fsm.ProofsGetBoundSeats)
 	}
 }
 

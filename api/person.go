@@ -70,7 +70,7 @@ func (s *service) forgetting(c *call, v *fsm.View, spellings []string, out *apiv
 		out.UnsearchedFrom = t.searched + 1
 	}
 	cmd, things := &fsmpb.ForgetPerson{Marks: fsm.Marks(t.spellings)}, slices.Concat(t.ownMachines(), t.ownTokens())
-	if v.Rules() >= fsm.RulesOfYears {
+	if v.Follows(fsm.ForgettingErasesWords) {
 		cmd.Words, out.AlsoErased = fsm.Words(t.words()), sortedOnce(slices.Concat(t.former, things))
 	} else {
 		out.AlsoErased, out.NotErased = sortedOnce(t.former), sortedOnce(things)

@@ -14,13 +14,13 @@ func (s *service) expect(c *call, command *fsmpb.Command, body *fsmpb.Body) erro
 		return nil
 	}
 	v := s.Node.View()
-	if v.Rules() < fsm.RulesOfYears {
+	if !v.Follows(fsm.ReplacementsNameRevisions) {
 		var err error
 		if v, _, err = s.Node.Read(c.ctx, Read{}); err != nil {
 			return err
 		}
 	}
-	if v.Rules() >= fsm.RulesOfYears {
+	if v.Follows(fsm.ReplacementsNameRevisions) {
 		command.Expected = c.expected
 		return nil
 	}

@@ -102,7 +102,7 @@ func spellAsk(v *fsm.View, ask *fsmpb.Checkout) {
 		one = listed(v, ask, append([]string{one}, spellings...))
 	}
 	ask.User = one
-	if machine := names.Machine(ask.Client); v.Rules() >= fsm.RulesOfYears && machine != names.LowerASCII(ask.Client) && fsm.CheckLine("client", machine) == nil {
+	if machine := names.Machine(ask.Client); v.Follows(fsm.MachinesHaveOneSpelling) && machine != names.LowerASCII(ask.Client) && fsm.CheckLine("client", machine) == nil {
 		ask.Machine = machine
 	}
 	if !ask.Queue {
@@ -258,7 +258,7 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 			a.ExternalId = ""
 		}
 	}
-	if v.Rules() < fsm.RulesOfYears {
+	if !v.Follows(fsm.IdleSeatsGoBack) {
 		// No pool takes idle seats back yet, and an older version can't read the field.
 		for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 			if renewal := item.GetRenew(); renewal != nil {
@@ -266,7 +266,7 @@ func spell(v *fsm.View, body *fsmpb.Body) {
 			}
 		}
 	}
-	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && v.Rules() < fsm.RulesOfYears {
+	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.Follows(fsm.PoolsKnowWhoAsks) {
 		// All pools believe the caller so far. A definition that was read says so, and must go back
 		// without ending the chance of a rollback.
 		p.TrustCallerGroups = nil

@@ -155,7 +155,7 @@ func (s *service) prepare(c *call, requestKey string, body *fsmpb.Body) error {
 // actorName returns the name of a caller who signed in with a company account, for the audit trail.
 // It is empty while the cluster may still have nodes that can't read it.
 func (s *service) actorName(c *call) string {
-	if c.principal.Kind != fsm.ByIssuer || s.Node.View().Rules() < fsm.RulesOfYears {
+	if c.principal.Kind != fsm.ByIssuer || !s.Node.View().Follows(fsm.OutcomesTellMore) {
 		return ""
 	}
 	return names.Person(c.principal.Person)

@@ -31,7 +31,7 @@ func (a *Account) BelongsToAnother(id string) bool {
 // predecessor reports whether the account belongs to a different person who had the entry's name
 // before.
 func (t *tables) predecessor(a *Account, x *fsmpb.ListedAccount) bool {
-	return t.meta.Rules >= RulesOfYears && a.BelongsToAnother(x.ExternalId)
+	return t.follows(idsTellPeopleApart) && a.BelongsToAnother(x.ExternalId)
 }
 
 // findRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
@@ -47,7 +47,7 @@ func (r *syncRun) findRenamed() {
 			continue
 		}
 		owners := r.s.withExternalID(r.i.Serial, x.ExternalId)
-		if len(owners) > 1 && r.s.meta.Rules < RulesOfYears {
+		if len(owners) > 1 && !r.s.follows(idsTellPeopleApart) {
 			continue
 		}
 		for _, a := range owners {
@@ -107,7 +107,7 @@ type identities struct {
 
 func (t *tables) newIdentities(entries int) identities {
 	seen := identities{names: make(map[string]bool, entries)}
-	if t.meta.Rules >= RulesOfYears {
+	if t.follows(idsTellPeopleApart) {
 		seen.ids = map[string]bool{}
 	}
 	return seen
@@ -130,7 +130,7 @@ func (t *tables) hasAccount(i *Instance, x *fsmpb.ListedAccount) bool {
 	if a, taken := t.accounts.get(accountKey(i.Serial, x.Name)); taken && (a.Active() || !t.predecessor(a, x)) {
 		return true
 	}
-	return t.meta.Rules >= RulesOfYears && len(t.withExternalID(i.Serial, x.ExternalId)) > 0
+	return t.follows(idsTellPeopleApart) && len(t.withExternalID(i.Serial, x.ExternalId)) > 0
 }
 
 // idIsNew reports whether a list entry has a permanent id that is not yet stored in the account of
@@ -162,7 +162,7 @@ func (s *State) keepIDs(i *Instance, list []*fsmpb.ListedAccount) {
 
 // renames lists the old and new names for the audit trail, by which a former name can be forgotten.
 func (r *syncRun) renames() (list []*fsmpb.RenameAccount) {
-	if r.s.meta.Rules < RulesOfYears {
+	if !r.s.follows(idsTellPeopleApart) {
 		return nil
 	}
 	for _, x := range r.renamed[:min(len(r.renamed), namedAtOnce)] {

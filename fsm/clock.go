@@ -36,7 +36,7 @@ type stamp struct{ ms, beforeMs int64 }
 func (s *State) tick(stampMs, pauseMs int64) {
 	before := s.clock
 	s.stamp, s.clock = stamp{stampMs, before.WallMs}, before.tick(stampMs, pauseMs)
-	if s.clock.PauseMs-before.PauseMs >= ClockTolerance.Milliseconds() && s.meta.Rules >= RulesOfYears {
+	if s.clock.PauseMs-before.PauseMs >= ClockTolerance.Milliseconds() && s.follows(outcomesOutlastOutages) {
 		// A jump or an outage makes all outcomes look old, just when clients retry their requests.
 		// Keep them for another RequestTTL (rule E1).
 		s.counters.rememberUntil = s.clock.LeaseMs() + int64(s.meta.Settings.RequestTTL)*1000 //nolint:gosec // G115: settings are bounded

@@ -128,7 +128,7 @@ func (s *State) formerRevision(c *Contract) *Contract {
 // be wrong.
 func (s *State) keepFormer(old, next *Contract) {
 	switch {
-	case s.meta.Rules < RulesOfYears || next.former != nil || max(next.Doc.Revision, next.highest.number) < old.Doc.Revision:
+	case !s.follows(backupsKeepTheClock) || next.former != nil || max(next.Doc.Revision, next.highest.number) < old.Doc.Revision:
 	case old.startMs() < next.startMs() && next.startMs() <= s.clock.WallMs:
 		next.former = &fsmpb.ContractRecord{Document: old.Document, Binding: old.Binding, TrialMs: old.trialMs}
 	case old.startMs() == next.startMs():

@@ -219,7 +219,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	case exists && s.repeats(last, next):
 		o.Result = s.contractResult(last)
 		return
-	case cmd.Waits && exists && s.meta.Rules >= RulesOfYears:
+	case cmd.Waits && exists && s.follows(renewalsSurviveRevisions):
 		if dropped, o.Refusal = s.placeRevision(present, next); o.Refusal != nil {
 			return
 		}

@@ -38,7 +38,7 @@ func linked(revisions []*Contract) (first *Contract) {
 // highest one that a key in force signed.
 func (t *tables) latest(c *Contract) *Contract {
 	last := c.last()
-	if t.meta.Rules < RulesOfYears {
+	if !t.follows(renewalsSurviveRevisions) {
 		return last
 	}
 	for x := c; x != nil; x = x.Next {
@@ -57,7 +57,7 @@ func (t *tables) topRevision(c *Contract) uint64 {
 // priorRevision returns the revision against which next is checked, or nil for a new contract. A
 // revision that the cluster has is checked against itself, so it can always be loaded or bound again.
 func (s *State) priorRevision(present, next *Contract) (*Contract, *fsmpb.Refusal) {
-	if present == nil || s.meta.Rules < RulesOfYears {
+	if present == nil || !s.follows(renewalsSurviveRevisions) {
 		return present.last(), nil
 	}
 	for x := present; x != nil; x = x.Next {
@@ -78,7 +78,7 @@ func (s *State) priorRevision(present, next *Contract) (*Contract, *fsmpb.Refusa
 // keepHighest remembers old's number if a renewal with a lower one takes over. Otherwise old could
 // be loaded again, and end the renewal.
 func (s *State) keepHighest(old, next *Contract) {
-	if s.meta.Rules < RulesOfYears {
+	if !s.follows(renewalsSurviveRevisions) {
 		return
 	}
 	for _, h := range []signedRevision{old.highest, {old.Doc.Revision, old.Signer}} {

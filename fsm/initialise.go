@@ -16,7 +16,7 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 	if err := signed.CheckName("cluster_id", cmd.ClusterId); err != nil {
 		return invalid(err)
 	}
-	if n := len(cmd.VendorKeys); n == 0 && s.meta.Rules < RulesOfYears || n > maxKeys {
+	if n := len(cmd.VendorKeys); n == 0 && !s.follows(VendorsAreMany) || n > maxKeys {
 		return invalid(fmt.Errorf("vendor_keys: %d keys are not between 1 and %d", n, maxKeys))
 	}
 	vendors, err := foundingKeys(cmd.VendorKeys)

@@ -3,7 +3,7 @@ package fsm
 // certificateEnd checks for a reminder to the operators that a node's certificate ends. endMs is 0
 // if the node has left the cluster.
 func (t *tables) certificateEnd(node string, endMs int64) finding {
-	if t.meta.Rules < RulesOfYears {
+	if !t.follows(NoticesSayMore) {
 		return finding{}
 	}
 	return t.endAhead(&SentNotice{Kind: CertificateExpires, Name: node}, endMs, Notice{Kind: CertificateExpires, Node: node, Address: t.meta.Settings.OperatorAddress})

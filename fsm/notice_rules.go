@@ -333,7 +333,7 @@ func (s *State) notifyRequest(id uint64) {
 		n := &Notice{
 			Kind: RequestDone, Contract: r.Contract, Address: s.responsible(r.Contract), Area: r.Area, Request: r.ID, State: r.State, Answer: r.Answer,
 		}
-		if s.meta.Rules >= RulesOfYears {
+		if s.follows(NoticesSayMore) {
 			n.Product = r.Product
 		}
 		s.addNotice(n)

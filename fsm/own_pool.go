@@ -52,7 +52,7 @@ func checkOwnPool(p *fsmpb.Pool) error {
 
 // putAnyPool creates or changes a pool of a vendor's seats, or of the company's own.
 func (s *State) putAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	if s.meta.Rules >= RulesOfYears && IsOwn(cmd.Pool.GetContract()) {
+	if s.follows(VendorsAreMany) && IsOwn(cmd.Pool.GetContract()) {
 		s.putOwnPool(o, cmd)
 	} else {
 		s.putPool(o, cmd)

@@ -157,7 +157,7 @@ func (s *State) moveUse(from string, p *Pool) {
 		s.setDraw(from, u.product, before)
 		s.setDraw(p.Contract, u.product, after)
 		s.meter(p.Contract, u.product, after.used-u.used)
-		if s.meta.Rules >= RulesOfYears {
+		if s.follows(metersHaveDetails) {
 			s.meter(from, u.product, before.used+u.used)
 		}
 	}
@@ -378,7 +378,7 @@ func (s *State) dropImpossible(p *Pool, changed *fsmpb.PoolChanged) {
 	// Offers come on top of queue_limit, so a pool can have more than MaxQueue tickets. Earlier
 	// rules stop there, and all nodes must drop the same tickets.
 	limit := math.MaxInt
-	if s.meta.Rules < RulesOfYears {
+	if !s.follows(poolChangesCheckAllTickets) {
 		limit = MaxQueue
 	}
 	for _, t := range s.poolTickets(p, limit) {

@@ -306,7 +306,7 @@ func (f *forgetting) inAddresses() {
 
 // MostMarks returns how many marks, and how many words, one ForgetPerson may have.
 func (t *tables) MostMarks() int {
-	if t.meta.Rules < RulesOfYears {
+	if !t.follows(ForgettingErasesWords) {
 		return formerMaxMarks
 	}
 	return MaxMarks

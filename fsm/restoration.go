@@ -124,7 +124,7 @@ func (s *State) Succeed(present *View, r Restoration) error {
 	before, now := s.clock, max(present.clock.WallMs, r.NowMs)
 	var back *fsmpb.ClockSetback
 	// After a setback, no version that would decide otherwise can be a member.
-	setsBack := max(s.meta.Rules, present.meta.Rules) >= RulesOfYears || len(present.meta.ClockSetbacks) > 0
+	setsBack := s.follows(backupsKeepTheClock) || present.follows(backupsKeepTheClock) || len(present.meta.ClockSetbacks) > 0
 	if setsBack && before.WallMs-now >= ClockTolerance.Milliseconds() {
 		_, back = s.setClockBack(now)
 	}
@@ -167,7 +167,7 @@ func (s *State) takeIdentity(present *View, signing ed25519.PublicKey) error {
 		m.Settings.RetentionDays, m.Settings.PseudonymDays = present.meta.Settings.RetentionDays, present.meta.Settings.PseudonymDays
 	}
 	m.Rules = max(m.Rules, s.meta.Rules)
-	if m.Rules >= RulesOfYears {
+	if metersHaveDetails.In(m.Rules) {
 		// The backup's meters stay, so the page of usage begins when they did.
 		m.MeteredMs = s.earliest(m.MeteredMs, s.meta.MeteredMs)
 		m.DetailedMs = s.earliest(m.DetailedMs, s.meta.DetailedMs)
@@ -248,7 +248,7 @@ func (s *State) takeContract(old *Contract, present *View) error {
 	}
 	lacks := !ok || now.Doc.Revision < old.Doc.Revision
 	switch {
-	case lacks && err == nil && s.meta.Rules >= RulesOfYears && !present.signerRevoked(old):
+	case lacks && err == nil && s.follows(backupsBringRevokedContracts) && !present.signerRevoked(old):
 		// Only the backup knows of the revocation, so the contract went on after it. Refusing would
 		// let one vendor's lost key keep all others from a new cluster.
 	case lacks && err == nil:

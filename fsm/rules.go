@@ -21,78 +21,119 @@ const (
 	// (R2). It keeps webhook URLs out of the audit trail, allows longer account lists, and tracks
 	// which usage rows were dropped.
 	RulesOfPrivacy = 3
-	// RulesOfYears changes these decisions:
-	//
-	//   - A change to a pool or contract checks every ticket of the pool.
-	//   - A permanent id tells people apart, and a person who returns waits behind the others (A3).
-	//   - An account records when it got its seat (A9).
-	//   - A cluster has any number of vendors, or none, and pools of own seats (V1 to V5).
-	//   - A restored backup can't move the clock ahead, and a contract keeps its former revision
-	//     (D5). It brings contracts whose keys only the backup has revoked (C2).
-	//   - Outcomes are remembered across a jump of the clock or an outage (E1).
-	//   - A checkout may leave the pool to licet (K8, Q7), and small requests may pass (Q6).
-	//     A pool that can give nothing says why (P9).
-	//   - A login matches the addresses in a pool's lists (W1), and a new pool doesn't believe the
-	//     groups that a caller names (W2).
-	//   - A pool can have several contracts, and count units (U1, U2). Seats move at once (P10).
-	//   - Leases can have anchors, and ride out a cut (S1 to S5).
-	//   - Monthly meters record seat hours, early returns and the peaks of accounts.
-	//   - Contracts can have terms (C8), and a renewal survives later revisions (C3).
-	//   - A vendor key keeps the statements that add it, even those by a revoked key (C9).
-	//   - Tickets join a holding that opens (H3), and holders learn why a lease was revoked (K6).
-	//   - Every replacement can name its revision (E4), and a token can be for a person (R1).
-	// Outcomes say what happened to seats, who signed in, and what a change replaced. A lease keeps
-	// its groups and when its holder was last heard. The notice about a request names its product.
+	// RulesOfYears has pools with several contracts, units and passing (U1, U2, P10, Q6), tokens for people (R1),
+	// and the changes that are named below.
 	RulesOfYears = 4
 	// RulesOfCounts has the command Recount (D6), and the changes that are named below.
 	RulesOfCounts = 5
 )
 
-// ruleChange names one decision that a revision has changed. Its value is that revision.
-type ruleChange uint32
+// RuleChange names one decision that a revision has changed. Its value is that revision.
+type RuleChange uint32
+
+// These changes came with RulesOfYears.
+const (
+	// poolChangesCheckAllTickets checks every ticket of a pool after it or its contract has changed.
+	poolChangesCheckAllTickets RuleChange = RulesOfYears
+	// idsTellPeopleApart takes a permanent id for one person with one account (A3).
+	idsTellPeopleApart RuleChange = RulesOfYears
+	// ReturningPeopleWait records when an account got its seat, and has a person who returns wait behind the others
+	// (A3, A9).
+	ReturningPeopleWait RuleChange = RulesOfYears
+	// VendorsAreMany lets a cluster have any number of vendors, or none, and pools of own seats (V1 to V5).
+	VendorsAreMany RuleChange = RulesOfYears
+	// backupsKeepTheClock keeps a restored backup from moving the clock ahead, and has a contract keep its former
+	// revision (D5).
+	backupsKeepTheClock RuleChange = RulesOfYears
+	// backupsBringRevokedContracts restores contracts whose keys only the backup has revoked (C2).
+	backupsBringRevokedContracts RuleChange = RulesOfYears
+	// outcomesOutlastOutages remembers outcomes across a jump of the clock or an outage (E1).
+	outcomesOutlastOutages RuleChange = RulesOfYears
+	// LicetChoosesPools lets a checkout leave the pool to licet (K8, Q7).
+	LicetChoosesPools RuleChange = RulesOfYears
+	// emptyPoolsSayWhy says why a pool can give nothing (P9).
+	emptyPoolsSayWhy RuleChange = RulesOfYears
+	// PoolsKnowWhoAsks matches logins with addresses, notes where a request came from, and has new pools distrust
+	// the caller's groups (W1, W2).
+	PoolsKnowWhoAsks RuleChange = RulesOfYears
+	// MachinesHaveOneSpelling counts all spellings of a machine as one (N1).
+	MachinesHaveOneSpelling RuleChange = RulesOfYears
+	// LeasesKeepTheirOrigin has a lease keep its groups, its cost centre and when its holder was last heard.
+	LeasesKeepTheirOrigin RuleChange = RulesOfYears
+	// LeasesRideOutCuts lets leases have anchors, which must hear of it if a person returns a lease without its
+	// handle (S1 to S5).
+	LeasesRideOutCuts RuleChange = RulesOfYears
+	// IdleSeatsGoBack lets a renewal say how long its program has been idle (L1).
+	IdleSeatsGoBack RuleChange = RulesOfYears
+	// metersHaveDetails records seat hours, early returns and the peaks of accounts.
+	metersHaveDetails RuleChange = RulesOfYears
+	// contractsHaveTerms holds borrows and conversions to the vendor's terms (C7, C8).
+	contractsHaveTerms RuleChange = RulesOfYears
+	// renewalsSurviveRevisions keeps a waiting revision when a later one is loaded (C3).
+	renewalsSurviveRevisions RuleChange = RulesOfYears
+	// keysKeepEndorsements keeps the statements that add a vendor key, even those by a revoked key (C9).
+	keysKeepEndorsements RuleChange = RulesOfYears
+	// ticketsJoinHoldings lets tickets join a holding that opens (H3).
+	ticketsJoinHoldings RuleChange = RulesOfYears
+	// holdersLearnWhy tells a holder why its lease was revoked (K6).
+	holdersLearnWhy RuleChange = RulesOfYears
+	// ReplacementsNameRevisions lets every replacement name the revision that it is based on (E4).
+	ReplacementsNameRevisions RuleChange = RulesOfYears
+	// ForgettingErasesWords erases further words with a person's name, and more spellings of it (R4).
+	ForgettingErasesWords RuleChange = RulesOfYears
+	// OutcomesTellMore has outcomes say what happened to seats, who signed in, and what a change replaced (R2).
+	OutcomesTellMore RuleChange = RulesOfYears
+	// HistoryIsPacked lets nodes fold and pack the audit trail, and keep pages of usage beside it.
+	HistoryIsPacked RuleChange = RulesOfYears
+	// NoticesSayMore names the product in the notice about a request, and reminds of certificates that end.
+	NoticesSayMore RuleChange = RulesOfYears
+)
 
 // Earlier revisions leave wrong counts behind in these cases, and decide by them. Their logs must
 // replay as they were decided.
 const (
 	// stockRecountsLimits counts the seats in use for a new limit in pools with a stock, too (W3).
-	stockRecountsLimits ruleChange = RulesOfCounts
+	stockRecountsLimits RuleChange = RulesOfCounts
 	// endingFollowsWithdrawals notes whether an ended pool has work left each time that one of its
 	// leases is withdrawn or removed (S4).
-	endingFollowsWithdrawals ruleChange = RulesOfCounts
+	endingFollowsWithdrawals RuleChange = RulesOfCounts
 	// metersFollowContracts measures overdraft against what a contract granted at the time, also below
 	// the month's peak, and goes on counting the accounts of an area that a revision has dropped (C4).
-	metersFollowContracts ruleChange = RulesOfCounts
+	metersFollowContracts RuleChange = RulesOfCounts
 )
 
 // These changes make the rules of seats hold together where they meet.
 const (
 	// seatsMoveAsRequests moves seats only to contracts that would grant their request, at those contracts'
 	// cost (U1).
-	seatsMoveAsRequests ruleChange = RulesOfCounts
+	seatsMoveAsRequests RuleChange = RulesOfCounts
 	// sessionsFitTheirSeats lets a session share only seats whose contracts would grant it (H1).
-	sessionsFitTheirSeats ruleChange = RulesOfCounts
+	sessionsFitTheirSeats RuleChange = RulesOfCounts
 	// loginIsThePerson gives a login and its address one seat, one linger and one queue limit (W1).
-	loginIsThePerson ruleChange = RulesOfCounts
+	loginIsThePerson RuleChange = RulesOfCounts
 	// allCostsAreWeighed tries bought seats at any cost before overdraft, and holds the cost of the contract
 	// that bears a seat against the limits (U2, W3).
-	allCostsAreWeighed ruleChange = RulesOfCounts
+	allCostsAreWeighed RuleChange = RulesOfCounts
 	// ridingSeatsBlockNothing keeps no room for the seats of an ended contract that can't move (S4).
-	ridingSeatsBlockNothing ruleChange = RulesOfCounts
+	ridingSeatsBlockNothing RuleChange = RulesOfCounts
 	// excessIsShared takes what a reduced pool uses beyond its promise from the shared pools (P1).
-	excessIsShared ruleChange = RulesOfCounts
-	// proofsGetBoundSeats gives a program that asks for a proof seats that can be proven (C6).
-	proofsGetBoundSeats ruleChange = RulesOfCounts
+	excessIsShared RuleChange = RulesOfCounts
+	// ProofsGetBoundSeats gives a program that asks for a proof seats that can be proven (C6).
+	ProofsGetBoundSeats RuleChange = RulesOfCounts
 	// queuesAreServedLast serves the queues once, at the end of a command. A ticket holds back exactly the
 	// contracts that it could use, and takes its user's lingering seat (Q1, Q2).
-	queuesAreServedLast ruleChange = RulesOfCounts
+	queuesAreServedLast RuleChange = RulesOfCounts
 	// conversionsTellUnits records the conversion of a project in units, if its tokens take some (R2).
-	conversionsTellUnits ruleChange = RulesOfCounts
+	conversionsTellUnits RuleChange = RulesOfCounts
 )
 
-// follows reports whether the cluster has adopted a change.
-//
-//nolint:unparam // The changes that have names so far all came with one revision.
-func (t *tables) follows(change ruleChange) bool { return t.meta.Rules >= uint32(change) }
+// In reports whether a revision of the rules has a change.
+func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
+
+func (t *tables) follows(change RuleChange) bool { return change.In(t.meta.Rules) }
+
+// Follows reports whether the cluster has adopted a change.
+func (v *View) Follows(change RuleChange) bool { return v.follows(change) }
 
 // Rules is the revision of the rules that the cluster has adopted.
 func (v *View) Rules() uint32 { return v.meta.Rules }
@@ -139,7 +180,7 @@ func (s *State) adopt(rules uint32) {
 		if m.Rules == 0 {
 			m.MeteredMs = s.clock.WallMs
 		}
-		if m.Rules < RulesOfYears && rules >= RulesOfYears {
+		if !metersHaveDetails.In(m.Rules) && metersHaveDetails.In(rules) {
 			m.DetailedMs = s.clock.WallMs
 		}
 		m.Rules = rules

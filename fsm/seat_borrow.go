@@ -38,7 +38,7 @@ func (t *tables) returnRefusal(l *Lease) *fsmpb.Refusal {
 // borrowsRefusal refuses to end a pool at wall time ms if that would cut a borrow short which can't
 // be returned early. It names the oldest such borrow.
 func (t *tables) borrowsRefusal(p *Pool, ms int64) (refusal *fsmpb.Refusal) {
-	if t.meta.Rules < RulesOfYears || t.use(p).borrowed == 0 {
+	if !t.follows(contractsHaveTerms) || t.use(p).borrowed == 0 {
 		return nil
 	}
 	oldest := uint64(math.MaxUint64)
@@ -66,7 +66,7 @@ func (t *tables) cutsBorrows(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
 // meterReturn counts a borrow that ends before its token does, however that comes about. The
 // borrow's seats must already be free.
 func (s *State) meterReturn(p *Pool, l *Lease) {
-	if s.meta.Rules < RulesOfYears || l.EndsMs <= s.clock.WallMs {
+	if !s.follows(metersHaveDetails) || l.EndsMs <= s.clock.WallMs {
 		return
 	}
 	for _, x := range p.borneBy(l.held.charge, l.held.count) {

@@ -225,7 +225,7 @@ func (t *tables) noPool(ask *fsmpb.Checkout) *fsmpb.Refusal {
 // checkoutAnywhere decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
 func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
-	if s.meta.Rules < RulesOfYears {
+	if !s.follows(LicetChoosesPools) {
 		o.Refusal = invalid(signed.CheckName("pool", ""))
 		return
 	}

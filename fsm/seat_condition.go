@@ -249,7 +249,7 @@ func (r *request) checkCount() *fsmpb.Refusal {
 	}
 	if most := r.t.maxSeats(r.pool, r.claimant()); r.ask.Count > most {
 		facts := []any{"pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count, "max", most}
-		if most == 0 && r.t.meta.Rules >= RulesOfYears {
+		if most == 0 && r.t.follows(emptyPoolsSayWhy) {
 			facts = append(facts, "why", string(r.t.whyNever(r.pool, r.product.Name)))
 		}
 		return refuse(CountAboveLimit, facts...)

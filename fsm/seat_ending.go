@@ -34,7 +34,7 @@ func (s *State) takeAway(l *Lease, cause fsmpb.SeatCause, reason string) {
 
 func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	// The holders of the others don't ask again.
-	if s.meta.Rules < RulesOfYears || l.Borrow || l.Lingering {
+	if !s.follows(holdersLearnWhy) || l.Borrow || l.Lingering {
 		return
 	}
 	if _, known := s.endings.get(l.ID); known {

@@ -271,7 +271,7 @@ func (s *State) connect(r *request, held seats) *Lease {
 		s.removeLease(r.pool, lingering, causeLingered)
 	}
 	// A session that takes no seat can still move its holding into or out of a limit (rule W3).
-	if s.meta.Rules >= RulesOfYears && (r.holding == nil || r.share.sessions != 0 || len(r.pool.Limits) > 0) {
+	if s.follows(ticketsJoinHoldings) && (r.holding == nil || r.share.sessions != 0 || len(r.pool.Limits) > 0) {
 		s.holdingChanged(r.pool, r.ask)
 		s.wake(r.pool)
 	}

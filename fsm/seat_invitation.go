@@ -52,7 +52,7 @@ func (t *tables) invited(p *Pool, of share, before uint64) (n uint64) {
 // invite gives invitations to as many tickets as the holding of a request has room for, and
 // withdraws the others.
 func (s *State) invite(p *Pool, ask *fsmpb.Checkout) {
-	if s.meta.Rules < RulesOfYears || !s.hasTickets(p) || !p.Active || s.over(p) {
+	if !s.follows(ticketsJoinHoldings) || !s.hasTickets(p) || !p.Active || s.over(p) {
 		return
 	}
 	if of := s.shareOf(p, ask); of.key != "" {
@@ -125,7 +125,7 @@ func (s *State) inviteAfter(p *Pool, l *Lease, freed uint64) {
 
 // inviteAll brings a pool's invitations up to date after a change of the pool or its contract.
 func (s *State) inviteAll(p *Pool) {
-	if s.meta.Rules < RulesOfYears || s.holdings.len() == 0 {
+	if !s.follows(ticketsJoinHoldings) || s.holdings.len() == 0 {
 		return
 	}
 	seen := map[string]bool{}

@@ -139,7 +139,7 @@ func (s *State) newLease(r *request, held seats) *Lease {
 		held: held, SinceMs: s.clock.WallMs, TTL: r.ask.Ttl, apiToken: r.by.number(),
 	}
 	copy(l.Holder[:], r.ask.Holder)
-	if s.meta.Rules >= RulesOfYears {
+	if s.follows(LeasesKeepTheirOrigin) {
 		l.payer = payerOf(r)
 	}
 	if x := &r.share; x.kind != signed.SeatSession {
@@ -512,7 +512,7 @@ func (v *View) OwnerOf(lease, ticket uint64) (pool, user string, ok bool) {
 
 // hear notes that a lease's holder has just given a sign of life.
 func (s *State) hear(l *Lease) {
-	if s.meta.Rules >= RulesOfYears {
+	if s.follows(LeasesKeepTheirOrigin) {
 		l.HeardMs = s.clock.WallMs
 	}
 }

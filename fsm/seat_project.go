@@ -22,7 +22,7 @@ func (s *State) convertProject(o *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 	r := &request{t: &s.tables, ask: &fsmpb.Checkout{
 		Pool: cmd.Pool, Product: cmd.Product, User: l.User, Client: l.Client, Project: cmd.Project, Count: 1, Holder: cmd.Holder,
 	}}
-	if s.meta.Rules >= RulesOfYears {
+	if s.follows(PoolsKnowWhoAsks) {
 		a := s.holderOf(s.poolNumbered(l.pool), l)
 		r.ask.Groups, r.ask.Ip, r.ask.VouchedGroups, r.ask.Logins = a.said, a.ip, a.vouched, true
 		if l.payer != nil {
@@ -49,7 +49,7 @@ func (s *State) convertible(r *request, x *Holding) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	if refusal := r.checkRelease(); refusal != nil && s.meta.Rules >= RulesOfYears {
+	if refusal := r.checkRelease(); refusal != nil && s.follows(contractsHaveTerms) {
 		return refusal
 	}
 	if now := s.model(r.pool, x.Product); r.model == now {
@@ -79,7 +79,7 @@ func (s *State) convertible(r *request, x *Holding) *fsmpb.Refusal {
 
 // wouldJoin counts the waiting tickets that a conversion would serve (rule H3).
 func (t *tables) wouldJoin(r *request) (n uint64) {
-	if t.meta.Rules < RulesOfYears || r.model != signed.Team {
+	if !t.follows(ticketsJoinHoldings) || r.model != signed.Team {
 		return 0
 	}
 	t.ticketsFor(r.pool, t.shareOf(r.pool, r.ask), r.ask.Project, func(x *Ticket) bool {

@@ -140,7 +140,7 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if outcome == nil {
 		outcome = s.step(c, body)
 	}
-	if s.meta.Rules >= RulesOfYears && c.ActorName != "" && CheckLine("actor name", c.ActorName) == nil {
+	if s.follows(OutcomesTellMore) && c.ActorName != "" && CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
 	s.record(key, c.Actor, c.Body, outcome, stray)
@@ -157,7 +157,7 @@ func (s *State) step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	before := s.meta
 	s.adopt(RulesFor(body))
 	switch {
-	case s.meta.Rules < RulesOfYears:
+	case !s.follows(OutcomesTellMore):
 		s.decide(o, body)
 	case isHeartbeat(body):
 		s.decideQuietly(o, body)

@@ -85,7 +85,7 @@ func MonthBegins(month int64) time.Time {
 // use before the change.
 func (s *State) meter(contract, product string, before uint64) {
 	d := s.draw(contract, product)
-	cached := s.meta.Rules < RulesOfYears
+	cached := !s.follows(metersHaveDetails)
 	if s.meta.Rules == 0 || cached && s.clock.WallMs < d.monthEnds && d.used <= d.peak {
 		return
 	}
@@ -123,7 +123,7 @@ func (s *State) measure(of *Meter, before, after uint64) *Meter {
 	case !ok:
 		row = &Meter{Contract: of.Contract, Product: of.Product, Area: of.Area, Month: month, Peak: before, Open: before}
 		s.forgetMonths(row)
-	case after <= row.Peak && over <= row.Overdraft && (s.meta.Rules < RulesOfYears || row.countedMs == s.clock.WallMs):
+	case after <= row.Peak && over <= row.Overdraft && (!s.follows(metersHaveDetails) || row.countedMs == s.clock.WallMs):
 		return row
 	default:
 		row = edit(row)
@@ -147,7 +147,7 @@ func (m *Meter) excess(c *Contract, used uint64) uint64 {
 // countUntil adds the time since a row's last change to its seat hours. used is the number of seats
 // in use during that time. The caller must own the row.
 func (t *tables) countUntil(row *Meter, used uint64, ms int64) {
-	if t.meta.Rules < RulesOfYears {
+	if !t.follows(metersHaveDetails) {
 		return
 	}
 	if from := max(row.countedMs, t.countedFrom(row.Month)); ms > from {
@@ -182,7 +182,7 @@ type accountsBefore struct {
 // watchAccounts must be called before a command changes the account totals of a contract.
 func (s *State) watchAccounts(contract string) {
 	known := func(x accountsBefore) bool { return x.contract == contract }
-	if s.meta.Rules >= RulesOfYears && !slices.ContainsFunc(s.recounted, known) {
+	if s.follows(metersHaveDetails) && !slices.ContainsFunc(s.recounted, known) {
 		s.recounted = append(s.recounted, accountsBefore{contract, s.activeAccounts(contract)})
 	}
 }
@@ -246,7 +246,7 @@ func (s *State) takeMeters(present *View, backupMs int64) {
 		}
 		s.meters.set(&s.digest, next.key(), next)
 	}
-	if s.meta.Rules < RulesOfYears {
+	if !s.follows(metersHaveDetails) {
 		return
 	}
 	// The present use lasted until now, and the backup's use begins.
@@ -333,5 +333,5 @@ func (v *View) MeteredSince() (time.Time, bool) {
 // DetailedSince returns when the cluster began to record seat hours and the peaks of accounts, or
 // false if it has not begun.
 func (v *View) DetailedSince() (time.Time, bool) {
-	return time.UnixMilli(v.meta.DetailedMs).UTC(), v.meta.Rules >= RulesOfYears
+	return time.UnixMilli(v.meta.DetailedMs).UTC(), v.follows(metersHaveDetails)
 }

@@ -159,7 +159,7 @@ func (s *State) changeVendorKeys(o *fsmpb.Outcome, cmd *fsmpb.ChangeVendorKeys) 
 		o.Refusal = refuseDocument(err)
 		return
 	}
-	endorses := s.meta.Rules >= RulesOfYears
+	endorses := s.follows(keysKeepEndorsements)
 	if endorses && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
@@ -207,7 +207,7 @@ func (s *State) changeVendorKeys(o *fsmpb.Outcome, cmd *fsmpb.ChangeVendorKeys) 
 func (s *State) statementRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
 	keys := s.keysOf(vendor)
 	switch {
-	case keys.revoked(signer) && (s.meta.Rules < RulesOfYears || !keys.onlyEndorses(statement)):
+	case keys.revoked(signer) && (!s.follows(keysKeepEndorsements) || !keys.onlyEndorses(statement)):
 		return refuse(VendorKeyRevoked, "key", signer)
 	case keys[keys.place(signer)].limited != nil && (statement.Adds != "" || statement.Revokes != signer):
 		return refuse(VendorKeyLimited, "key", signer, "name", keys[keys.place(signer)].Name, "what", "the document", "asked", "a statement", "allowed", "contracts")

@@ -110,7 +110,7 @@ func (t *tables) asker(p *Pool, ask *fsmpb.Checkout) *asker {
 }
 
 func (t *tables) holderOf(p *Pool, l *Lease) *asker {
-	a := &asker{t: t, p: p, user: l.User, machine: lower(l.Client), logins: t.meta.Rules >= RulesOfYears}
+	a := &asker{t: t, p: p, user: l.User, machine: lower(l.Client), logins: t.follows(PoolsKnowWhoAsks)}
 	if x := l.payer; x != nil {
 		a.said, a.ip, a.vouched = x.groups, x.ip, x.vouched
 		a.machine = cmp.Or(x.machine, a.machine)
@@ -303,7 +303,7 @@ const MaxVouched = maxEntries
 // witness adds to a normalised request what the node observed (rule W1). That comes with the
 // command and not with its body, so a repeat from another address is the same request (rule E1).
 func (s *State) witness(ask *fsmpb.Checkout) {
-	if s.meta.Rules < RulesOfYears {
+	if !s.follows(PoolsKnowWhoAsks) {
 		return
 	}
 	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")
@@ -311,7 +311,7 @@ func (s *State) witness(ask *fsmpb.Checkout) {
 	if ask.Logins = true; len(c.GetIp()) <= longestIP {
 		ask.Ip = c.GetIp()
 	}
-	ask.Proof = s.follows(proofsGetBoundSeats) && (c.GetProof() || len(ask.Choice.GetVendorKeys()) > 0)
+	ask.Proof = s.follows(ProofsGetBoundSeats) && (c.GetProof() || len(ask.Choice.GetVendorKeys()) > 0)
 	ask.Apart = s.follows(queuesAreServedLast) && ask.Queue
 	// The strings of a command share the memory of its whole entry, which a ticket must not hold.
 	if ask.Queue {

@@ -173,7 +173,7 @@ func (t *tables) settleTrust(spec *fsmpb.Pool, old *Pool) {
 	case spec.TrustCallerGroups != nil:
 	case old != nil:
 		spec.TrustCallerGroups = old.TrustCallerGroups
-	case t.meta.Rules >= RulesOfYears:
+	case t.follows(PoolsKnowWhoAsks):
 		spec.TrustCallerGroups = new(false)
 	}
 }
@@ -205,7 +205,7 @@ func (f *forgetting) inGroups() {
 		}
 	}
 	// Somebody may hold seats or wait under the login of an address that was just erased.
-	if f.meta.Rules >= RulesOfYears && len(f.found) > 0 {
+	if f.follows(PoolsKnowWhoAsks) && len(f.found) > 0 {
 		f.rematch(f.pools.rows.Values(), new(fsmpb.PoolChanged))
 	}
 }

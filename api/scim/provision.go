@@ -103,7 +103,7 @@ func (d *directory) unblock(a *fsm.Account) (*fsm.Account, error) {
 	o, err := d.Cluster.Decide(&fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		// Under earlier rules, an older version may still take over, so don't set Wait. The account
 		// then stays blocked.
-		Serial: a.Serial, Name: a.Name, Wait: d.view.Rules() >= fsm.RulesOfYears,
+		Serial: a.Serial, Name: a.Name, Wait: d.view.Follows(fsm.ReturningPeopleWait),
 	}}})
 	switch {
 	case seatLimitReached(err):

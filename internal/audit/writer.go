@@ -186,7 +186,7 @@ func (w *Writer) Last() uint64 { return w.last }
 
 // Append writes the rows that a view has and the files have not. Rows that neither has become a gap, which it returns.
 func (w *Writer) Append(v *fsm.View) (gap *Gap, err error) {
-	if v.Rules() >= fsm.RulesOfYears {
+	if v.Follows(fsm.HistoryIsPacked) {
 		w.wanted = foldingVersion
 	}
 	for {

@@ -128,7 +128,7 @@ func (l *Ledger) Take(w *fsm.Write) error {
 	if err != nil {
 		body = new(fsmpb.Body)
 	}
-	l.told = l.told || o.Rules >= fsm.RulesOfYears
+	l.told = l.told || fsm.OutcomesTellMore.In(o.Rules)
 	bulk := o.GetBulk()
 	if bulk == nil {
 		l.decided(w.Kind, body, o)

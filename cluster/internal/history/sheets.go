@@ -23,7 +23,7 @@ func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	last, _, _ := v.Chain()
 	now := time.UnixMilli(v.Clock().WallMs)
 	due := sheetsDue{now.Unix() / 3600, v.Erased(), len(v.ClockSetbacks())}
-	if due == k.history.sheets || v.Rules() < fsm.RulesOfYears || k.Last() < last || k.Erased() != v.Erased() {
+	if due == k.history.sheets || !v.Follows(fsm.HistoryIsPacked) || k.Last() < last || k.Erased() != v.Erased() {
 		return nil
 	}
 	err := report.KeepSheets(report.Source{Path: k.dir, Last: last, Now: now, Setbacks: v.ClockSetbacks(), Yield: func(int) error {

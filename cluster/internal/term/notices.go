@@ -57,7 +57,7 @@ func (ld *Leader) lostOrBack(view *fsm.View) (list []*fsmpb.NodeSubject) {
 
 // endingCertificates lists the members whose certificates need a reminder, or no longer do.
 func (ld *Leader) endingCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
-	if view.Rules() < fsm.RulesOfYears {
+	if !view.Follows(fsm.NoticesSayMore) {
 		// Older versions can't read the reminder. It would hold up all other notices during an
 		// upgrade, and prevent a rollback after it.
 		return nil

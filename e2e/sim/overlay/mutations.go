@@ -13,7 +13,7 @@ const inRaft = "github.com/hashicorp/raft "
 
 // without takes a named change out of today's rules.
 func without(change string) []edit {
-	return []edit{{"fsm/rules.go", change + " ruleChange = RulesOfCounts", change + " ruleChange = Rules + 1"}}
+	return []edit{{"fsm/rules.go", change + " RuleChange = RulesOfCounts", change + " RuleChange = Rules + 1"}}
 }
 
 var mutations = []mutation{
@@ -266,7 +266,7 @@ var mutations = []mutation{
 	{name: "only the first contract's cost is weighed", edits: without("allCostsAreWeighed"), test: "./fsm TestTogether.*"},
 	{name: "a seat that rides out its contract's end blocks the others", edits: without("ridingSeatsBlockNothing"), test: "./fsm TestTogether.*"},
 	{name: "shared pools overlook the excess of a reduced pool", edits: without("excessIsShared"), test: "./fsm TestTogether.*"},
-	{name: "a program that needs a proof gets any seat", edits: without("proofsGetBoundSeats"), test: "./fsm TestTogether.*"},
+	{name: "a program that needs a proof gets any seat", edits: without("ProofsGetBoundSeats"), test: "./fsm TestTogether.*"},
 	{name: "commands wake the queues that they think of", edits: without("queuesAreServedLast"), test: "./fsm TestTogether.*"},
 	{name: "a conversion tells seats instead of units", edits: without("conversionsTellUnits"), test: "./fsm TestTogether.*"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
