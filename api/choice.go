@@ -24,7 +24,8 @@ func (f *form) choice() *fsmpb.Choice {
 }
 
 // leaveChoice lets the state machine choose among the caller's pools, for each checkout that names
-// none (rule K8). A checkout that names its pool needs no vendor.
+// none (rule K8). A checkout that names its pool needs no vendor, but its keys still say which contracts can
+// prove its seats (rule C6).
 func (s *service) leaveChoice(c *call, asks ...*fsmpb.Checkout) error {
 	for _, ask := range asks {
 		if ask == nil {
@@ -32,6 +33,9 @@ func (s *service) leaveChoice(c *call, asks ...*fsmpb.Checkout) error {
 		}
 		said := ask.Choice
 		if ask.Choice = nil; ask.Pool != "" {
+			if len(asks) == 1 {
+				c.trustedKeys = said.GetVendorKeys()
+			}
 			continue
 		}
 		v, err := s.viewForChoice(c, said.GetVendor())

@@ -7804,7 +7804,7 @@ components:
         vendor_keys:
           type: array
           maxItems: 64
-          description: The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors.
+          description: The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.
           items: {$ref: "#/components/schemas/KeyID"}
           x-go-type: "[]string"
           x-go-type-skip-optional-pointer: true

@@ -3,6 +3,7 @@ package api_test
 import (
 	"crypto/ed25519"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
@@ -54,6 +55,8 @@ func TestSeatsOfSeveralPurchases(t *testing.T) {
 	// Two seats are left, and only one of them can be proven.
 	two := request{method: "POST", path: "/v1/checkouts", body: `{"pool":"lab","product":"sim","user":"ann","client":"ws","count":2}`}
 	f.do(two.with("Licet-Prove", "true")).want(409).refused(apiv1.CodeQuantityReached)
+	trusting := strings.Replace(two.body, "{", `{"vendor_keys":["`+signed.KeyID(public(vendorKey))+`"],`, 1)
+	f.do(request{method: "POST", path: two.path, body: trusting}).want(409).refused(apiv1.CodeQuantityReached)
 	x := lease(f.do(two).want(201))
 	renewed := f.do(request{method: "POST", path: "/v1/leases/3/renew", body: `{"handle":"` + x.Handle + `"}`}.with("Licet-Prove", "true")).want(200)
 	if x.Contracts != "any, oct" || renewed.header.Get("Licet-Proof") != "" {

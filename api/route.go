@@ -168,6 +168,8 @@ type call struct {
 	// header holds the response headers. writer gives access to the connection.
 	header http.Header
 	writer http.ResponseWriter
+	// trustedKeys are the vendor keys that a checkout names beside its pool.
+	trustedKeys []string
 }
 
 // answer is a successful response. A nil body means status 204.

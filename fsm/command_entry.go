@@ -57,6 +57,8 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.Anchor = text[from:to]
 		case 8:
 			c.Proof = n != 0
+		case 9:
+			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
 		case 15:
 			c.Expected = n
 		}

@@ -155,13 +155,16 @@ func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 		(borrow == nil || ask.BorrowDays <= borrow.Days)
 }
 
-// serving returns the contracts of a pool that would grant a request.
+// serving returns the contracts of a pool that would grant a request. The first one in force says what a seat is.
 func (x *mixedStep) serving(p *Pool, ask *fsmpb.Checkout) []string {
-	list := slices.DeleteFunc(p.Contracts(), func(id string) bool { return !x.covers(id, ask) })
+	first := slices.IndexFunc(p.Contracts(), func(id string) bool { return x.covers(id, &fsmpb.Checkout{Product: ask.Product}) })
+	list := slices.DeleteFunc(p.Contracts(), func(id string) bool {
+		return !x.covers(id, ask) || !sameSeat(x.contract(id), x.contract(p.Contracts()[first]), ask.Product)
+	})
 	if bound := slices.DeleteFunc(slices.Clone(list), func(id string) bool { return x.contract(id).Binding == "" }); ask.Proof && len(bound) > 0 {
-		list = bound
+		return bound
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(id string) bool { return !sameSeat(x.contract(id), x.contract(list[0]), ask.Product) })
+	return list
 }
 
 // weight returns the line from which a contract grants a request, and how much of it.
@@ -225,7 +228,7 @@ func (x *mixedStep) chargeOfLease(p *Pool, now seatsOfRow, l *Lease, fresh bool)
 		return ""
 	}
 	ask := clone(x.asks[l.ID])
-	if ask.Product = l.Product; l.Borrow {
+	if ask.Product = l.Product; l.Borrow && old {
 		ask.BorrowDays = uint32((l.EndsMs - x.now.clock.WallMs + dayMs - 1) / dayMs)
 	}
 	c := x.contract(now.contract)
@@ -371,7 +374,7 @@ func (x *mixedStep) refusal() string {
 		line, need := x.weight(id, x.ask)
 		grant := x.contract(id).Doc.Products[line]
 		promised := sumOf(x.before, p.Name, id, line)+need <= p.promiseIn(id, line) && sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
-		if (x.hasRoom(x.before, p, id, x.ask, true) || promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
+		if (x.hasRoom(x.before, p, id, x.ask, x.was.tickets.len() == 0) || promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
 			!slices.ContainsFunc(x.was.tickets.rows.Values(), func(t *Ticket) bool { return x.couldUse(t, p, id) }) {
 			return id + " has room, and no ticket could use it"
 		}

@@ -243,7 +243,7 @@ func (f *forgetting) inPayers() {
 		if x := l.payer; x != nil && (without(x.costCentre) != x.costCentre || slices.ContainsFunc(x.groups, isGroup)) {
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, CostCentre: x.costCentre, Groups: x.groups}, func(r *fsmpb.LeaseRecord) {
 				next := edit(l)
-				next.payer = newPayer(payer{r.CostCentre, r.Groups, x.ip, x.vouched, x.machine, x.numbers, x.releasedMs, x.proof})
+				next.payer = newPayer(payer{r.CostCentre, r.Groups, x.ip, x.vouched, x.machine, x.numbers, x.releasedMs, x.proof, x.trusted})
 				f.leases.set(&f.digest, l.ID, next)
 			})
 		}

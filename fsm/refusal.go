@@ -93,7 +93,7 @@ func Detail(r *fsmpb.Refusal) string {
 	if r.Hint != "" {
 		detail += ": " + signed.Explain(r.Hint)
 	}
-	return strings.TrimSuffix(detail, ".") + "." + unitsDetail(r)
+	return strings.TrimSuffix(detail, ".") + "." + onlyDetail(r) + unitsDetail(r)
 }
 
 // Next returns advice on what to do about the refusal.

@@ -139,6 +139,14 @@ func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	return refusal
 }
 
+// onlyDetail returns the sentence that says which contracts a refusal has counted, or "" if it has counted all.
+func onlyDetail(r *fsmpb.Refusal) string {
+	if fact(r, "only") == nil {
+		return ""
+	}
+	return fill(" Of the pool's contracts, only {only} would grant this request.", r)
+}
+
 // unitsDetail returns the sentence that a weighed refusal adds to its detail, or "".
 func unitsDetail(r *fsmpb.Refusal) string {
 	switch {

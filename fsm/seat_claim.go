@@ -17,6 +17,14 @@ func (c claim) covers(x source, product string) bool {
 	return x.Key() == c.contract && (c.line == x.units || c.line == product)
 }
 
+// spares returns how much of a source the claim leaves to a pool: at most what is promised to it.
+func (c claim) spares(p *Pool, x source) uint64 {
+	if c.pool == p.ID || c.promised {
+		return 0
+	}
+	return x.own
+}
+
 // claims is in the order of the queue.
 type claims []claim
 
@@ -54,15 +62,14 @@ func (list claims) narrow(t *tables, p *Pool, who claimant, all sources) (rivals
 	// Tickets of its pool have no claim on the seats of a reservation that is not theirs.
 	reserved := len(list) > 0 && who.lane != "" && who.count <= t.ownUnused(p, who)
 	var last claim
+	idle := false
 	for _, c := range list {
 		i := slices.IndexFunc(all, func(x source) bool { return c.covers(x, who.product) })
 		if i < 0 || reserved && c.pool == p.ID && c.lane != who.lane {
 			continue
 		}
-		x, keeps := &all[i], uint64(0)
-		if c.pool != p.ID && !c.promised {
-			keeps = x.own
-		}
+		x, keeps := &all[i], c.spares(p, all[i])
+		idle = idle || x.free[boughtSeats] >= keeps+max(x.cost, 1)
 		if x.keep(keeps, c.line); keeps >= who.ask.Count*max(x.cost, 1) {
 			continue
 		}
@@ -70,7 +77,18 @@ func (list claims) narrow(t *tables, p *Pool, who claimant, all sources) (rivals
 			rivals, last = rivals+1, c
 		}
 	}
+	if idle && behind {
+		all.withoutOverdraft()
+	}
 	return rivals, behind
+}
+
+// withoutOverdraft leaves sources only what was bought or is promised. A request waits rather than take overdraft
+// while bought seats are kept for a ticket (rule U1).
+func (g sources) withoutOverdraft() {
+	for i, x := range g {
+		g[i].free[overdraftSeats] = min(x.free[overdraftSeats], max(x.free[boughtSeats], x.own))
+	}
 }
 
 // keep leaves a source no more than n, because the rest of a line is claimed.

@@ -271,8 +271,16 @@ func (r *request) checkSeats() *fsmpb.Refusal {
 	}
 	r.cost = lack.cost
 	total := r.t.use(r.pool)
-	return refuse(lack.code, "pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count,
-		"used", lack.used, "limit", lack.limit, "offered", total.offered, "ahead", total.waiting)
+	facts := []any{
+		"pool", r.pool.Name, "product", r.product.Name, "asked", r.ask.Count,
+		"used", lack.used, "limit", lack.limit, "offered", total.offered, "ahead", total.waiting,
+	}
+	if lack.code == QuantityReached && r.t.follows(seatsMoveAsRequests) {
+		if only := r.t.onlyContracts(r.pool, r.ask); only != "" {
+			facts = append(facts, "only", only)
+		}
+	}
+	return refuse(lack.code, facts...)
 }
 
 // fit finds the seats for the request, behind the claims of earlier tickets.

@@ -178,7 +178,7 @@ func (t *tables) shareOf(p *Pool, ask *fsmpb.Checkout) share {
 	if ask.Project != "" {
 		return share{key: projectKey(p.Name, ask.Project)}
 	}
-	x := share{sharing: t.sharingFor(p, ask)}
+	x := share{sharing: t.sharingOf(p, ask.Product)}
 	// A borrow outlasts all sessions, and nobody can count those that use it offline.
 	if x.kind == signed.SeatSession || ask.BorrowDays > 0 {
 		return share{}

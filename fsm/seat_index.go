@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -215,8 +216,8 @@ func (a waiter) less(b waiter) bool {
 		return a.lane < b.lane
 	}
 	if a.kind != b.kind {
-		return cmp.Or(cmp.Compare(a.kind.releasedMs, b.kind.releasedMs), cmp.Compare(a.kind.count, b.kind.count)) < 0 ||
-			a.kind.releasedMs == b.kind.releasedMs && a.kind.count == b.kind.count && b.kind.proof
+		x, y := a.kind, b.kind
+		return cmp.Or(cmp.Compare(x.releasedMs, y.releasedMs), cmp.Compare(x.count, y.count), cmp.Compare(x.proof, y.proof)) < 0
 	}
 	if a.count != b.count {
 		return a.count < b.count
@@ -228,14 +229,19 @@ func (a waiter) less(b waiter) bool {
 type askKind struct {
 	releasedMs int64
 	count      uint64
-	proof      bool
+	// proof is empty if the ticket needs none, and otherwise names the keys that it trusts.
+	proof string
 }
 
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	if len(p.MoreContracts) == 0 || !ask.Apart {
 		return askKind{}
 	}
-	return askKind{ask.ReleasedMs, ask.Count, ask.Proof}
+	kind := askKind{releasedMs: ask.ReleasedMs, count: ask.Count}
+	if ask.Proof {
+		kind.proof = "by " + strings.Join(ask.TrustedKeys, " ")
+	}
+	return kind
 }
 
 func (t *tables) waiter(p *Pool, ticket *Ticket) waiter {

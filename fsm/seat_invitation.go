@@ -115,10 +115,7 @@ func (s *State) inviteAfter(p *Pool, l *Lease, freed uint64) {
 	if l.Project == "" {
 		ask.Machine, ask.Count = l.session.machine, l.session.count
 	}
-	if l.payer != nil {
-		ask.ReleasedMs, ask.Proof = l.payer.releasedMs, l.payer.proof
-	}
-	if freed > 0 || l.Project == "" && s.sharingFor(p, ask).sessions != 0 {
+	if freed > 0 || l.Project == "" && s.sharingOf(p, l.Product).sessions != 0 {
 		s.holdingChanged(p, ask)
 	}
 }

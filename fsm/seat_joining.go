@@ -31,6 +31,14 @@ func (t *tables) mayJoin(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	return !slices.ContainsFunc(t.holdingsOf(open.key()), func(x *Holding) bool { return !t.bears(p, x.held, ask) })
 }
 
+// bearsSessions reports whether the contracts of some seats would grant each lease of an occupant. One request
+// for all would not do: if no contract can prove the newest release, it would do without a proof.
+func (t *tables) bearsSessions(p *Pool, held seats, h occupant) bool {
+	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool {
+		return !t.bears(p, held, t.requestOf(occupant{product: h.product, held: h.held, lease: l}))
+	})
+}
+
 // releaseRefusal refuses a release that the contracts of a holding don't cover.
 func (t *tables) releaseRefusal(p *Pool, x *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOf(p, x.held.charge) {
@@ -55,7 +63,7 @@ func (s *State) placeSession(r *request, held seats) {
 		// holding would leave that room unused for good (rule H3).
 		r.holding = open
 	case !s.follows(sessionsFitTheirSeats):
-	case len(p.MoreContracts) > 0 && !s.bears(p, held, s.requestOf(h)):
+	case !s.bearsSessions(p, held, h):
 		r.share = share{}
 	case room && open.number == 0 && s.recharge(p, h, held):
 		// The person keeps one seat, now of a contract that also grants the new session.

@@ -55,9 +55,10 @@ type payer struct {
 	machine string
 	// numbers says which of the company's own seats they are (rule V5).
 	numbers []uint32
-	// releasedMs and proof are what the program needs of a contract that takes its seats over (rules U1, T5).
+	// releasedMs, proof and trusted are what the program needs of a contract that takes its seats over (rules U1, T5).
 	releasedMs int64
 	proof      bool
+	trusted    []string
 }
 
 func newPayer(x payer) *payer {
@@ -78,7 +79,7 @@ func (l *Lease) record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 	if l.payer != nil {
 		into.CostCentre, into.Groups = l.payer.costCentre, l.payer.groups
 		into.Ip, into.VouchedGroups, into.SpelledClient = l.payer.ip, l.payer.vouched, l.payer.machine
-		into.SeatNumbers, into.ReleasedMs, into.Proof = l.payer.numbers, l.payer.releasedMs, l.payer.proof
+		into.SeatNumbers, into.ReleasedMs, into.Proof, into.TrustedKeys = l.payer.numbers, l.payer.releasedMs, l.payer.proof, l.payer.trusted
 	}
 	if l.session != nil {
 		l.session.describe(into)
@@ -93,7 +94,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		ID: r.Id, Pool: p.Name, pool: p.ID, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project,
 		held: heldSeats(r.Count, r.Reserved, r.Reservation, r.Charge), SinceMs: r.SinceMs, TTL: r.Ttl, EndsMs: r.EndsMs,
 		Borrow: r.Borrow, Lingering: r.Lingering, Renewals: r.Renewals, apiToken: r.ApiToken, anchorage: r.Anchorage,
-		HeardMs: r.HeardMs, payer: newPayer(payer{r.CostCentre, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs, r.Proof}),
+		HeardMs: r.HeardMs, payer: newPayer(payer{r.CostCentre, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs, r.Proof, r.TrustedKeys}),
 	}
 	copy(l.Holder[:], r.Holder)
 	if l.session = sessionFromProto(r); r.Seat != "" {

@@ -55,6 +55,7 @@ func (t *tables) requestOf(h occupant) *fsmpb.Checkout {
 	for _, l := range t.leasesOf(h) {
 		if x := l.payer; x != nil && t.follows(seatsMoveAsRequests) {
 			ask.ReleasedMs, ask.Proof = max(ask.ReleasedMs, x.releasedMs), ask.Proof || x.proof
+			ask.TrustedKeys = append(ask.TrustedKeys, x.trusted...)
 		}
 		if l.Borrow {
 			ask.BorrowDays = uint32(max(1, (l.EndsMs-t.clock.WallMs+dayMs-1)/dayMs)) //nolint:gosec // G115: at most MaxCheckoutDays
@@ -152,7 +153,7 @@ func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, last int)
 			held.count = g.weight(ask)
 			if parts := g.share(held.count, tier); parts != nil {
 				held.charge, held.reserved = g.charge(parts), min(held.reserved, held.count)
-				if s.recharge(p, h, held) {
+				if s.bearsSessions(p, held, h) && s.recharge(p, h, held) {
 					return true
 				}
 			}

@@ -26,7 +26,7 @@ func (s *State) convertProject(o *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 		a := s.holderOf(s.poolNumbered(l.pool), l)
 		r.ask.Groups, r.ask.Ip, r.ask.VouchedGroups, r.ask.Logins = a.said, a.ip, a.vouched, true
 		if l.payer != nil {
-			r.ask.ReleasedMs, r.ask.Proof = l.payer.releasedMs, l.payer.proof
+			r.ask.ReleasedMs, r.ask.Proof, r.ask.TrustedKeys = l.payer.releasedMs, l.payer.proof, l.payer.trusted
 		}
 	}
 	if cmd.Product != x.Product {

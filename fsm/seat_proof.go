@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -55,7 +56,18 @@ func (t *tables) endorses(key string, c *Contract) bool {
 	return c.Signer == key || slices.ContainsFunc(t.keysOf(c.Vendor).statementsFor(c.Signer, false), signs)
 }
 
-// provesFor reports whether a request needs a proof, and its lead contract can give one.
-func (t *tables) provesFor(lead *Contract, ask *fsmpb.Checkout) bool {
-	return ask.Proof && t.origin(lead) != nil
+// provesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
+func (t *tables) provesFor(c *Contract, ask *fsmpb.Checkout) bool {
+	return ask.Proof && t.origin(c) != nil &&
+		(len(ask.TrustedKeys) == 0 || slices.ContainsFunc(ask.TrustedKeys, func(key string) bool { return t.endorses(key, c) }))
+}
+
+// knownKeys returns those of some vendor keys that the cluster knows, at most MaxVendorKeys.
+func (t *tables) knownKeys(ids []string) (list []string) {
+	for _, id := range ids {
+		if _, known := t.vendorOfKey(id); known && len(list) < MaxVendorKeys {
+			addOnce(&list, strings.Clone(id))
+		}
+	}
+	return list
 }

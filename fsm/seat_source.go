@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -36,7 +37,7 @@ func (t *tables) fitness(c *Contract, ask *fsmpb.Checkout) fitness {
 		return lacksRelease
 	case c.borrowRefusal(ask.Product, ask.BorrowDays) != nil:
 		return lacksBorrowing
-	case ask.Proof && t.origin(c) == nil:
+	case ask.Proof && !t.provesFor(c, ask):
 		return lacksProof
 	}
 	return serves
@@ -63,7 +64,15 @@ func (t *tables) leadContract(p *Pool, ask *fsmpb.Checkout) *Contract {
 	if len(p.MoreContracts) == 0 {
 		return lead
 	}
+	var like *Contract
+	if (ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof) && t.follows(sessionsFitTheirSeats) {
+		// A pool counts all seats of a product in one way, so a contract that differs in that serves nobody.
+		like = t.contractFor(p, ask.Product)
+	}
 	for _, c := range t.contractsIn(p) {
+		if like != nil && !sameSeat(c, like, ask.Product) {
+			continue
+		}
 		if f := t.fitness(c, ask); f > best || f == best && f.closer(c, lead, ask.Product) {
 			lead, best = c, f
 		}
@@ -90,6 +99,22 @@ func sameSeat(a, b *Contract, product string) bool {
 // is the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
 func (t *tables) grants(c, lead *Contract, ask *fsmpb.Checkout) bool {
 	return t.fitness(c, ask) >= max(t.fitness(lead, ask), lacksProof) && sameSeat(c, lead, ask.Product)
+}
+
+// onlyContracts names the contracts of a pool that would grant a request, or returns "" if all would.
+func (t *tables) onlyContracts(p *Pool, ask *fsmpb.Checkout) string {
+	if len(p.MoreContracts) == 0 {
+		return ""
+	}
+	lead := t.leadContract(p, ask)
+	keys := slices.DeleteFunc(p.Contracts(), func(key string) bool {
+		c, _ := t.contracts.get(key)
+		return !t.grants(c, lead, ask)
+	})
+	if len(keys) > len(p.MoreContracts) {
+		return ""
+	}
+	return strings.Join(keys, " and ")
 }
 
 // bears reports whether the contracts of some seats would grant a request. In a pool with one contract, the

@@ -74,19 +74,8 @@ func wishedSharing(terms signed.Terms, x *fsmpb.PoolProduct) sharing {
 // sharingOf returns what counts as one seat of a product. A revision of the contract may have made
 // the pool's setting too generous, so the stricter one holds (rule H2).
 func (t *tables) sharingOf(p *Pool, product string) sharing {
-	return allowedSharing(t.terms(p, product), p.product(product))
-}
-
-// sharingFor is like sharingOf, in the contracts that would grant a request.
-func (t *tables) sharingFor(p *Pool, ask *fsmpb.Checkout) sharing {
-	if len(p.MoreContracts) == 0 || !t.follows(sessionsFitTheirSeats) {
-		return t.sharingOf(p, ask.Product)
-	}
-	return allowedSharing(t.leadContract(p, ask).Doc.Terms[ask.Product], p.product(ask.Product))
-}
-
-func allowedSharing(terms signed.Terms, x *fsmpb.PoolProduct) sharing {
-	return sharing{terms.Seat, terms.Sessions}.stricter(wishedSharing(terms, x))
+	terms := t.terms(p, product)
+	return sharing{terms.Seat, terms.Sessions}.stricter(wishedSharing(terms, p.product(product)))
 }
 
 // idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none

@@ -13,7 +13,7 @@ import (
 func TestTicketIsShownWhole(t *testing.T) {
 	ask := &fsmpb.Checkout{
 		Pool: "p", Product: "a", User: "u", Client: "c", Count: 1, Ttl: 2, Project: "x", Groups: []string{"g"}, BorrowDays: 3, Queue: true, Holder: []byte("h"), ReleasedMs: 4, CostCentre: "R&D",
-		Machine: "m", Choice: new(fsmpb.Choice), Ip: "10.0.0.1", VouchedGroups: []string{"v"}, Logins: true, Proof: true, Apart: true,
+		Machine: "m", Choice: new(fsmpb.Choice), Ip: "10.0.0.1", VouchedGroups: []string{"v"}, Logins: true, Proof: true, TrustedKeys: []string{"k"}, Apart: true,
 	}
 	fields, set := ask.ProtoReflect().Descriptor().Fields(), 0
 	for i := range fields.Len() {
@@ -28,7 +28,7 @@ func TestTicketIsShownWhole(t *testing.T) {
 	// A ticket keeps the choice apart from its request.
 	want.Holder, want.Choice = nil, nil
 	// What the node observed is nobody else's business.
-	want.Ip, want.VouchedGroups, want.Logins, want.Proof, want.Apart = "", nil, false, false, false
+	want.Ip, want.VouchedGroups, want.Logins, want.Proof, want.Apart, want.TrustedKeys = "", nil, false, false, false, nil
 	if got := withoutHolder(&Ticket{Ask: ask}).Ask; !proto.Equal(got, want) {
 		t.Errorf("%v instead of %v", got, want)
 	}

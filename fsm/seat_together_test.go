@@ -55,7 +55,7 @@ func (m *purchases) sell(id string, x sale) {
 	if old := m.docs[id]; old != nil {
 		doc.Revision = old.Revision + 1
 	}
-	if x.boundBy == nil {
+	if m.docs[id] = doc; x.boundBy == nil {
 		m.load(doc)
 	} else {
 		m.must(boundBody(m.t, doc, x.boundBy, clusterKey))
@@ -73,7 +73,7 @@ func (m *purchases) open(p *fsmpb.Pool, contracts ...string) {
 	m.must(activatePoolBody(p.Name, true))
 }
 
-// ask is a checkout of cad, by default of one seat in the pool "both". The node passes on x.Proof.
+// ask is a checkout of cad, by default of one seat in the pool "both". The node passes on what x says of proofs.
 func (m *purchases) ask(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
 	m.t.Helper()
 	if x == nil {
@@ -84,7 +84,7 @@ func (m *purchases) ask(user string, x *fsmpb.Checkout) *fsmpb.Outcome {
 	}
 	m.ids++
 	c := mustCommand(m.t, "ask"+string(rune('a'+m.ids)), checkoutBody(x))
-	c.Proof, c.Anchor = x.Proof, mixedAnchor
+	c.Proof, c.TrustedKeys, c.Anchor = x.Proof, x.TrustedKeys, mixedAnchor
 	outcomes, err := m.s.Apply(m.s.index+1, 1, mustEntry(m.t, 1, m.now, c))
 	if err != nil {
 		m.t.Fatal(err)
@@ -215,6 +215,18 @@ func TestTogetherSessionsOfTwoReleases(t *testing.T) {
 	m.uses("cad", 1, 1)
 }
 
+// H1, C6: a session that needs a proof doesn't move with its person to a contract that has none.
+func TestTogetherSessionKeepsItsProof(t *testing.T) {
+	person := signed.Terms{Seat: signed.SeatPerson}
+	m := sold(t, sale{quantity: 2, terms: person}, sale{quantity: 1, terms: person, boundBy: vendorKey})
+	m.open(&fsmpb.Pool{Size: 3}, "a", "b")
+	m.gets("ann", &fsmpb.Checkout{Proof: true})
+	m.gets("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
+	m.sell("b", sale{quantity: 1, terms: person, boundBy: vendorKey, old: true})
+	m.gets("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
+	m.uses("cad", 1, 1)
+}
+
 // T5, U2, R2: the conversion of a project tells the units that its tokens take.
 func TestTogetherConversionTellsUnits(t *testing.T) {
 	m := sold(t)
@@ -313,6 +325,16 @@ func TestTogetherTicketHoldsBackItsContracts(t *testing.T) {
 	m.hasOffers(2)
 }
 
+// U1, Q1: a request doesn't take overdraft while bought seats are kept for a ticket.
+func TestTogetherNoOverdraftBesideKeptSeats(t *testing.T) {
+	m := sold(t, sale{quantity: 2}, sale{quantity: 1, overdraft: 5, old: true})
+	m.open(&fsmpb.Pool{Size: 8, Shared: true}, "a", "b")
+	m.gets("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
+	m.waits("bob", &fsmpb.Checkout{ReleasedMs: newRelease, Count: 2})
+	m.gets("cid", nil)
+	m.denies(QueueAhead, "dan", nil)
+}
+
 // P1, Q1: a ticket of a shared pool has no claim on what another pool has promised.
 func TestTogetherPromiseBeatsSharedTicket(t *testing.T) {
 	m := sold(t, sale{quantity: 10, overdraft: 5, cost: 5})
@@ -389,6 +411,9 @@ func TestTogetherKeyProvesWhatItSold(t *testing.T) {
 	o := m.gets("ann", &fsmpb.Checkout{Count: 2})
 	equal(t, "the contract that proves two keys' seats", m.proves(o), "")
 	m.must(checkInBody(1, holder(1)))
+	o = m.gets("bob", &fsmpb.Checkout{TrustedKeys: []string{signed.KeyID(public(other))}})
+	equal(t, "the contract for a program that trusts the second key", m.proves(o), "b")
+	m.must(checkInBody(2, holder(1)))
 	m.must(m.redefine(func(p *fsmpb.Pool) { p.MoreContracts = slices.Replace(p.MoreContracts, 0, 1, "c") }))
 	equal(t, "the contract of the key that endorses the other", m.proves(m.gets("ann", &fsmpb.Checkout{Count: 2, Proof: true})), "c")
 }

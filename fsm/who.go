@@ -311,7 +311,10 @@ func (s *State) witness(ask *fsmpb.Checkout) {
 	if ask.Logins = true; len(c.GetIp()) <= longestIP {
 		ask.Ip = c.GetIp()
 	}
-	ask.Proof = s.follows(ProofsGetBoundSeats) && (c.GetProof() || len(ask.Choice.GetVendorKeys()) > 0)
+	if s.follows(ProofsGetBoundSeats) {
+		ask.TrustedKeys = s.knownKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
+		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
+	}
 	ask.Apart = s.follows(queuesAreServedLast) && ask.Queue
 	// The strings of a command share the memory of its whole entry, which a ticket must not hold.
 	if ask.Queue {
@@ -328,7 +331,7 @@ func (s *State) witness(ask *fsmpb.Checkout) {
 // address and the vouched groups of cmd.
 func (v *View) suppose(ask, cmd *fsmpb.Checkout, nowMs int64) *State {
 	s := v.Fork()
-	s.clock, s.command = s.clock.tick(nowMs, 0), &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups}
+	s.clock, s.command = s.clock.tick(nowMs, 0), &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups, TrustedKeys: cmd.TrustedKeys}
 	s.witness(ask)
 	return s
 }
@@ -361,7 +364,7 @@ func payerOf(r *request) *payer {
 	if r.ask.Machine != "" && host(r.ask.Machine) != host(lower(r.ask.Client)) {
 		x.machine = r.ask.Machine
 	}
-	if x.proof = r.ask.Proof; r.ask.Project != "" || r.t.follows(seatsMoveAsRequests) {
+	if x.proof, x.trusted = r.ask.Proof, r.ask.TrustedKeys; r.ask.Project != "" || r.t.follows(seatsMoveAsRequests) {
 		x.releasedMs = r.ask.ReleasedMs
 	}
 	return newPayer(x)

@@ -1364,7 +1364,7 @@ type Checkout struct {
 	// Vendor Whose product is meant, if the request names no pool and several vendors have one of this name.
 	Vendor string `json:"vendor,omitempty"`
 
-	// VendorKeys The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors.
+	// VendorKeys The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.
 	VendorKeys []string `json:"vendor_keys,omitempty"`
 }
 

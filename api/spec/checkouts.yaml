@@ -76,7 +76,7 @@ schemas:
       pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Absent: licet chooses among the pools that the token and the user may use (rule K8). During an upgrade that is refused as `unsupported` until the cluster has adopted this version's rules."}
       product: Name
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Whose product is meant, if the request names no pool and several vendors have one of this name."}
-      vendor_keys: {type: array, maxItems: 64, description: "The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors.", items: KeyID, x-go-type: "[]string"}
+      vendor_keys: {type: array, maxItems: 64, description: "The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.", items: KeyID, x-go-type: "[]string"}
       user: User
       client: ClientName
       count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats, all or none (rule K5); default 1."}

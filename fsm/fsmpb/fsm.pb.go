@@ -134,7 +134,9 @@ type Command struct {
 	Anchor string `protobuf:"bytes,7,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	// The caller of a checkout asked for a proof (rule C6). It is no part of the fingerprint, and nodes set it
 	// only under revision 5 of the rules.
-	Proof         bool `protobuf:"varint,8,opt,name=proof,proto3" json:"proof,omitempty"`
+	Proof bool `protobuf:"varint,8,opt,name=proof,proto3" json:"proof,omitempty"`
+	// The ids of the keys that must be able to check that proof, if the checkout names them beside its pool.
+	TrustedKeys   []string `protobuf:"bytes,9,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +232,13 @@ func (x *Command) GetProof() bool {
 		return x.Proof
 	}
 	return false
+}
+
+func (x *Command) GetTrustedKeys() []string {
+	if x != nil {
+		return x.TrustedKeys
+	}
+	return nil
 }
 
 type Body struct {
@@ -5210,7 +5219,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x121\n" +
-	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\xe3\x01\n" +
+	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\x86\x02\n" +
 	"\aCommand\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
@@ -5222,7 +5231,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06groups\x18\x06 \x03(\tR\x06groups\x12\x1a\n" +
 	"\bexpected\x18\x0f \x01(\x04R\bexpected\x12\x16\n" +
 	"\x06anchor\x18\a \x01(\tR\x06anchor\x12\x14\n" +
-	"\x05proof\x18\b \x01(\bR\x05proof\"\xe4#\n" +
+	"\x05proof\x18\b \x01(\bR\x05proof\x12!\n" +
+	"\ftrusted_keys\x18\t \x03(\tR\vtrustedKeys\"\xe4#\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +

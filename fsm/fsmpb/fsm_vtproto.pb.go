@@ -118,6 +118,15 @@ func (m *Command) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x78
 	}
+	if len(m.TrustedKeys) > 0 {
+		for iNdEx := len(m.TrustedKeys) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.TrustedKeys[iNdEx])
+			copy(dAtA[i:], m.TrustedKeys[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TrustedKeys[iNdEx])))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if m.Proof {
 		i--
 		if m.Proof {
@@ -7223,6 +7232,12 @@ func (m *Command) SizeVT() (n int) {
 	if m.Proof {
 		n += 2
 	}
+	if len(m.TrustedKeys) > 0 {
+		for _, s := range m.TrustedKeys {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	if m.Expected != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.Expected))
 	}
@@ -10609,6 +10624,38 @@ func (m *Command) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Proof = bool(v != 0)
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TrustedKeys", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.TrustedKeys = append(m.TrustedKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		case 15:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Expected", wireType)

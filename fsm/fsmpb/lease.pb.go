@@ -51,11 +51,12 @@ type Checkout struct {
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
 	Machine string `protobuf:"bytes,45,opt,name=machine,proto3" json:"machine,omitempty"`
-	// The state machine sets the next five fields, and ignores them in a command. The first three are
+	// The state machine sets the next six fields, and ignores them in a command. The first four are
 	// as in Command.
 	Ip            string   `protobuf:"bytes,60,opt,name=ip,proto3" json:"ip,omitempty"`
 	VouchedGroups []string `protobuf:"bytes,61,rep,name=vouched_groups,json=vouchedGroups,proto3" json:"vouched_groups,omitempty"`
 	Proof         bool     `protobuf:"varint,63,opt,name=proof,proto3" json:"proof,omitempty"`
+	TrustedKeys   []string `protobuf:"bytes,65,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
 	// A login matches addresses (rule W1). Tickets from before revision 4 of the rules lack this.
 	Logins bool `protobuf:"varint,62,opt,name=logins,proto3" json:"logins,omitempty"`
 	// The ticket waits apart from those that other contracts would serve (rule Q1). Tickets from before
@@ -219,6 +220,13 @@ func (x *Checkout) GetProof() bool {
 		return x.Proof
 	}
 	return false
+}
+
+func (x *Checkout) GetTrustedKeys() []string {
+	if x != nil {
+		return x.TrustedKeys
+	}
+	return nil
 }
 
 func (x *Checkout) GetLogins() bool {
@@ -831,8 +839,9 @@ type LeaseRecord struct {
 	SpelledClient string `protobuf:"bytes,62,opt,name=spelled_client,json=spelledClient,proto3" json:"spelled_client,omitempty"`
 	// As in the checkout, so that the seats move only to contracts that would grant it. Before revision 5 of
 	// the rules, only the release of a project's connection was kept.
-	ReleasedMs int64 `protobuf:"varint,63,opt,name=released_ms,json=releasedMs,proto3" json:"released_ms,omitempty"`
-	Proof      bool  `protobuf:"varint,64,opt,name=proof,proto3" json:"proof,omitempty"`
+	ReleasedMs  int64    `protobuf:"varint,63,opt,name=released_ms,json=releasedMs,proto3" json:"released_ms,omitempty"`
+	Proof       bool     `protobuf:"varint,64,opt,name=proof,proto3" json:"proof,omitempty"`
+	TrustedKeys []string `protobuf:"bytes,65,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
 	// In an outcome, a lease that shares seats has the charge of its holding.
 	Charge        *Charge    `protobuf:"bytes,50,opt,name=charge,proto3" json:"charge,omitempty"`
 	Anchorage     *Anchorage `protobuf:"bytes,70,opt,name=anchorage,proto3" json:"anchorage,omitempty"`
@@ -1099,6 +1108,13 @@ func (x *LeaseRecord) GetProof() bool {
 		return x.Proof
 	}
 	return false
+}
+
+func (x *LeaseRecord) GetTrustedKeys() []string {
+	if x != nil {
+		return x.TrustedKeys
+	}
+	return nil
 }
 
 func (x *LeaseRecord) GetCharge() *Charge {
@@ -1377,7 +1393,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\"\x92\x04\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\"\xb5\x04\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1400,7 +1416,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\amachine\x18- \x01(\tR\amachine\x12\x0e\n" +
 	"\x02ip\x18< \x01(\tR\x02ip\x12%\n" +
 	"\x0evouched_groups\x18= \x03(\tR\rvouchedGroups\x12\x14\n" +
-	"\x05proof\x18? \x01(\bR\x05proof\x12\x16\n" +
+	"\x05proof\x18? \x01(\bR\x05proof\x12!\n" +
+	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12\x16\n" +
 	"\x06logins\x18> \x01(\bR\x06logins\x12\x14\n" +
 	"\x05apart\x18@ \x01(\bR\x05apart\"\x97\x01\n" +
 	"\x06Choice\x12\x14\n" +
@@ -1444,7 +1461,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x18\n" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xcf\a\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xf2\a\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -1481,7 +1498,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x0espelled_client\x18> \x01(\tR\rspelledClient\x12\x1f\n" +
 	"\vreleased_ms\x18? \x01(\x03R\n" +
 	"releasedMs\x12\x14\n" +
-	"\x05proof\x18@ \x01(\bR\x05proof\x12,\n" +
+	"\x05proof\x18@ \x01(\bR\x05proof\x12!\n" +
+	"\ftrusted_keys\x18A \x03(\tR\vtrustedKeys\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\x125\n" +
 	"\tanchorage\x18F \x01(\v2\x17.licet.fsm.v1.AnchorageR\tanchorage\"\xdc\x02\n" +
 	"\rProjectRecord\x12\x12\n" +

@@ -48,6 +48,17 @@ func (m *Checkout) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.TrustedKeys) > 0 {
+		for iNdEx := len(m.TrustedKeys) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.TrustedKeys[iNdEx])
+			copy(dAtA[i:], m.TrustedKeys[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TrustedKeys[iNdEx])))
+			i--
+			dAtA[i] = 0x4
+			i--
+			dAtA[i] = 0x8a
+		}
+	}
 	if m.Apart {
 		i--
 		if m.Apart {
@@ -766,6 +777,17 @@ func (m *LeaseRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb2
 	}
+	if len(m.TrustedKeys) > 0 {
+		for iNdEx := len(m.TrustedKeys) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.TrustedKeys[iNdEx])
+			copy(dAtA[i:], m.TrustedKeys[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.TrustedKeys[iNdEx])))
+			i--
+			dAtA[i] = 0x4
+			i--
+			dAtA[i] = 0x8a
+		}
+	}
 	if m.Proof {
 		i--
 		if m.Proof {
@@ -1344,6 +1366,12 @@ func (m *Checkout) SizeVT() (n int) {
 	if m.Apart {
 		n += 3
 	}
+	if len(m.TrustedKeys) > 0 {
+		for _, s := range m.TrustedKeys {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1658,6 +1686,12 @@ func (m *LeaseRecord) SizeVT() (n int) {
 	}
 	if m.Proof {
 		n += 3
+	}
+	if len(m.TrustedKeys) > 0 {
+		for _, s := range m.TrustedKeys {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	if m.Anchorage != nil {
 		l = m.Anchorage.SizeVT()
@@ -2343,6 +2377,38 @@ func (m *Checkout) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Apart = bool(v != 0)
+		case 65:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TrustedKeys", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.TrustedKeys = append(m.TrustedKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4418,6 +4484,38 @@ func (m *LeaseRecord) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Proof = bool(v != 0)
+		case 65:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TrustedKeys", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.TrustedKeys = append(m.TrustedKeys, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		case 70:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Anchorage", wireType)
