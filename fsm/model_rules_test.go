@@ -208,7 +208,7 @@ func (x *mixedStep) charges() string {
 			return fmt.Sprintf("%+v is of a contract that has left the pool", now)
 		case fresh && !claimed && now.cost != x.contract(now.contract).Doc.Terms[now.product].Cost:
 			return fmt.Sprintf("%+v has another cost than its contract", now)
-		case now.offer != nil && fresh && !slices.Contains(x.serving(p, now.offer.Ask), now.contract):
+		case now.offer != nil && fresh && p.Stock != nil && !slices.Contains(x.serving(p, now.offer.Ask), now.contract):
 			return fmt.Sprintf("%+v would not be granted", now)
 		}
 		for _, l := range now.leases {

@@ -381,15 +381,9 @@ func (s *State) dropImpossible(p *Pool, changed *fsmpb.PoolChanged) {
 	if !s.follows(poolChangesCheckAllTickets) {
 		limit = MaxQueue
 	}
+	s.withdrawUnborne(p)
 	for _, t := range s.poolTickets(p, limit) {
-		if t.held.count > 0 && s.follows(seatsMoveAsRequests) && !s.ticketOver(t) && !s.bears(p, t.held, t.Ask) {
-			// Another contract may serve it.
-			if t = s.withdraw(p, t); t.choice != nil {
-				s.spread(t)
-				t, _ = s.tickets.get(t.ID)
-			}
-		}
-		if t.standsIn(p.ID) && s.standingRefusal(p, t) != nil && s.turnAway(p, t, causeImpossible) {
+		if s.standingRefusal(p, t) != nil && s.turnAway(p, t, causeImpossible) {
 			nameID(&changed.Tickets, &changed.TicketsTotal, t.ID)
 		}
 	}

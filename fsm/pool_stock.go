@@ -256,7 +256,9 @@ func (s *State) restockSite(x *Share) {
 func (s *State) restockAll() {
 	for _, name := range s.pools.rows.Keys() {
 		if p, _ := s.pools.get(name); p.Stock != nil {
-			s.wakeContracts(s.restock(p).Contracts()...)
+			p = s.restock(p)
+			s.withdrawUnborne(p)
+			s.wakeContracts(p.Contracts()...)
 		}
 	}
 }

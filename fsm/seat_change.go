@@ -173,6 +173,15 @@ func (s *State) tellTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, t *Tick
 	}
 }
 
+// tellMove records that a ticket belongs to another pool from now on.
+func (s *State) tellMove(t *Ticket) {
+	if o := s.story.out; o.GetTicket() != nil && s.follows(queuesAreServedLast) {
+		// If the ticket is new, the result will no longer say where it began.
+		o.SeatChanges = SeatChanges(o)
+	}
+	s.tellTicket(ticketMoved, noCause, t, 0)
+}
+
 func (s *State) tellConversion(r *request, from *Holding) {
 	if s.story.out == nil {
 		return

@@ -31,11 +31,8 @@ func (t *Ticket) queues() []uint64 {
 }
 
 func (t *Ticket) standsIn(pool uint64) bool {
-	if t.pool == pool || t.choice == nil {
-		return t.pool == pool
-	}
 	_, found := slices.BinarySearch(t.choice.others, pool)
-	return found
+	return found || t.pool == pool
 }
 
 // askIn returns a ticket's request as it would be in one of its pools.
@@ -137,7 +134,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	s.shiftUse(to, next.Ask.Product, useDelta{waiting: 1})
 	s.leftQueues(slices.DeleteFunc(was, next.standsIn))
 	if to != from {
-		s.tellTicket(ticketMoved, noCause, next, 0)
+		s.tellMove(next)
 	}
 	return next
 }

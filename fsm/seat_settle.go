@@ -167,10 +167,6 @@ func (s *State) finish(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if len(s.stirred)+len(s.redefined)+len(s.joinable) > 0 {
 		s.settle()
 		if t, ok := s.tickets.get(o.GetTicket().GetTicket().GetId()); ok && !o.GetTicket().Gone {
-			if t.Ask.Pool != o.GetTicket().Ticket.Ask.Pool {
-				// The result will no longer say where the ticket began.
-				o.SeatChanges = SeatChanges(o)
-			}
 			s.ticketResult(o, t)
 		}
 	}

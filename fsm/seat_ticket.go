@@ -198,6 +198,20 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
+// withdrawUnborne withdraws the offers that their contracts would no longer grant. Others may (rule U1).
+func (s *State) withdrawUnborne(p *Pool) {
+	if len(p.MoreContracts) == 0 || !s.follows(seatsMoveAsRequests) {
+		return
+	}
+	for _, t := range s.poolTickets(p, math.MaxInt) {
+		if t.held.count > 0 && !s.ticketOver(t) && !s.bears(p, t.held, t.Ask) {
+			if t = s.withdraw(p, t); t.choice != nil {
+				s.spread(t)
+			}
+		}
+	}
+}
+
 // withdraw turns an offer back into a waiting ticket.
 func (s *State) withdraw(p *Pool, t *Ticket) *Ticket {
 	next := edit(t)
