@@ -91,14 +91,7 @@ func (ro *Roster) handToBest() (to string, err error) {
 func (ro *Roster) AwaitTransfer(change raft.Future) error {
 	mayRest := ro.core.Transport.StayAwake()
 	defer mayRest()
-	done := make(chan error, 1)
-	go func() { done <- change.Error() }()
-	select {
-	case err := <-done:
-		return err
-	case <-ro.core.Ctx.Done():
-		return raft.ErrRaftShutdown
-	}
+	return ro.core.Await(change)
 }
 
 // knownFuture is a Raft future whose result is already known.

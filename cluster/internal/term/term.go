@@ -82,7 +82,7 @@ func (ld *Leader) lead(ctx context.Context) {
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	// The last entry's stamp is only known once it is applied, and a node that has just started has
 	// applied nothing.
-	if err := ld.core.Raft.Barrier(ld.core.Options.RequestTimeout).Error(); err != nil {
+	if err := ld.core.Await(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
 		ld.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
 		return false
 	}

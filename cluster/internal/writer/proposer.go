@@ -205,7 +205,7 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, told *entryTrace
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
 func (w *Writer) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *entryTrace) (*replica.Applied, *failure.Error) {
 	began := time.Now()
-	if err := future.Error(); err != nil {
+	if err := w.core.Await(future); err != nil {
 		w.core.Clock.Retell(entry.PauseMs)
 		return nil, failure.FromRaft(err)
 	}
