@@ -17,7 +17,7 @@ func buggy(t *testing.T) *edition {
 	t.Helper()
 	dir, replaced := t.TempDir(), map[string]string{}
 	for name, bug := range map[string]struct{ after, when string }{
-		"pool.go":   {"s.storePool(old, next)\n", "next.Size == 5"},
+		"pool.go":   {"s.replacePool(old, next)\n", "next.Size == 5"},
 		"expiry.go": {"l, _ := s.leases.get(next.id())\n", `l.User == "unlucky"`},
 	} {
 		source, err := filepath.Abs(filepath.Join("..", "fsm", name))
