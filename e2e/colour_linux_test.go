@@ -60,7 +60,7 @@ func TestWatchInATerminal(t *testing.T) {
 	t.Parallel()
 	node, state := poolNode(t)
 	x := startTerminal(t, 24, 100, []string{node}, program, "pool", "list", "--watch", "--every", "1s")
-	before := x.settings()
+	before := x.found
 	x.reads(`\x1b\[\?1049h(?s:.*)\x1b\[HNAME .*\n.*inactive`)
 	state.Store("ended")
 	x.reads(`\x1b\[HNAME .*\n.*ended`)

@@ -13,7 +13,7 @@ func TestPasswordInATerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	x := startTerminal(t, 24, 100, nil, program, "vendor", "keygen", "--password", "--dir", dir)
-	before := x.settings()
+	before := x.found
 	x.reads(`^New password: $`)
 	x.types("correct horse\n")
 	x.reads(`^\r\nThe same again: $`)

@@ -24,6 +24,8 @@ type terminal struct {
 	// shown is what the program wrote, read is how much of it was looked at.
 	shown strings.Builder
 	read  int
+	// found is how the terminal was set before the program started.
+	found unix.Termios
 }
 
 // startTerminal starts a program in a terminal of so many rows and columns.
@@ -32,6 +34,7 @@ func startTerminal(t *testing.T, rows, columns uint16, env []string, args ...str
 	x := &terminal{t: t}
 	x.keys, x.screen = openTerminal(t)
 	x.resize(rows, columns)
+	x.found = x.settings()
 	command := exec.Command(args[0], args[1:]...)
 	command.Stdin, command.Stdout, command.Stderr = x.screen, x.screen, x.screen
 	command.SysProcAttr = withParent()
