@@ -18,22 +18,30 @@ func call[T any](ctx context.Context, c *Client, r *request, err error) (*Answer
 	if err != nil {
 		return nil, err
 	}
+	a := new(Answer[T])
+	if a.Raw, err = c.callInto(ctx, r, &a.Meta, &a.Value); err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// callInto is the part of call that needs no type. A program has a copy of the rest for each type of answer.
+func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any) (raw []byte, _ error) {
 	got, failed := c.do(ctx, r)
 	if failed != nil {
 		return nil, failed
 	}
-	a := &Answer[T]{Meta: got.meta, Raw: got.body}
-	if len(got.body) == 0 {
-		return a, nil
+	if *meta = got.meta; len(got.body) == 0 {
+		return got.body, nil
 	}
-	if text, ok := any(&a.Value).(*[]byte); ok {
-		*text, a.Raw = got.body, nil
-		return a, nil
+	if text, ok := value.(*[]byte); ok {
+		*text = got.body
+		return nil, nil
 	}
-	if err := json.Unmarshal(got.body, &a.Value); err != nil {
+	if err := json.Unmarshal(got.body, value); err != nil {
 		return nil, undecodable(r, got.meta, err)
 	}
-	return a, nil
+	return got.body, nil
 }
 
 // undecodable returns the error for a successful answer that the client can't decode. For a write,
