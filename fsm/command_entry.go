@@ -59,6 +59,8 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.Proof = n != 0
 		case 9:
 			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
+		case 10:
+			c.Away = n != 0
 		case 15:
 			c.Expected = n
 		}

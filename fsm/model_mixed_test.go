@@ -237,6 +237,9 @@ func (m *mixedRun) wait(t *rapid.T) {
 		body := expireBody()
 		if oneIn(t, 2, "anchors confirm") {
 			body.GetExpire().Confirmed = &fsmpb.Confirmation{Node: mixedAnchor, Index: m.s.index, EndedMs: m.now.UnixMilli()}
+			if m.s.meta.Rules >= RulesOfCounts && oneIn(t, 4, "the anchor leaves") {
+				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.now.AddDate(1, 0, 0).UnixMilli(), true
+			}
 		}
 		m.step(body)
 	}

@@ -28,6 +28,8 @@ var mixedRules = []struct {
 	{"W1: a login and its address share a seat", (*mixedStep).people},
 	{"D4: an expiry comes to an end", (*mixedStep).rests},
 	{"C4: the page of usage has what is in use", (*mixedStep).usage},
+	{"S3, S4: only its holder ends a lease that an anchor may still extend", (*mixedStep).anchors},
+	{"U1: no more sessions run than the contracts in force have seats for", (*mixedStep).lapses},
 	{"V5, V6, V7: an own seat has one holder, who can use it", (*mixedStep).numbers},
 	{"V8: an own seat is kept while its job may run", (*mixedStep).stopping},
 	{"Q1, V6, V7: a ticket holds back exactly the own seats that it could use", (*mixedStep).ownQueue},

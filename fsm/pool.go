@@ -340,13 +340,8 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 		}
 	}
 	for _, l := range s.poolLeases(p, limit) {
-		switch {
-		case l.withdrawn():
-		case s.withdrawLease(l, causePoolEnded):
+		if !l.withdrawn() && !s.recall(p, l, done) {
 			withdrawn = append(withdrawn, l.ID)
-		default:
-			s.removeLease(p, l, causePoolEnded)
-			done.Leases = append(done.Leases, l.ID)
 		}
 	}
 	if !s.undrained(p) {

@@ -116,6 +116,11 @@ const (
 	allCostsAreWeighed RuleChange = RulesOfCounts
 	// ridingSeatsBlockNothing keeps no room for the seats of an ended contract that can't move (S4).
 	ridingSeatsBlockNothing RuleChange = RulesOfCounts
+	// sharedSeatsAwaitAnchors keeps the seats that sessions share until their anchors know that the contract has
+	// ended (S4).
+	sharedSeatsAwaitAnchors RuleChange = RulesOfCounts
+	// AnchorsKnowSites notes whether a lease is anchored at another site than its holder's (S6).
+	AnchorsKnowSites RuleChange = RulesOfCounts
 	// excessIsShared takes what a reduced pool uses beyond its promise from the shared pools (P1).
 	excessIsShared RuleChange = RulesOfCounts
 	// ProofsGetBoundSeats gives a program that asks for a proof seats that can be proven (C6).

@@ -106,7 +106,7 @@ func (s *State) anchor(p *Pool, l *Lease) bool {
 	if node == "" || l.idleness().warned {
 		return false
 	}
-	anchors := []*fsmpb.Anchor{{Node: strings.Clone(node), EndsMs: l.EndsMs, UntilMs: l.EndsMs + int64(p.RideOut)*1000}}
+	anchors := []*fsmpb.Anchor{{Node: strings.Clone(node), EndsMs: l.EndsMs, UntilMs: l.EndsMs + int64(p.RideOut)*1000, Away: s.command.Away}}
 	for _, a := range l.anchorage.GetAnchors() {
 		if a.Node == node {
 			// The node may not have heard of a shorter ride_out.
@@ -139,6 +139,16 @@ func (s *State) dropAnchors(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 // there is nobody to wait for.
 func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 	return s.withdrawUntil(l, cause, s.mayStillRun(l))
+}
+
+// recall ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
+func (s *State) recall(p *Pool, l *Lease, done *fsmpb.Expired) bool {
+	if s.withdrawLease(l, causePoolEnded) {
+		return false
+	}
+	s.removeLease(p, l, causePoolEnded)
+	done.Leases = append(done.Leases, l.ID)
+	return true
 }
 
 // mayStillRun reports whether a job may be using a lease's own seats, and will return them.
@@ -226,7 +236,11 @@ func (s *State) confirm(c *fsmpb.Confirmation) {
 		})
 	}
 	collect(false, int64(min(c.Index, s.index))) //nolint:gosec // G115: a log index is far below 2^63
-	collect(true, min(c.EndedMs, s.clock.LeaseMs()))
+	if c.Left {
+		collect(true, c.EndedMs)
+	} else {
+		collect(true, min(c.EndedMs, s.clock.LeaseMs()))
+	}
 	for _, id := range ids {
 		l, _ := s.leases.get(id)
 		s.dropAnchors(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -39,9 +40,13 @@ func (t *tables) bearsSessions(p *Pool, held seats, h occupant) bool {
 	})
 }
 
-// releaseRefusal refuses a release that the contracts of a holding don't cover.
+// releaseRefusal refuses a release that the contracts of a holding don't cover, and any release if the holding
+// only waits for its anchors after the end of its contract.
 func (t *tables) releaseRefusal(p *Pool, x *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOf(p, x.held.charge) {
+		if c.ended(t.clock) && !t.runs(holderOfSeats(x)) {
+			return refuse(ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
+		}
 		if refusal := (&request{t: t, ask: ask, contract: c}).checkRelease(); refusal != nil {
 			return refusal
 		}

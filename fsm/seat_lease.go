@@ -187,6 +187,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 
 // removeLease deletes a lease.
 func (s *State) removeLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
+	s.orderHoldings(p, l.holdingKey(), true)
 	s.leases.delete(&s.digest, l.ID)
 	s.indexLease(goes, l)
 	s.changed(p)
@@ -199,6 +200,7 @@ func (s *State) removeLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	freed := l.held.count
 	if freed == 0 {
 		freed = s.disconnect(p, l.holdingKey())
+		s.orderHoldings(p, l.holdingKey(), false)
 	}
 	s.tellLease(leaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 	if l.held.count == 0 {

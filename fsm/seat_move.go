@@ -18,7 +18,10 @@ type occupant struct {
 }
 
 // runs reports whether an occupant goes on if another contract has room for it.
-func (h occupant) runs() bool {
+func (t *tables) runs(h occupant) bool {
+	if h.holding != nil && t.follows(sharedSeatsAwaitAnchors) {
+		return slices.ContainsFunc(t.leasesOf(h), func(l *Lease) bool { return !l.withdrawn() })
+	}
 	return h.lease == nil || !h.lease.Borrow && !h.lease.Lingering && !h.lease.withdrawn()
 }
 
@@ -327,13 +330,12 @@ func (s *State) leave(p *Pool, h occupant, ended func(*Contract) bool, done *fsm
 		h.holding, h.held = x, x.held
 	}
 	switch {
-	case h.runs() && s.move(p, h, ended, overdraftSeats):
+	case s.runs(h) && s.move(p, h, ended, overdraftSeats):
 		done.Moved++
 	case h.lease != nil:
-		if !s.withdrawLease(h.lease, causePoolEnded) {
-			s.removeLease(p, h.lease, causePoolEnded)
-			done.Leases = append(done.Leases, h.lease.ID)
-		}
+		s.recall(p, h.lease, done)
+	case h.holding != nil && s.follows(sharedSeatsAwaitAnchors):
+		s.recallSessions(p, h.holding.key(), done)
 	case h.holding != nil:
 		s.closeHolding(p, h, done)
 	case s.ticketOver(h.offer):
@@ -347,20 +349,49 @@ func (s *State) leave(p *Pool, h occupant, ended func(*Contract) bool, done *fsm
 	}
 }
 
-// closeHolding ends the newest sessions of a key until a holding's seats are free. Only the last
-// holding of a key can close, so that one takes over these seats first.
-func (s *State) closeHolding(p *Pool, h occupant, done *fsmpb.Expired) {
-	key := h.holding.key()
-	last := s.holding(key)
-	if last != h.holding {
-		s.setHeld(h, last.held)
-		s.setHeld(occupant{holding: last}, h.held)
-		if last.held.count != h.held.count {
-			// Limits count a key's sessions with the cost of its first holding.
-			s.recount(p)
-		}
+// recallSessions ends the newest sessions of a key, until the others fit into the holdings whose contracts go on.
+func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
+	all, room := s.holdingsOf(key), uint64(0)
+	lasting := slices.DeleteFunc(slices.Clone(all), func(x *Holding) bool { return s.lapsed(p, x) })
+	for _, x := range all[len(all)-len(lasting):] {
+		room += x.Connections
 	}
-	sessions := s.sessions(key, math.MaxInt)
+	running := slices.DeleteFunc(s.sessions(key, math.MaxInt), (*Lease).withdrawn)
+	for _, l := range running[min(room, uint64(len(running))):] {
+		s.recall(p, l, done)
+	}
+	s.orderHoldings(p, key, false)
+}
+
+// lapsed reports whether a holding has seats of a contract that has ended.
+func (t *tables) lapsed(p *Pool, x *Holding) bool {
+	return slices.ContainsFunc(t.contractsOf(p, x.held.charge), func(c *Contract) bool { return c.ended(t.clock) })
+}
+
+// orderHoldings gives the last holding of a key seats that have lapsed, or seats that have not, if the key has
+// such. Only the last holding can close, and it also tells the sessions until when they may run.
+func (s *State) orderHoldings(p *Pool, key string, lapsed bool) {
+	if key == "" || len(p.MoreContracts) == 0 || !s.follows(sharedSeatsAwaitAnchors) {
+		return
+	}
+	all := s.holdingsOf(key)
+	if i := slices.IndexFunc(all, func(x *Holding) bool { return s.lapsed(p, x) == lapsed }); i > 0 {
+		s.swapSeats(p, all[i], all[0])
+	}
+}
+
+func (s *State) swapSeats(p *Pool, a, b *Holding) {
+	s.setHeld(occupant{holding: a}, b.held)
+	if s.setHeld(occupant{holding: b}, a.held); a.held.count != b.held.count {
+		// Limits count a key's sessions with the cost of its first holding.
+		s.recount(p)
+	}
+}
+
+// closeHolding is recallSessions as earlier rules had it. They didn't wait for anchors.
+func (s *State) closeHolding(p *Pool, h occupant, done *fsmpb.Expired) {
+	last, sessions := s.holding(h.holding.key()), s.leasesOf(h)
+	s.swapSeats(p, h.holding, last)
 	for _, l := range sessions[uint64(len(sessions))-last.Connections:] {
 		s.removeLease(p, l, causePoolEnded)
 		done.Leases = append(done.Leases, l.ID)

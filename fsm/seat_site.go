@@ -86,7 +86,7 @@ func (s *State) declareDark(o *fsmpb.Outcome, cmd *fsmpb.DeclareDark) {
 		o.Refusal = invalid(err)
 		return
 	}
-	nodes := s.darkAnchors(cmd.Site)
+	nodes := s.DarkAnchors(cmd.Site)
 	if len(nodes) == 0 {
 		o.Refusal = refuse(NothingAnchored, "site", cmd.Site)
 		return
@@ -115,15 +115,15 @@ func (s *State) declareDark(o *fsmpb.Outcome, cmd *fsmpb.DeclareDark) {
 	o.Result = &fsmpb.Outcome_Dark{Dark: done}
 }
 
-// darkAnchors returns the anchors of a site or node. If seats wait for only some of them, the
+// DarkAnchors returns the anchors of a site or node. If seats wait for only some of them, the
 // others are alive: a second node of the site, or one that has replaced the lost one.
-func (s *State) darkAnchors(name string) []string {
+func (t *tables) DarkAnchors(name string) []string {
 	var all, awaited []string
-	for k := range s.firstOfAnchors {
+	for k := range t.firstOfAnchors {
 		if site, node, _ := SplitAnchor(k.node); site != name && node != name {
 			continue
 		}
-		if all = append(all, k.node); !k.running || s.overdue(k.node, s.clock.LeaseMs()) {
+		if all = append(all, k.node); !k.running || t.overdue(k.node, t.clock.LeaseMs()) {
 			awaited = append(awaited, k.node)
 		}
 	}

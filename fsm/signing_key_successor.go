@@ -85,3 +85,14 @@ func (v *View) Successors() (documents []string) {
 	}
 	return documents
 }
+
+// ProvenThrough returns the contracts in force whose seats can't be proven without a former signing key.
+func (v *View) ProvenThrough(key string) (list []string) {
+	signs := func(document string) bool { return signed.SignerOf(document) == key }
+	for _, c := range v.contracts.rows.Values() {
+		if !c.Ended && slices.ContainsFunc(v.origin(c), signs) {
+			list = append(list, c.Key())
+		}
+	}
+	return list
+}

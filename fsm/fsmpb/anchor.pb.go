@@ -102,8 +102,10 @@ type Anchor struct {
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	// The end that the last request through this node committed, and the bound of the node's
 	// extensions. Both are on the lease clock.
-	EndsMs        int64 `protobuf:"varint,2,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
-	UntilMs       int64 `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	EndsMs  int64 `protobuf:"varint,2,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
+	UntilMs int64 `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	// The last request through this node came from another site's network (rule S6).
+	Away          bool `protobuf:"varint,4,opt,name=away,proto3" json:"away,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -159,6 +161,13 @@ func (x *Anchor) GetUntilMs() int64 {
 	return 0
 }
 
+func (x *Anchor) GetAway() bool {
+	if x != nil {
+		return x.Away
+	}
+	return false
+}
+
 // Confirmation is an anchor's promise that it has no running extension of certain leases, and will
 // give none (rule S3).
 type Confirmation struct {
@@ -167,7 +176,9 @@ type Confirmation struct {
 	// It covers the leases whose Anchor.ends_ms is at most this.
 	EndedMs int64 `protobuf:"varint,2,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`
 	// It covers the leases that were withdrawn up to this index.
-	Index         uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	// The anchor has left the cluster, so ended_ms may lie ahead.
+	Left          bool `protobuf:"varint,4,opt,name=left,proto3" json:"left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -221,6 +232,13 @@ func (x *Confirmation) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *Confirmation) GetLeft() bool {
+	if x != nil {
+		return x.Left
+	}
+	return false
 }
 
 // AnchorStatus describes the anchors of a lease at one moment.
@@ -419,15 +437,17 @@ const file_fsm_fsmpb_anchor_proto_rawDesc = "" +
 	"\aanchors\x18\x01 \x03(\v2\x14.licet.fsm.v1.AnchorR\aanchors\x12\x1c\n" +
 	"\twithdrawn\x18\x02 \x01(\x04R\twithdrawn\x12\x14\n" +
 	"\x05cause\x18\x03 \x01(\x05R\x05cause\x12#\n" +
-	"\rawaits_holder\x18\x04 \x01(\bR\fawaitsHolder\"P\n" +
+	"\rawaits_holder\x18\x04 \x01(\bR\fawaitsHolder\"d\n" +
 	"\x06Anchor\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
 	"\aends_ms\x18\x02 \x01(\x03R\x06endsMs\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"S\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\x12\x12\n" +
+	"\x04away\x18\x04 \x01(\bR\x04away\"g\n" +
 	"\fConfirmation\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\bended_ms\x18\x02 \x01(\x03R\aendedMs\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\x04R\x05index\"\x8b\x01\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04left\x18\x04 \x01(\bR\x04left\"\x8b\x01\n" +
 	"\fAnchorStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x19\n" +
 	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12\x19\n" +

@@ -136,7 +136,9 @@ type Command struct {
 	// only under revision 5 of the rules.
 	Proof bool `protobuf:"varint,8,opt,name=proof,proto3" json:"proof,omitempty"`
 	// The ids of the keys that must be able to check that proof, if the checkout names them beside its pool.
-	TrustedKeys   []string `protobuf:"bytes,9,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
+	TrustedKeys []string `protobuf:"bytes,9,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
+	// The caller is at another site than the anchor (rule S6). Nodes set it only under revision 5 of the rules.
+	Away          bool `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -239,6 +241,13 @@ func (x *Command) GetTrustedKeys() []string {
 		return x.TrustedKeys
 	}
 	return nil
+}
+
+func (x *Command) GetAway() bool {
+	if x != nil {
+		return x.Away
+	}
+	return false
 }
 
 type Body struct {
@@ -5302,7 +5311,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x121\n" +
-	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\x86\x02\n" +
+	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\x9a\x02\n" +
 	"\aCommand\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
@@ -5315,7 +5324,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bexpected\x18\x0f \x01(\x04R\bexpected\x12\x16\n" +
 	"\x06anchor\x18\a \x01(\tR\x06anchor\x12\x14\n" +
 	"\x05proof\x18\b \x01(\bR\x05proof\x12!\n" +
-	"\ftrusted_keys\x18\t \x03(\tR\vtrustedKeys\"\xdd$\n" +
+	"\ftrusted_keys\x18\t \x03(\tR\vtrustedKeys\x12\x12\n" +
+	"\x04away\x18\n" +
+	" \x01(\bR\x04away\"\xdd$\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
