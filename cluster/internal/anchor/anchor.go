@@ -13,9 +13,11 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/renameio/v2"
@@ -81,10 +83,20 @@ type Anchor struct {
 	path  string
 	clock leaseClock
 
-	// mu is held while the file is written.
-	mu      sync.Mutex
-	saved   promises
-	savedAt time.Time
+	// writing is held while the file is written, and written is the last version that reached the disk.
+	writing sync.Mutex
+	written atomic.Uint64
+	write   func(path string, text []byte) error
+
+	// mu is never held while the file is written. The node keeps a promise from the moment it makes it,
+	// and tells nobody of it before it is on disk.
+	mu         sync.Mutex
+	promised   promises
+	promisedAt time.Time
+	// version counts the changes of promised. Extensions wait for the version owedIn.
+	version, owedIn uint64
+	// left is set once the node has left its cluster.
+	left    bool
 	running map[uint64]extension
 	// forgotten is when the extensions of the previous process have run out.
 	forgotten time.Time
@@ -92,17 +104,17 @@ type Anchor struct {
 
 // Open reads the promises in a data directory.
 func Open(dir string, node Node) (*Anchor, error) {
-	a := &Anchor{node: node, path: filepath.Join(dir, File), running: map[uint64]extension{}}
+	a := &Anchor{node: node, path: filepath.Join(dir, File), write: writeFile, running: map[uint64]extension{}}
 	text, err := os.ReadFile(a.path)
 	if err == nil {
-		err = json.Unmarshal(text, &a.saved)
+		err = json.Unmarshal(text, &a.promised)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s can't be read, so seats could be lent twice: %w; wipe the data directory and run `licet cluster replace`", a.path, err)
 	}
 	_, steady := node.Now()
-	a.forgotten = steady.Add(withDrift(a.saved.Owed))
-	a.clock.resume(node, a.saved)
+	a.forgotten = steady.Add(withDrift(a.promised.Owed))
+	a.clock.resume(node, a.promised)
 	return a, nil
 }
 
@@ -111,12 +123,21 @@ func (a *Anchor) Committed() [2]Entry { return a.clock.committed() }
 
 // Extend answers a renewal as fsm.View.Extend does. An error means that the disk has failed.
 func (a *Anchor) Extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, error) {
+	o, version := a.extend(renewal, name)
+	if err := a.flush(version); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// extend also returns the version that must be on disk before the holder hears the outcome.
+func (a *Anchor) extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	view, next := a.look()
 	leaseMs, known := a.clock.latest()
-	if !known || view.Index() < next.Applied.Index {
-		return nil, nil
+	if a.left || !known || view.Index() < next.Applied.Index {
+		return nil, 0
 	}
 	wall, steady := a.node.Now()
 	o, endsMs := view.Extend(renewal, fsm.Extension{
@@ -125,74 +146,91 @@ func (a *Anchor) Extend(renewal *fsmpb.Renew, name string) (*fsmpb.Outcome, erro
 	})
 	x := o.GetLease()
 	if x == nil {
-		return o, nil
+		return o, 0
 	}
 	ttl := time.Duration(x.Lease.Ttl) * time.Second
 	x.EndsMs, x.Anchor.UntilMs = wall.Add(ttl).UnixMilli(), wall.Unix()*1000+int64(x.Anchor.RideFor)*1000
 	a.clock.extended(steady.Add(ttl))
 	given := extension{endsMs, view.Index(), steady.Add(withDrift(ttl)), leaseMs + withDrift(ttl).Milliseconds()}
 	if given.untilMs <= endsMs {
-		return o, nil
+		return o, 0
 	}
-	if ttl > next.Owed || next.EndedMs != a.saved.EndedMs {
+	if ttl > next.Owed || next.EndedMs != a.promised.EndedMs {
 		next.Owed = max(next.Owed, ttl)
-		if err := a.save(next); err != nil {
-			return nil, err
-		}
+		a.owedIn = a.promise(next)
 	}
 	if earlier := a.running[renewal.Lease]; earlier.until.After(given.until) {
 		given.until, given.untilMs = earlier.until, max(earlier.untilMs, given.untilMs)
 	}
 	a.running[renewal.Lease] = given
-	return o, nil
+	return o, a.owedIn
 }
 
 // Confirm promises as much of what is asked as the running extensions allow. An error means that
 // the disk has failed.
 func (a *Anchor) Confirm(asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	if _, steady := a.node.Now(); steady.Before(a.forgotten) {
-		return &fsmpb.Confirmation{Node: asked.Node}, nil
-	}
 	view, next := a.look()
-	c := &fsmpb.Confirmation{Node: asked.Node, EndedMs: asked.EndedMs, Index: min(asked.Index, view.Index())}
-	a.dropRunOut(view)
-	for _, x := range a.running {
-		c.EndedMs, c.Index = min(c.EndedMs, x.endsMs-1), min(c.Index, x.index)
-	}
+	c := a.allowed(view, &fsmpb.Confirmation{Node: asked.Node, EndedMs: asked.EndedMs, Index: min(asked.Index, view.Index())})
 	next.EndedMs = max(next.EndedMs, c.EndedMs)
-	if next.EndedMs != a.saved.EndedMs || c.Index > a.saved.Applied.Index {
-		if err := a.save(next); err != nil {
-			return nil, err
-		}
+	if next.EndedMs != a.promised.EndedMs || c.Index > a.promised.Applied.Index {
+		a.promise(next)
+	}
+	version := a.version
+	a.mu.Unlock()
+	if err := a.flush(version); err != nil {
+		return nil, err
 	}
 	return c, nil
 }
 
+// Leave ends all extending, and confirms every lease that the running extensions allow. It saves nothing,
+// so the node must already be unable to start again.
+func (a *Anchor) Leave(name string) *fsmpb.Confirmation {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.left = true
+	view, _ := a.look()
+	return a.allowed(view, &fsmpb.Confirmation{Node: name, EndedMs: math.MaxInt64, Index: math.MaxInt64, Left: true})
+}
+
+// allowed cuts a confirmation back to what no running extension holds back.
+func (a *Anchor) allowed(view *fsm.View, c *fsmpb.Confirmation) *fsmpb.Confirmation {
+	if _, steady := a.node.Now(); steady.Before(a.forgotten) {
+		return &fsmpb.Confirmation{Node: c.Node}
+	}
+	a.dropRunOut(view)
+	for _, x := range a.running {
+		c.EndedMs, c.Index = min(c.EndedMs, x.endsMs-1), min(c.Index, x.index)
+	}
+	return c
+}
+
 // Save writes what has changed, unless that was done a moment ago and now is false.
-func (a *Anchor) Save(now bool) error {
+func (a *Anchor) Save(now bool) error { return a.flush(a.progress(now)) }
+
+func (a *Anchor) progress(now bool) (version uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	_, steady := a.node.Now()
-	if !now && steady.Sub(a.savedAt) < saveEvery {
-		return nil
+	if !now && steady.Sub(a.promisedAt) < saveEvery {
+		return 0
 	}
 	// While extensions may be running, the file also follows the clock.
-	if a.saved.Owed == 0 && a.clock.committed()[1] == a.saved.Answered {
-		return nil
+	if a.promised.Owed == 0 && a.clock.committed()[1] == a.promised.Answered {
+		return 0
 	}
 	view, next := a.look()
 	if a.dropRunOut(view); len(a.running) == 0 && !steady.Before(a.forgotten) {
 		next.Owed = 0
 	}
-	return a.save(next)
+	return a.promise(next)
 }
 
 // look returns the node's state, and the promises brought up to it.
 func (a *Anchor) look() (*fsm.View, promises) {
 	view, _ := a.node.Applied()
-	next := a.saved
+	next := a.promised
 	if view.Index() > next.Applied.Index {
 		if view.Clock().LeaseMs() < next.AppliedMs {
 			// Only a restored backup sets the lease clock back, and it has no anchors.
@@ -211,26 +249,44 @@ func (a *Anchor) dropRunOut(view *fsm.View) {
 	})
 }
 
-func (a *Anchor) save(next promises) error {
+// promise takes new promises, and returns their version. The caller holds a.mu.
+func (a *Anchor) promise(next promises) uint64 {
 	a.clock.describe(&next)
-	text, err := json.Marshal(next)
-	if err == nil {
-		err = renameio.WriteFile(a.path, append(text, '\n'), 0o600)
-	}
-	if err == nil {
-		err = syncDir(filepath.Dir(a.path))
-	}
-	if err != nil {
-		return err
-	}
-	a.saved = next
-	_, a.savedAt = a.node.Now()
-	return nil
+	a.promised = next
+	_, a.promisedAt = a.node.Now()
+	a.version++
+	return a.version
 }
 
-// syncDir makes a rename survive a loss of power.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
+// flush returns once a version, or a later one, is on disk.
+func (a *Anchor) flush(version uint64) error {
+	if a.written.Load() >= version {
+		return nil
+	}
+	a.writing.Lock()
+	defer a.writing.Unlock()
+	if a.written.Load() >= version {
+		return nil
+	}
+	a.mu.Lock()
+	newest, version := a.promised, a.version
+	a.mu.Unlock()
+	text, err := json.Marshal(newest)
+	if err == nil {
+		err = a.write(a.path, append(text, '\n'))
+	}
+	if err == nil {
+		a.written.Store(version)
+	}
+	return err
+}
+
+// writeFile replaces a file so that it survives a loss of power.
+func writeFile(path string, text []byte) error {
+	if err := renameio.WriteFile(path, text, 0o600); err != nil {
+		return err
+	}
+	d, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
 	}

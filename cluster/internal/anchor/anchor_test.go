@@ -196,3 +196,51 @@ func TestDamagedFile(t *testing.T) {
 		t.Error("the node starts without its promises")
 	}
 }
+
+// A slow disk holds up only those who need what is being written.
+func TestExtendsWhileItSaves(t *testing.T) {
+	w := newWorld(t)
+	w.pass(10 * time.Minute)
+	w.extends(true)
+	writes := 0
+	w.write = func(path string, text []byte) error {
+		writes++
+		if !w.mu.TryLock() {
+			t.Fatal("the lock is held while the file is written")
+		}
+		w.mu.Unlock()
+		w.extends(true)
+		return writeFile(path, text)
+	}
+	if w.pass(time.Second); writes != 1 {
+		t.Errorf("the file was written %d times", writes)
+	}
+}
+
+// S2: an extension that is not on disk is never given, not even to the next who asks.
+func TestNoExtensionWithoutTheDisk(t *testing.T) {
+	w := newWorld(t)
+	w.pass(10 * time.Minute)
+	w.write = func(string, []byte) error { return os.ErrPermission }
+	for range 2 {
+		if o, err := w.Extend(renewal, name); o != nil || err == nil {
+			t.Errorf("%v, %v", o, err)
+		}
+	}
+}
+
+// S3: a node that leaves gives up its leases, but not one that it is extending.
+func TestLeave(t *testing.T) {
+	for _, extending := range []bool{false, true} {
+		w := newWorld(t)
+		if extending {
+			w.pass(10 * time.Minute)
+			w.extends(true)
+		}
+		w.commit(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{Confirmed: w.Leave(name)}}})
+		if l, refusal := w.view.Lease(1); refusal != nil || (l.Anchor != nil) != extending {
+			t.Errorf("extending %t: %v, %v", extending, l, refusal)
+		}
+		w.extends(false)
+	}
+}

@@ -13,8 +13,8 @@ func withDrift(d time.Duration) time.Duration { return d + d/fsm.DriftParts }
 
 // leaseClock tells how late the cluster's lease clock can be, without asking the cluster. That
 // clock never runs faster than time (rule D2), so the node counts as a holder does: from when it
-// sent a request that was committed. It has a lock of its own, so that renewals don't wait for the
-// disk.
+// sent a request that was committed. It has a lock of its own, because every committed renewal
+// sets it.
 type leaseClock struct {
 	node Node
 

@@ -13,7 +13,7 @@ func TestPromisesOfReleases(t *testing.T) {
 		Applied: Entry{Term: 3, Index: 19}, AppliedMs: 1772359500000, EndedMs: 1772359260000, Owed: time.Minute,
 		Answered: Entry{Term: 1, Index: 3}, LeaseMs: 1772370964532, WallMs: 1772370901000, LapsedMs: 1772370898501,
 	}
-	if w.saved != want {
-		t.Errorf("the node has promised %+v", w.saved)
+	if w.promised != want {
+		t.Errorf("the node has promised %+v", w.promised)
 	}
 }
