@@ -25,6 +25,8 @@ type belief struct {
 	until time.Time
 	// by is the site whose node gave the last answer by itself, nil if the cluster gave it.
 	by *site
+	// settled is false while it has had no chance to anchor its lease at home. Only its holder uses it.
+	settled bool
 }
 
 func (x *belief) String() string {
@@ -50,6 +52,8 @@ type beliefs struct {
 	world *world
 	// rideOut is the longest that the pools ever allowed.
 	rideOut time.Duration
+	// sharing is true if the programs of one believer share a seat.
+	sharing bool
 
 	mu   sync.Mutex
 	held []*belief
@@ -166,10 +170,14 @@ func (b *beliefs) check(seats int) {
 	working := slices.DeleteFunc(slices.Clone(b.held), func(x *belief) bool {
 		return !time.Now().Before(x.until) || b.taken(x) && (x.by == nil || !x.until.After(b.promised[x.lease]))
 	})
-	if len(working) > seats {
+	used := map[any]bool{}
+	for _, x := range working {
+		used[map[bool]any{false: x, true: x.holder}[b.sharing]] = true
+	}
+	if len(used) > seats {
 		b.world.violate("%d programs work on %d seats: %v", len(working), seats, working)
 	}
-	if len(working) == seats && slices.ContainsFunc(working, func(x *belief) bool { return x.by != nil }) {
+	if len(used) == seats && slices.ContainsFunc(working, func(x *belief) bool { return x.by != nil }) {
 		b.world.count("steps with an extension and all seats in use")
 	}
 	for _, x := range working {
@@ -201,7 +209,7 @@ func (b *beliefs) lapsed(x *belief) {
 	defer b.mu.Unlock()
 	h, lasted := x.holder, x.until.Sub(x.committed)+x.behind
 	switch {
-	case h.habit != loyal && h.habit != queues, b.taken(x), b.excused[h.home].After(x.committed), b.excused[nil].After(x.committed):
+	case h.habit != loyal && h.habit != queues, !x.settled, b.taken(x), b.excused[h.home].After(x.committed), b.excused[nil].After(x.committed):
 		b.world.count("seats lost for a reason")
 	case lasted >= leaseTime+b.rideOut-boundMargin:
 		b.world.count("seats kept up to the bound")

@@ -3,18 +3,20 @@ package sim
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/nearest"
 )
 
 // habit is how a program deals with the nodes.
 type habit int
 
 const (
-	// loyal asks the node of its site alone, and so must ride out every cut.
+	// loyal takes its seat at any node, then chooses one as the client library does, and so must ride out every cut.
 	loyal habit = iota
 	// queues is loyal, and waits for its seat with a ticket.
 	queues
@@ -33,6 +35,46 @@ type believer struct {
 	home, at *site
 	// stays is the longest that it keeps a seat.
 	stays time.Duration
+	// trips has its round trips to the nodes of its connection file.
+	nodes []*site
+	trips []time.Duration
+}
+
+// drawDistances puts a believer on a cable or on Wi-Fi, with the other sites next door or far away.
+func (h *believer) drawDistances() {
+	h.nodes = h.world.members()
+	own := h.between(time.Millisecond/10, 40*time.Millisecond)
+	for _, s := range h.nodes {
+		if h.trips = append(h.trips, own); s != h.home {
+			h.trips[len(h.trips)-1] += h.between(time.Millisecond, time.Millisecond<<h.rng.IntN(7))
+		}
+	}
+}
+
+// choose turns to the node that the client library would. It reports whether its own had the chance to answer.
+func (h *believer) choose() bool {
+	best, missing := nearest.Find(len(h.nodes), slices.Index(h.nodes, h.at), func(i int) (there, home bool) {
+		s := h.nodes[i]
+		there = s.node() != nil && h.reaches(h.home, s) && h.reaches(s, h.home)
+		h.world.wait(h.trips[i])
+		return there, false
+	})
+	h.at = h.nodes[best]
+	return !slices.Contains(missing, slices.Index(h.nodes, h.home))
+}
+
+// settle moves a lease to the chosen node, and reports whether the believer still has it.
+func (h *believer) settle(x *belief) bool {
+	from := h.at
+	found := h.choose()
+	if h.at != from {
+		if !h.renew(x, true) {
+			return false
+		}
+		h.world.count("seats that came home")
+	}
+	x.settled = found && x.by == nil
+	return true
 }
 
 const (
@@ -65,6 +107,11 @@ func (h *believer) between(least, most time.Duration) time.Duration {
 
 // obtain asks for a seat as soon as its node shows one. Asking blindly would fill the log with refusals.
 func (h *believer) obtain() *belief {
+	if h.habit <= queues {
+		if h.at = h.nodes[h.rng.IntN(len(h.nodes))]; !h.reaches(h.home, h.at) {
+			h.at = h.home
+		}
+	}
 	pool := h.poolToAsk()
 	if pool == "" {
 		return nil
@@ -121,7 +168,7 @@ func (h *believer) offered(ticket uint64) bool {
 // work renews a seat until the believer leaves or loses it. Some try the old lease again after that.
 func (h *believer) work(x *belief) {
 	leaves := time.Now().Add(h.between(h.stays/4, h.stays))
-	for h.rest(leaseTime/4, leaseTime/3) {
+	for (h.habit > queues || x.settled || h.settle(x)) && h.rest(leaseTime/4, leaseTime/3) {
 		awake := true
 		switch ending := h.rng.IntN(5); {
 		case time.Now().Before(leaves):

@@ -290,9 +290,10 @@ func (o *outage) changeTerms(f fault) {
 		b.change(func() { b.ending[first] = true })
 		o.operate(f, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: first, Force: true}}})
 	case "pool-shrinks":
-		o.operate(f, o.pool(first, func(p *fsmpb.Pool) { p.Size = 1 }))
+		o.operate(f, o.pool(first, func(p *fsmpb.Pool) { p.Size = o.cost() }))
 	case "contract-shrinks":
-		if o.operate(f, o.revision(2, seatsBought-1, never)) != nil {
+		// A second purchase may lend its seats while the first has too many out.
+		if o.operate(f, o.revision(2, seatsBought-1, never)) != nil && o.second == 0 {
 			b.change(func() { b.shrunk = time.Now() })
 		}
 	case "rides-no-more":
@@ -312,7 +313,7 @@ func (o *outage) endPools(f fault, body *fsmpb.Body, end time.Time, names ...str
 	done := o.operate(f, body)
 	o.wait(time.Second)
 	unaware := func(s *site) bool { n := s.node(); return n == nil || n.View().Index() < done.Index }
-	if done == nil || slices.ContainsFunc(o.members(), unaware) {
+	if done == nil || slices.ContainsFunc(o.members(), unaware) || body.GetPutContract() != nil && o.second > 0 {
 		return
 	}
 	o.count("ends that all nodes knew")

@@ -7,12 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/seatmix"
 )
 
-// seatsBought is what the contract grants. Two pools share it, so one lends what the other frees.
+// seatsBought is what the contracts grant. Two pools share it, so one lends what the other frees.
 const seatsBought = 3
 
 var ridingPools = []string{"a", "b"}
@@ -25,6 +28,11 @@ type outage struct {
 	victim *site
 	// shared: the first pool promises nothing.
 	shared bool
+	// second is how many of the seats come from a second purchase. terms say what a seat is, and what it costs in units.
+	second uint64
+	terms  signed.Terms
+	// mixed has the settings that both pools draw from the workload that mixes all.
+	mixed *fsmpb.Pool
 }
 
 // S1 to S5: some seeds of the load "cuts" are clean, and reach the situations that they are for.
@@ -35,7 +43,7 @@ func TestSeatsRideOutCuts(t *testing.T) {
 		judge(t, r)
 		s.add(t, r)
 	}
-	for _, what := range []string{"steps with an extension and all seats in use", "seats kept up to the bound", "leases kept until the line healed", "renewals that waited"} {
+	for _, what := range []string{"steps with an extension and all seats in use", "seats kept up to the bound", "leases kept until the line healed", "renewals that waited", "seats that came home"} {
 		if s.sums[what] == 0 {
 			t.Errorf("there were no %s: %s", what, s)
 		}
@@ -48,6 +56,7 @@ func (w *world) rideOut(r run) {
 	rng := w.draws("outage")
 	o := &outage{world: w, rng: rng, victim: w.sites[rng.IntN(w.nodes)], shared: rng.IntN(2) == 0}
 	w.beliefs = newBeliefs(w, time.Duration([]int{10, 20, 30, 90}[rng.IntN(4)])*time.Second)
+	o.drawPools()
 	for _, s := range w.members() {
 		// Clocks are at the limits, and drift takes up the rest of what rule D3 allows.
 		s.clock.correct()
@@ -94,13 +103,38 @@ func (o *outage) believers() (list []*believer) {
 			h.stays = 2 * leaseTime
 		}
 		h.at = h.home
+		h.drawDistances()
 		list = append(list, h)
 	}
 	return list
 }
 
+// drawPools leaves out the settings that would keep the believers from their seats, or free those late.
+func (o *outage) drawPools() {
+	w := mixWorld(o.draws("pools"))
+	o.second, o.terms = seatmix.Pick[uint64](w.Dice, "second purchase", 0, 1, 2), seatmix.Pick(w.Dice, "one seat", seatmix.Seats...)
+	if w.OneIn(3, "units") {
+		o.terms.Uses, o.terms.Cost = "units", 2
+	}
+	o.mixed = &fsmpb.Pool{Products: []*fsmpb.PoolProduct{{Name: "f"}}}
+	for _, x := range seatmix.Without("purchases", "end", "cap", "reservations", "restriction", "borrowing", "stricter seat", "linger", "idle") {
+		x.Draw(w, o.mixed, o.mixed.Products[0])
+	}
+	for _, x := range o.mixed.Limits {
+		x.Seats *= o.cost()
+	}
+	if o.beliefs.sharing = o.terms.Seat != ""; o.second > 0 {
+		o.mixed.MoreContracts = []string{"s"}
+	}
+}
+
+func (o *outage) cost() uint64 { return max(1, o.terms.Cost) }
+
 func (o *outage) prepare() error {
 	bodies := []*fsmpb.Body{o.revision(1, seatsBought, never)}
+	if o.second > 0 {
+		bodies = append(bodies, o.contract("s", 1, o.second, never))
+	}
 	for _, name := range ridingPools {
 		put := o.pool(name, func(*fsmpb.Pool) {})
 		put.GetPutPool().Create = true
@@ -109,11 +143,21 @@ func (o *outage) prepare() error {
 	return newClient(o.world, "operator").carryOut(bodies)
 }
 
-// revision loads a revision of the contract.
+// revision loads a revision of the first contract, with which all grant so many seats.
 func (o *outage) revision(number, seats uint64, expiry time.Time) *fsmpb.Body {
+	return o.contract("r", number, max(1, seats-o.second), expiry)
+}
+
+func (o *outage) contract(id string, number, seats uint64, expiry time.Time) *fsmpb.Body {
 	c := &signed.Contract{
-		ID: "r", Revision: number, Customer: "ACME", Email: "licenses@acme.example", Start: time.Date(1999, 1, 1, 0, 0, 0, 0, time.UTC), Expiry: expiry.UTC(),
+		ID: id, Revision: number, Customer: "ACME", Email: "licenses@acme.example", Start: time.Date(1999, 1, 1, 0, 0, 0, 0, time.UTC), Expiry: expiry.UTC(),
 		Products: map[string]signed.Product{"f": {Model: signed.Floating, Quantity: seats}},
+	}
+	if !o.terms.IsZero() {
+		c.Terms = map[string]signed.Terms{"f": o.terms}
+	}
+	if o.terms.Uses != "" {
+		c.Products = map[string]signed.Product{"f": {Model: signed.Floating}, "units": {Model: signed.Floating, Quantity: seats * o.cost()}}
 	}
 	document, err := c.Sign(vendor)
 	if err != nil {
@@ -124,11 +168,10 @@ func (o *outage) revision(number, seats uint64, expiry time.Time) *fsmpb.Body {
 
 // pool replaces a pool with its first definition and a change.
 func (o *outage) pool(name string, change func(*fsmpb.Pool)) *fsmpb.Body {
-	p := &fsmpb.Pool{
-		Name: name, Contract: "r", Size: seatsBought, Shared: o.shared || name != ridingPools[0], Products: []*fsmpb.PoolProduct{{Name: "f"}},
-		TtlMin: fsm.MinTTL, TtlDefault: fsm.MinTTL, TtlMax: uint32(longestLease / time.Second), RideOut: uint32(o.beliefs.rideOut / time.Second),
-		QueueLimit: min(5, fsm.MaxQueue), OfferTtl: 3, TicketTtl: 30,
-	}
+	p := proto.CloneOf(o.mixed)
+	p.Name, p.Contract, p.Size, p.Shared = name, "r", seatsBought*o.cost(), o.shared || name != ridingPools[0]
+	p.TtlMin, p.TtlDefault, p.TtlMax, p.RideOut = fsm.MinTTL, fsm.MinTTL, uint32(longestLease/time.Second), uint32(o.beliefs.rideOut/time.Second)
+	p.QueueLimit, p.OfferTtl, p.TicketTtl = min(5, fsm.MaxQueue), 3, 30
 	change(p)
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p}}}
 }

@@ -138,10 +138,10 @@ var mutations = []mutation{
 		{"cluster/internal/anchor/anchor.go", "min(c.Index, x.index)", "c.Index"},
 	}, test: "load cuts"},
 	{name: "an anchor forgets its extensions in a restart", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "steady.Add(withDrift(a.saved.Owed))", "steady"},
+		{"cluster/internal/anchor/anchor.go", "steady.Add(withDrift(a.promised.Owed))", "steady"},
 	}, test: "load cuts"},
 	{name: "an anchor forgets its confirmations in a restart", edits: []edit{
-		{"cluster/internal/anchor/anchor.go", "\ta.clock.resume(node, a.saved)\n", "\ta.clock.resume(node, a.saved)\n\ta.saved.EndedMs = 0\n"},
+		{"cluster/internal/anchor/anchor.go", "\ta.clock.resume(node, a.promised)\n", "\ta.clock.resume(node, a.promised)\n\ta.promised.EndedMs = 0\n"},
 	}, test: "load cuts"},
 	{name: "an anchor counts the bound from its restart", edits: []edit{
 		{"cluster/internal/anchor/clock.go", "return max(ms, c.at(wall, steady)), !c.lost", "return ms, !c.lost"},
@@ -166,6 +166,12 @@ var mutations = []mutation{
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed as soon as it is taken away", edits: []edit{
 		{"fsm/seat_anchor.go", "cause fsmpb.SeatCause) bool {\n", "cause fsmpb.SeatCause) bool {\n\tif cause != 0 {\n\t\treturn false\n\t}\n"},
+	}, test: "load cuts"},
+	{name: "an anchored seat that sessions share is freed with its contract", edits: []edit{
+		{"fsm/seat_move.go", "s.recallSessions(p, h.holding.key(), done)", "s.closeHolding(p, h, done)"},
+	}, test: "load cuts"},
+	{name: "an anchor must be twice as near as the others", edits: []edit{
+		{"internal/nearest/nearest.go", "least+sameSite <", "2*least-elsewhere+sameSite <"},
 	}, test: "load cuts"},
 	{name: "an anchored seat comes back late on ordinary days", edits: []edit{
 		{"cluster/internal/duty/anchors.go", "anchorTick = 100 * time.Millisecond", "anchorTick = 2 * time.Second"},
