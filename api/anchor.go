@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -17,13 +19,26 @@ import (
 // caller then finds the seat free.
 const confirmPatience = time.Second
 
-// anchorOf returns this node's name as an anchor if the caller can ride out a cut (rule S1). Older
-// versions stop at that field of a command.
-func (s *service) anchorOf(c *call) string {
-	if !c.ridesOut || !s.Node.View().Follows(fsm.LeasesRideOutCuts) {
-		return ""
+// anchor names this node in a command if the caller can ride out a cut (rules S1, S6). Older
+// versions stop at these fields.
+func (s *service) anchor(c *call, command *fsmpb.Command) {
+	if !c.ridesOut {
+		return
 	}
-	return s.Node.Anchor()
+	if v := s.Node.View(); v.Follows(fsm.LeasesRideOutCuts) {
+		home, known := s.isHome(c)
+		command.Anchor, command.Away = s.Node.Anchor(), known && !home && v.Follows(fsm.AnchorsKnowSites)
+	}
+}
+
+// isHome reports whether this node is at the caller's site, if the networks of the sites tell (rule S6).
+func (s *service) isHome(c *call) (home, known bool) {
+	site := s.Node.View().SiteOf(func() netip.Addr { return parseAddress(addressOf(c.Request, s.TrustedProxies)) })
+	if site == "" {
+		return false, false
+	}
+	own, _, _ := fsm.SplitAnchor(s.Node.Anchor())
+	return strings.EqualFold(site, own), true
 }
 
 // renewOrExtend commits a renewal. If the cluster is out of reach, the node may extend the lease by
@@ -144,10 +159,24 @@ func (s *service) declareDark(c *call) (*answer, error) {
 	if err := signed.CheckName("site", site); err != nil {
 		return nil, malformed([]fault{{"site", err.Error()}})
 	}
+	for _, anchor := range s.Node.View().DarkAnchors(site) {
+		if _, node, _ := fsm.SplitAnchor(anchor); s.Node.AnchorAnswers(c.ctx, anchor) {
+			return nil, problemf(apiv1.CodeSiteAnswers, "Site %s is not dark: its node %s answers, and programs may be running there.", site, node)
+		}
+	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}})
 	if err != nil {
 		return nil, err
 	}
 	x := o.GetDark()
 	return ok(apiv1.DarkSite{Site: x.GetSite(), Leases: x.GetLeases(), Seats: x.GetSeats()}), nil
+}
+
+func (s *service) getExposure(c *call) (*answer, error) {
+	v, err := s.view(c)
+	if err != nil {
+		return nil, err
+	}
+	x := v.Exposure()
+	return ok(apiv1.Exposure{Safe: x.Safe, NoRideOut: x.NoRideOut, Unanchored: x.Unanchored, Away: x.Away, Sites: x.Sites}), nil
 }

@@ -60,6 +60,9 @@ func TestRidingOutACut(t *testing.T) {
 		t.Error(p.Detail)
 	}
 	f.do(request{method: "POST", path: "/v1/sites/paris/dark"}).want(409).refused(apiv1.CodeNothingAnchored)
+	f.node.anchorsAnswer = true
+	f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(409).refused(apiv1.CodeSiteAnswers)
+	f.node.anchorsAnswer = false
 	if x := into[apiv1.DarkSite](f.do(request{method: "POST", path: "/v1/sites/lyon/dark"}).want(200)); x.Seats != 1 {
 		t.Errorf("%+v", x)
 	}
@@ -80,5 +83,34 @@ func TestNoAnchorsDuringAnUpgrade(t *testing.T) {
 	f.do(request{method: "PUT", path: "/v1/pools/far", body: `{"name":"far","contract":"sold","size":2,"ride_out":60,"products":{"cad":{}}}`}).want(200)
 	if f.takeAnchored("far", "cad", "bob", ""); !f.node.anchored || f.node.View().Rules() != fsm.RulesOfYears {
 		t.Error("ride_out has not adopted the rules")
+	}
+}
+
+// S6: a node knows the callers of its site by the narrowest network, and the cluster counts the seats of the others.
+func TestSitesHaveNetworks(t *testing.T) {
+	f := newFixture(t)
+	f.sell(t, signed.Terms{})
+	f.pool(`{"name":"far","contract":"sold","size":2,"ride_out":3600,"products":{"cad":{}}}`)
+	lease := into[apiv1.CheckoutDone](f.takeAnchored("far", "cad", "ann", "")).Lease
+	f.take("far", "cad", "bob", "").want(201)
+	for _, step := range []struct {
+		group, networks string
+		home            bool
+		away            uint64
+	}{
+		{"staff", `"0.0.0.0/0"`, false, 0},
+		{"site-paris", `"0.0.0.0/0"`, false, 1},
+		{"site-lyon", `"0.0.0.0/1","128.0.0.0/1"`, true, 0},
+	} {
+		f.do(request{method: "PUT", path: "/v1/groups/" + step.group, body: `{"networks":[` + step.networks + `]}`}).want(200)
+		f.do(request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + lease.Handle + `"}`}.with(rideOut, "true")).want(200)
+		home, x := into[apiv1.Health](f.get("/healthz").want(200)).Home, into[apiv1.Exposure](f.get("/v1/cluster/exposure").want(200))
+		if home != step.home || x.Away != step.away || x.Safe != 1-step.away || x.Unanchored != 1 {
+			t.Errorf("with %s: home is %t, %+v", step.group, home, x)
+		}
+	}
+	f.do(request{method: "PUT", path: "/v1/pools/far", body: `{"name":"far","contract":"sold","size":2,"products":{"cad":{}}}`}).want(200)
+	if x := into[apiv1.Exposure](f.get("/v1/cluster/exposure").want(200)); x.NoRideOut != 2 || x.Safe != 0 {
+		t.Errorf("without ride_out: %+v", x)
 	}
 }

@@ -101,6 +101,8 @@ type service struct {
 	bodies *semaphore.Weighted
 	// arriving bounds the bodies that are being received, or wait for room.
 	arriving intake.Budget
+	// tokens start as Options.Tokens. SetTokens changes them.
+	tokens atomic.Pointer[[]Token]
 	// maxBody starts as Options.MaxBody. SetMaxBody changes it.
 	maxBody atomic.Int64
 	// drained is closed when the server is about to stop.
@@ -122,6 +124,9 @@ func (h *Handler) Drain() { h.service.drain.Do(func() { close(h.service.drained)
 
 // SetMaxBody changes Options.MaxBody for new requests. n must be positive.
 func (h *Handler) SetMaxBody(n int64) { h.service.maxBody.Store(n) }
+
+// SetTokens changes Options.Tokens.
+func (h *Handler) SetTokens(tokens []Token) { h.service.tokens.Store(&tokens) }
 
 func (s *service) draining() bool {
 	select {
@@ -166,6 +171,7 @@ func New(o Options) (*Handler, error) {
 		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), readings: make(chan struct{}, maxReadings), profiles: make(chan struct{}, 1),
 	}
 	s.maxBody.Store(o.MaxBody)
+	s.tokens.Store(&o.Tokens)
 	s.limits.Store(newLimits(o.Rates))
 	return &Handler{s.observed(s.rated(s.routed(routes))), s}, nil
 }

@@ -164,16 +164,16 @@ func (c *call) unguessable() bool {
 // byFile looks for the token in the node's configuration. It compares against every entry in
 // constant time, so that timing reveals nothing.
 func (s *service) byFile(token string) (fsm.Principal, error) {
-	hash, found := sha256.Sum256([]byte(token)), -1
-	for i := range s.Tokens {
-		if subtle.ConstantTimeCompare(hash[:], s.Tokens[i].Hash[:]) == 1 {
+	hash, tokens, found := sha256.Sum256([]byte(token)), *s.tokens.Load(), -1
+	for i := range tokens {
+		if subtle.ConstantTimeCompare(hash[:], tokens[i].Hash[:]) == 1 {
 			found = i
 		}
 	}
 	if found < 0 {
 		return fsm.Principal{}, unauthorized(challengeInvalid, "The bearer token is not one that this node knows.")
 	}
-	return s.Tokens[found].Principal, nil
+	return tokens[found].Principal, nil
 }
 
 // viewForToken returns a view that can tell whether a token exists. If the token may just have been

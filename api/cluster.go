@@ -120,8 +120,9 @@ func (s *service) getStatus(c *call) (*answer, error) {
 	return ok(s.Node.Status(c.ctx)), nil
 }
 
-func (s *service) getHealth(*call) (*answer, error) {
-	return ok(apiv1.Health{Status: apiv1.HealthStatusOk}), nil
+func (s *service) getHealth(c *call) (*answer, error) {
+	home, _ := s.isHome(c)
+	return ok(apiv1.Health{Status: apiv1.HealthStatusOk, Home: home}), nil
 }
 
 func (s *service) getReadiness(*call) (*answer, error) {

@@ -29,6 +29,8 @@ type Node interface {
 	ProposePatiently(ctx context.Context, p fsm.Principal, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// Anchor returns the name under which the node anchors leases (rule S1).
 	Anchor() string
+	// AnchorAnswers reports whether the node behind an anchor's name answers this one (rule S5).
+	AnchorAnswers(ctx context.Context, anchor string) bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
 	// Note proposes a command on the node's own behalf.

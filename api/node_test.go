@@ -45,6 +45,7 @@ var epoch = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // fakeNode is a single replica with the real state machine and no Raft.
 type fakeNode struct {
+	anchorsAnswer bool
 	// rowsRead counts the audit rows read.
 	rowsRead atomic.Int64
 	// patient counts the commands that could have waited.
@@ -459,6 +460,8 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, into, from, ac
 }
 
 func (n *fakeNode) Anchor() string { return fsm.AnchorName("", n.ID(), 0) }
+
+func (n *fakeNode) AnchorAnswers(context.Context, string) bool { return n.anchorsAnswer }
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()

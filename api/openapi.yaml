@@ -6000,12 +6000,12 @@ paths:
       operationId: declareDark
       tags: [sites]
       summary: Frees the seats that wait for a site which has lost power (rule S5).
-      description: Use it only if no program runs at the site. Its nodes don't learn of it while they are cut off, so seats could be in use twice. The vendor's page of usage counts the seats.
+      description: Use it only if no program runs at the site. Its nodes don't learn of it while they are cut off, so seats could be in use twice. The vendor's page of usage counts the seats. It is refused if the site's node answers the node that you ask.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [nothing_anchored]
+        "409": [nothing_anchored, site_answers]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
         "501": [unsupported]
@@ -6042,6 +6042,41 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
         "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/cluster/exposure:
+    get:
+      operationId: getExposure
+      tags: [sites]
+      summary: Counts the seats that would end if their holder's site were cut off (rule S6).
+      description: It reads all leases. Borrows and lingering seats need no renewals, and are left out.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The seats in use.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Exposure"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/tokens:
@@ -8055,6 +8090,9 @@ components:
         recovery_file: {type: string, format: date-time, description: When a recovery file was last written there.}
         recovery_file_outdated: {type: boolean, description: Keys have changed since., x-go-type-skip-optional-pointer: true}
         has_authority: {type: boolean, description: "It holds the key of the cluster's authority.", x-go-type-skip-optional-pointer: true}
+        copies: {type: boolean, description: It is set up to copy its backups off the machine., x-go-type-skip-optional-pointer: true}
+        copy: {type: string, format: date-time, description: When it last did so.}
+        copy_fault: {type: string, description: Why its last copy failed., x-go-type-skip-optional-pointer: true}
     Rollback:
       type: object
       additionalProperties: false
@@ -8195,6 +8233,10 @@ components:
       properties:
         id: {$ref: "#/components/schemas/KeyID"}
         state: {$ref: "#/components/schemas/SigningKeyState"}
+        stops:
+          type: array
+          items: {type: string}
+          description: "In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew."
     SigningKeyState:
       description: Signatures of a former key are valid; those of a retired one are not.
       type: string
@@ -9125,6 +9167,7 @@ components:
         status:
           type: string
           enum: [ok]
+        home: {type: boolean, description: "From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6).", x-go-type-skip-optional-pointer: true}
       example: {status: ok}
     Consensus:
       type: object
@@ -10012,7 +10055,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line of the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: A Code.}
-    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_full, pool_in_use, pool_inactive, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_full, pool_in_use, pool_inactive, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
@@ -10219,6 +10262,26 @@ components:
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).}
       example: {request_ttl_seconds: 7200}
+    Exposure:
+      type: object
+      additionalProperties: false
+      required: [safe, no_ride_out, unanchored, away]
+      properties:
+        safe: {type: integer, format: uint64, minimum: 0, description: "Seats that are anchored at their holder's site, or whose holder's site is not known."}
+        no_ride_out: {type: integer, format: uint64, minimum: 0, description: Seats of pools without `ride_out`.}
+        unanchored: {type: integer, format: uint64, minimum: 0, description: Seats whose program has asked for no anchor.}
+        away: {type: integer, format: uint64, minimum: 0, description: "Seats that were last renewed at another site than their holder's."}
+        sites:
+          type: array
+          items: {type: string}
+          description: The sites whose networks are known.
+          x-go-type-skip-optional-pointer: true
+      example:
+        safe: 120
+        no_ride_out: 4
+        unanchored: 0
+        away: 1
+        sites: [lyon, paris]
     DarkSite:
       type: object
       additionalProperties: false

@@ -138,6 +138,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/settings", kind: read, right: fsm.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getSettings},
 	{method: "PATCH", path: "/v1/settings", kind: write, right: fsm.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).updateSettings},
 	{method: "POST", path: "/v1/sites/{site}/dark", kind: write, right: fsm.MayAdminister, params: []string{"dry_run"}, handle: (*service).declareDark},
+	{method: "GET", path: "/v1/cluster/exposure", kind: read, right: fsm.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getExposure},
 	{method: "GET", path: "/v1/tokens", kind: read, right: fsm.MayRead, params: []string{"after", "limit", "revoked", "consistency", "min_index"}, handle: (*service).listTokens},
 	{method: "POST", path: "/v1/tokens", kind: write, right: fsm.MayMakeTokens, body: requiredBody, params: []string{"dry_run"}, handle: (*service).createToken},
 	{method: "POST", path: "/v1/tokens/bootstrap", kind: write, right: fsm.MayMakeTokens, body: requiredBody, params: []string{"dry_run"}, handle: (*service).bootstrapTokens},

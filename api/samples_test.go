@@ -97,6 +97,7 @@ var samples = map[string]request{
 	"returnMyLease": {method: "DELETE", path: "/v1/me/leases/1"},
 	"leaveMyTicket": {method: "DELETE", path: "/v1/me/tickets/2"},
 
+	"getExposure": {method: "GET", path: "/v1/cluster/exposure"},
 	"declareDark": {method: "POST", path: "/v1/sites/lyon/dark"},
 	"listGroups":  {method: "GET", path: "/v1/groups?after=a&limit=10"},
 	"getGroup":    {method: "GET", path: "/v1/groups/staff"},

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"cmp"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -27,11 +29,18 @@ func (s *service) retireSigningKey(c *call) (*answer, error) {
 	if err := signed.CheckKeyID("key", id); err != nil {
 		return nil, malformed([]fault{{"key", err.Error()}})
 	}
+	// If this fails, so does the write, and its error says more.
+	v, _, _ := s.Node.Read(c.ctx, Read{})
+	stops := cmp.Or(v, s.Node.View()).ProvenThrough(id)
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: &fsmpb.RetireSigningKey{Key: id}}})
 	if err != nil {
 		return nil, err
 	}
-	return ok(apiv1.SigningKey{ID: signed.KeyID(o.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}), nil
+	retired := apiv1.SigningKey{ID: signed.KeyID(o.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
+	if stops != nil {
+		retired.Stops = &stops
+	}
+	return ok(retired), nil
 }
 
 // exportSigningKey records in the audit trail who asked for the private key. Call it before the key

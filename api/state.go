@@ -92,7 +92,7 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 		return nil, err
 	}
 	s.observe(c, command, body)
-	command.Anchor = s.anchorOf(c)
+	s.anchor(c, command)
 	c.header.Set("Idempotency-Key", c.requestKey)
 	if err := s.expect(c, command, body); err != nil {
 		return nil, err

@@ -3,19 +3,18 @@ package client
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/nearest"
 )
 
 const (
 	// settleIn spares programs that end at once the search for the nearest node.
 	settleIn = 2 * time.Second
-	// searchEvery is how often the search is repeated, because laptops travel and nodes come back.
+	// searchEvery is how often the search is repeated, because laptops travel.
 	searchEvery = 30 * time.Minute
-	// samples is how many health checks measure a distance. The first also opens the connection.
-	samples = 3
-	// sameSite is a difference of round trips that says nothing about sites.
-	sameSite = time.Millisecond
+	// missEvery is how often a node that didn't answer the search is asked again, unless the lease is shorter.
+	missEvery = time.Minute
 )
 
 // settle starts keepHome, once the seat is known to ride out cuts.
@@ -26,41 +25,37 @@ func (s *Seat) settle(ridesOut bool) {
 	}
 }
 
-// keepHome has the seat renewed through the nearest node, for as long as it is held. A lease is
+// keepHome has the seat renewed through its own site's node, for as long as it is held. A lease is
 // anchored where it is renewed, and only the node of the desktop's own site is left after a cut.
 // A connection file can't say which that is, because all sites get the same one.
 func (s *Seat) keepHome() {
 	defer close(s.cut.settled)
-	for pause := settleIn; sleep(s.ctx, pause); pause = searchEvery {
-		at := s.c.preferred.Load()
-		nearest := s.c.nearest(s.ctx, at)
-		if s.cut.home.Store(&nearest); nearest != at {
+	for goesOn := sleep(s.ctx, settleIn); goesOn; {
+		ctx, cancel := context.WithTimeout(s.ctx, s.c.attempt)
+		at := int(s.c.preferred.Load())
+		home, missing := nearest.Find(len(s.c.endpoints), at, func(i int) (bool, bool) { return s.c.greet(ctx, s.c.endpoints[i]) })
+		cancel()
+		if s.cut.home.Store(new(int32(home))); home != at { //nolint:gosec // G115: an index of a short list
 			s.cut.moves.Store(true)
 			s.poke()
 		}
+		goesOn = s.awaitSearch(missing)
 	}
 }
 
-// nearest returns the index of the endpoint that answers fastest. It stays with the given one
-// unless another is clearly nearer.
-func (c *Client) nearest(ctx context.Context, at int32) int32 {
-	ctx, cancel := context.WithTimeout(ctx, c.attempt)
-	defer cancel()
-	trips := make([]time.Duration, len(c.endpoints))
-	var all sync.WaitGroup
-	for i, endpoint := range c.endpoints {
-		all.Go(func() {
-			trips[i] = time.Hour
-			for range samples {
-				if begun := time.Now(); c.isThere(ctx, endpoint) {
-					trips[i] = min(trips[i], time.Since(begun))
-				}
-			}
-		})
+// awaitSearch waits until the next search is due, or a missing node is back. It returns false if the seat has ended.
+func (s *Seat) awaitSearch(missing []int) bool {
+	pause := searchEvery
+	if len(missing) > 0 {
+		pause = min(missEvery, max(settleIn, seconds(s.Lease().TTL)/renewals))
 	}
-	all.Wait()
-	if least := slices.Min(trips); 2*least+sameSite < trips[at] {
-		return int32(slices.Index(trips, least)) //nolint:gosec // G115: an index of a short list
+	back := func(i int) bool {
+		ctx, cancel := context.WithTimeout(s.ctx, s.c.attempt)
+		defer cancel()
+		return s.c.isThere(ctx, s.c.endpoints[i])
 	}
-	return at
+	for left := searchEvery; left > 0 && sleep(s.ctx, pause) && !slices.ContainsFunc(missing, back); {
+		left -= pause
+	}
+	return s.ctx.Err() == nil
 }

@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"time"
+
+	"github.com/licet/licet/api/apiv1"
 )
 
 // silence is how long the client waits for an answer before it checks that the node is alive.
@@ -69,19 +71,26 @@ func (c *Client) deserted(ctx context.Context, endpoint string) (first string) {
 	}
 }
 
-// isThere reports whether an endpoint answers GET /healthz, which needs no token.
+// isThere reports whether an endpoint answers.
 func (c *Client) isThere(ctx context.Context, endpoint string) bool {
+	there, _ := c.greet(ctx, endpoint)
+	return there
+}
+
+// greet sends GET /healthz, which needs no token. home is true if the node knows this machine to be at its site.
+func (c *Client) greet(ctx context.Context, endpoint string) (there, home bool) {
 	hr, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint+"/healthz", nil)
 	if err != nil {
-		return false
+		return false, false
 	}
 	answer, err := c.http.Do(hr)
 	if err != nil {
-		return false
+		return false, false
 	}
-	_, _ = io.CopyN(io.Discard, answer.Body, maxProblem) // drain, to reuse the connection
+	body, _ := readBody(answer.Body, maxProblem) // any answer shows that it is there
 	_ = answer.Body.Close()
-	return true
+	var health apiv1.Health
+	return true, json.Unmarshal(body, &health) == nil && health.Home
 }
 
 // silent returns the silentError if watch cancelled the attempt, and err otherwise.

@@ -16,3 +16,8 @@ func (c *Client) DeclareDark(ctx context.Context, site string) (*Answer[apiv1.Da
 	r, err := write(ctx, "POST", "/v1/sites/"+site+"/dark", nil)
 	return call[apiv1.DarkSite](ctx, c, r, err)
 }
+
+// Exposure counts the seats that would end if their holder's site were cut off (rule S6).
+func (c *Client) Exposure(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Exposure], error) {
+	return call[apiv1.Exposure](ctx, c, get("/v1/cluster/exposure", options), nil)
+}

@@ -48,6 +48,11 @@ func (n *Node) Anchor() string { return n.rideout.Name() }
 // Extend answers a renewal that could not be committed, from this node's own state (rule S2).
 func (n *Node) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome { return n.rideout.Extend(renewal) }
 
+// AnchorAnswers reports whether the node behind an anchor's name answers this one.
+func (n *Node) AnchorAnswers(ctx context.Context, anchor string) bool {
+	return n.rideout.Answers(ctx, anchor)
+}
+
 // Riding returns the sites whose seats ride out a cut, as far as this node knows.
 func (n *Node) Riding() (sites []fsm.RidingSite, here bool) { return n.rideout.Riding() }
 

@@ -99,3 +99,19 @@ func recoverAlone(o Options, admission uint64, broken []InspectedEntry, fail fun
 	}
 	return raft.RecoverCluster(c, r.ForRecovery(now.Wall, skip), s, s, snapshots, trans, raft.Configuration{Servers: []raft.Server{{ID: id, Address: address}}})
 }
+
+// ForgetAdmission frees the directory of a stopped node that a cluster has admitted, but never sent its log.
+func ForgetAdmission(dir string) error {
+	found, err := Inspect(dir, 0)
+	if err != nil {
+		return err
+	}
+	if found.LastIndex > 0 || len(found.Snapshots) > 0 {
+		return fmt.Errorf("%s has the data of cluster %s by now", dir, found.Cluster)
+	}
+	is, err := identity.Lock(dir, found.Node)
+	if err != nil {
+		return err
+	}
+	return errors.Join(is.Release(found.Cluster), is.Close())
+}

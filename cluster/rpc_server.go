@@ -5,7 +5,9 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rideout"
 	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
 
@@ -86,6 +88,15 @@ func (s *server) Confirm(ctx context.Context, request *clusterpb.ConfirmRequest)
 	return s.node.rideout.ServeConfirm(ctx, request)
 }
 
+// HandOverSeats implements clusterpb.NodeServer.
+func (s *server) HandOverSeats(ctx context.Context, request *clusterpb.HandOverSeatsRequest) (*clusterpb.HandOverSeatsReply, error) {
+	current := func() (*fsm.View, error) {
+		v, _, err := s.node.Read(ctx, Read{})
+		return v, err
+	}
+	return &clusterpb.HandOverSeatsReply{}, rideout.TakeOverSeats(ctx, request.GetConfirmed(), current, s.node.Note)
+}
+
 // Vouch implements clusterpb.NodeServer.
 func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	return s.node.reader.ServeVouch(ctx, request)
@@ -129,4 +140,9 @@ func (s *server) GetSigningKey(ctx context.Context, request *clusterpb.GetSignin
 // PutSigningKey implements clusterpb.NodeServer.
 func (s *server) PutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) (*clusterpb.PutSigningKeyReply, error) {
 	return s.node.keys.ServePutSigningKey(ctx, request)
+}
+
+// PutSecrets implements clusterpb.NodeServer.
+func (s *server) PutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+	return s.node.keys.ServePutSecrets(ctx, request)
 }

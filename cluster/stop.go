@@ -25,8 +25,8 @@ func (n *Node) Failed() <-chan error { return n.core.Failed }
 // concurrent use.
 func (n *Node) HandOver() { n.handOver(context.Background()) }
 
-// Stop stops the node. A leader hands over leadership first. Stop returns within stopTimeout, or
-// sooner if ctx ends.
+// Stop stops the node. A leader first hands over leadership, and a node that has left its seats.
+// Stop returns within stopTimeout, or sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
 	if n.core.Stopping.Swap(true) {
 		<-n.core.Stopped
@@ -35,6 +35,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	n.handOver(ctx)
+	n.rideout.HandOverSeats(ctx)
 	for _, log := range n.libraries {
 		// Raft and gossip would log an error for each connection that the stop closes.
 		log.SetLevel(hclog.Off)

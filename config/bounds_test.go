@@ -165,12 +165,13 @@ func TestGrammar(t *testing.T) {
 		},
 		{keys: "http.trusted_proxies", good: []string{"", "10.0.0.1", "10.0.0.0/8,2001:db8::/32"}, bad: []string{"proxy", "10.0.0.0/33", "10.0.0.1:80"}},
 		{keys: "http.insecure http.console http.profiling gossip.insecure", good: []string{"true", "false"}, bad: []string{"", "yes", "True", "1", "on"}},
-		{keys: "tls.ca_key backup.dir http.cert http.key http.client_ca gossip.key_file cluster.join_token_file auth.metrics_token_file oidc.ca oidc.client_secret_file mail.ca mail.password_file mail.oauth_secret_file webhooks.ca audit.copy_file audit.copy_syslog_ca", good: []string{"", "a"}, bad: []string{" a", "~a", "a\n"}},
+		{keys: "tls.ca_key backup.dir http.console_cert http.console_key http.cert http.key http.client_ca gossip.key_file cluster.join_token_file auth.metrics_token_file oidc.ca oidc.client_secret_file mail.ca mail.password_file mail.oauth_secret_file webhooks.ca audit.copy_file audit.copy_syslog_ca", good: []string{"", "a"}, bad: []string{" a", "~a", "a\n"}},
 		{
 			keys: "oidc.issuer mail.oauth_token_url", good: []string{"", "https://h", "https://h/", "https://H:8443/realms/acme", "https://[::1]:1/a", "https://h/" + strings.Repeat("a", 246)},
 			bad: []string{"h", "http://h", "HTTPS://h", "https://", "https://h:", "https://0.0.0.0", "https://u:p@h", "https://h?x=1", "https://h#f", "https://h h", "https://h/\n", "https://h/" + strings.Repeat("a", 247)},
 		},
-		{keys: "oidc.audience", good: []string{"", "licet", "api://licet", strings.Repeat("a", 256)}, bad: []string{" a", "a ", "a\nb", "\xff", strings.Repeat("a", 257)}},
+		{keys: "backup.copy_dir", good: []string{"", "/mnt/a b"}, bad: []string{"a", "host:/a", "~/a"}},
+		{keys: "oidc.audience backup.copy_command", good: []string{"", "licet", "api://licet", strings.Repeat("a", 256)}, bad: []string{" a", "a ", "a\nb", "\xff", strings.Repeat("a", 257)}},
 		{keys: "oidc.group_claim oidc.user_claim mail.oauth_scope", good: []string{"groups", "realm_access.roles", "https://acme.example/roles"}, bad: []string{"", " a", "a\x00", strings.Repeat("a", 257)}},
 		{
 			keys: "oidc.roles", good: []string{"", "operator ops", "site-operator?site=paris Paris operators", "client?pool=a&pool=b&user_claim=email cn=x; ou=y", "a b, c d", "x " + strings.Repeat("a", 256)},

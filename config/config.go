@@ -58,6 +58,8 @@ type HTTP struct {
 	// Cert and Key are PEM files, both given or both empty; empty means plain HTTP.
 	Cert string
 	Key  string
+	// ConsoleCert and ConsoleKey are for the names at which browsers open the console; both given or both empty.
+	ConsoleCert, ConsoleKey string
 	// ClientCA is a PEM file; if not empty, clients need a certificate that leads to it.
 	ClientCA string
 	// Insecure allows plain HTTP on an address that other machines reach.
@@ -200,6 +202,8 @@ type Audit struct {
 type Backup struct {
 	Dir   string        // see Config.BackupDir
 	Every time.Duration // 0: never
+	// CopyDir and CopyCommand take each backup off the machine; either or both may be empty.
+	CopyDir, CopyCommand string
 }
 
 // BackupDir is where the node's backups go.

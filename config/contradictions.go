@@ -110,6 +110,9 @@ func (l *loader) pairOfFiles() {
 		"a node with the authority's key issues its own certificate; leave the other two out")
 	l.contradiction(own.CaKey == "" && len(own.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"}, "the names are for a certificate that the node issues itself")
 	l.contradiction((h.Cert == "") != (h.Key == ""), []string{"http.cert", "http.key"}, "both or neither must be given")
+	l.contradiction((h.ConsoleCert == "") != (h.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"}, "both or neither must be given")
+	l.contradiction(h.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(), []string{"http.console_cert", "tls.ca_key", "http.cert"},
+		"it stands beside a certificate that the node issues itself; otherwise give http.cert the console's name")
 	l.contradiction(h.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"}, "clients show certificates in TLS only")
 	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.Advertise, "http://"), []string{"http.advertise", "http.cert"},
 		"with a certificate the API speaks https, so clients must not be sent to http")

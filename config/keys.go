@@ -96,6 +96,16 @@ var keys = []key{
 		kind: fileName(func(c *Config) *string { return &c.HTTP.Key }, secretFile, true),
 	},
 	{
+		name: "http.console_cert",
+		doc:  "PEM file with a certificate chain that your browsers trust, for a name such as licenses.example.com that leads to the nodes. Under its own names, the node keeps the certificate of tls.ca_key, so desktops need no change.",
+		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleCert }, publicFile, true),
+	},
+	{
+		name: "http.console_key",
+		doc:  "PEM file with the private key of http.console_cert. Only its owner may read it.",
+		kind: fileName(func(c *Config) *string { return &c.HTTP.ConsoleKey }, secretFile, true),
+	},
+	{
 		name: "http.client_ca",
 		doc:  "PEM file with authorities. If you set it, every client of the API needs a certificate from one of them (`licet tls client`), besides the token. This also applies to health checks.",
 		kind: fileName(func(c *Config) *string { return &c.HTTP.ClientCA }, publicFile, true),
@@ -417,13 +427,23 @@ var keys = []key{
 
 	{
 		name: "backup.dir", own: true,
-		doc:  "Directory for the backups; without it, backups in node.data_dir. licet creates it. Choose one that outlives the machine, or have your file backup copy it. Nodes and clusters can share one: each deletes only its own files.",
+		doc:  "Directory for the backups; without it, backups in node.data_dir. licet creates it. Nodes and clusters can share one: each deletes only its own files.",
 		kind: fileName(func(c *Config) *string { return &c.Backup.Dir }, directory, true),
 	},
 	{
 		name: "backup.every", def: "24h",
 		doc:  "Time between two backups. 0s: the node writes none.",
 		kind: durationOrNever(func(c *Config) *time.Duration { return &c.Backup.Every }, time.Minute, 7*24*time.Hour),
+	},
+	{
+		name: "backup.copy_dir", reload: true,
+		doc:  "Directory on another machine's share, which gets a copy of each backup and keeps the same generations. licet does not create it: name one inside the share, so that the copy fails if that is not mounted. The Debian service can write below /mnt.",
+		kind: one(func(c *Config) *string { return &c.Backup.CopyDir }, optional(parseAbsolute), itself, "a directory's full name, which begins with /"),
+	},
+	{
+		name: "backup.copy_command", reload: true,
+		doc:  "Command for /bin/sh that takes a backup off the machine. It finds the file's name in $1, has an hour, and must end with 0. It runs as the node's user.",
+		kind: claimText(func(c *Config) *string { return &c.Backup.CopyCommand }, true),
 	},
 
 	{

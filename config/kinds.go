@@ -226,6 +226,11 @@ func parsePath(text string) (string, bool) {
 	return name, ok
 }
 
+func parseAbsolute(text string) (string, bool) {
+	name, ok := parsePath(text)
+	return name, ok && filepath.IsAbs(name)
+}
+
 func fileName(at func(*Config) *string, file fileKind, empty bool) kind {
 	parse := parsePath
 	if empty {

@@ -86,7 +86,10 @@ func (c Config) Shared() (Shared, error) {
 }
 
 // usualNames are the names of files that the manual mentions. Other files are named after their keys.
-var usualNames = map[string]string{"tls.ca": "ca.pem", "tls.ca_key": "ca-key.pem", "gossip.key_file": "gossip.key", "auth.operator_token_file": "token"}
+var usualNames = map[string]string{
+	"http.console_cert": "console.pem", "http.console_key": "console-key.pem",
+	"tls.ca": "ca.pem", "tls.ca_key": "ca-key.pem", "gossip.key_file": "gossip.key", "auth.operator_token_file": "token",
+}
 
 // Unpack returns the settings for a new node, and the files that they name, by name. It refuses a
 // key that this build does not know.

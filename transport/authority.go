@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
@@ -59,6 +60,11 @@ func (v Validity) bounds() (from, until time.Time, err error) {
 // of its own, which can issue certificates but no further authorities. The name
 // is its common name.
 func NewAuthority(name string, validity Validity) (*Authority, error) {
+	return makeAuthority(name, validity, 0)
+}
+
+// makeAuthority makes one that can have so many authorities below it.
+func makeAuthority(name string, validity Validity, below int) (*Authority, error) {
 	if name == "" {
 		return nil, errEmptyName
 	}
@@ -77,7 +83,8 @@ func NewAuthority(name string, validity Validity) (*Authority, error) {
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
-		MaxPathLenZero:        true,
+		MaxPathLen:            below,
+		MaxPathLenZero:        below == 0,
 	}
 	pair, err := sign(template, template, key, key)
 	if err != nil {
@@ -96,13 +103,30 @@ func LoadAuthority(certificateFile, keyFile string) (*Authority, error) {
 	if !loaded.Leaf.IsCA || !loaded.Leaf.BasicConstraintsValid {
 		return nil, fmt.Errorf("%s: %w", certificateFile, refuse(loaded.Leaf, errNotAuthority))
 	}
+	authority, err := loadedAuthority(loaded)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", keyFile, err)
+	}
+	return authority, nil
+}
+
+// authorityOf reads the first certificate and the first key of two texts in PEM.
+func authorityOf(certificate, key []byte) (*Authority, error) {
+	loaded, err := tls.X509KeyPair(certificate, key)
+	if err != nil {
+		return nil, err
+	}
+	return loadedAuthority(loaded)
+}
+
+func loadedAuthority(loaded tls.Certificate) (*Authority, error) {
 	key, ok := loaded.PrivateKey.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("%s: %w", keyFile, errNotSigner)
+		return nil, errNotSigner
 	}
 	pair, err := encode("CERTIFICATE", loaded.Leaf.Raw, key)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", keyFile, err)
+		return nil, err
 	}
 	return pair.authority(key)
 }

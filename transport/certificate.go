@@ -32,7 +32,7 @@ type Files struct {
 
 // Certificates is a node's certificate and the authorities that it believes,
 // replaceable while the node runs. A handshake works throughout with what was
-// current at its start; connections in use go on with what they began with.
+// current at its start; a connection in use goes on while its peer's authority is believed.
 // Certificates is safe for concurrent use.
 type Certificates struct {
 	files   Files
@@ -55,6 +55,9 @@ type material struct {
 	self      *SelfIssue
 	authority *Authority
 	issued    time.Time
+	// former are the authorities that clients may still trust, the oldest first, and api is what they are shown.
+	former []*Authority
+	api    tls.Certificate
 }
 
 func (m *material) now() time.Time {

@@ -180,7 +180,7 @@ func TestReloadServesNewConnectionsAndLeavesTheOld(t *testing.T) {
 	next, err := NewAuthority("next authority", Validity{For: 30 * time.Minute})
 	must(t, err)
 	second := node(t, next, "lyon")
-	install(t, directory, next.Pair().Certificate, second)
+	install(t, directory, append(next.Pair().Certificate, authority.Pair().Certificate...), second)
 	must(t, certificates.Reload())
 
 	newDialled, newAccepted := connected(t, layer, port)

@@ -36,6 +36,8 @@ type Refused func(address string, err error)
 type nodeConn struct {
 	*tls.Conn
 	chain []*x509.Certificate
+	// own, if set, ends the connection once it no longer believes the peer's authority.
+	own *Certificates
 	// judged is told of the first failure to read; nil at the server's end.
 	judged func(error) error
 }
@@ -44,10 +46,30 @@ type nodeConn struct {
 // its certificate: when the server refuses it, the first read says so.
 func (c *nodeConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
+	if c.outlived() {
+		return 0, ErrForeignAuthority
+	}
 	if err != nil && c.judged != nil {
 		err = c.judged(err)
 	}
 	return n, err
+}
+
+// Write implements net.Conn.
+func (c *nodeConn) Write(p []byte) (int, error) {
+	if c.outlived() {
+		return 0, ErrForeignAuthority
+	}
+	return c.Conn.Write(p)
+}
+
+// outlived closes a connection that was made with an authority which the node has dropped since.
+func (c *nodeConn) outlived() bool {
+	if c.own == nil || c.own.believes(c.chain) {
+		return false
+	}
+	_ = c.NetConn().Close() // its user closes it, too
+	return true
 }
 
 // accept does the server's half of the handshake. With invites, it also lets invited machines in:
@@ -90,6 +112,7 @@ func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, 
 		d.report(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
 	}
+	connected.own = d.certificates
 	connected.judged = func(err error) error {
 		err = current.explain(err)
 		d.report(address, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -26,12 +27,12 @@ const ProtocolInvited = "licet-invited/1"
 var (
 	ErrNoAuthorityKey    = errors.New("the node does not have the authority's key")
 	ErrInvitationText    = errors.New("it is not whole, or not a token of `licet init` or `licet invite`")
-	ErrInvitationForged  = errors.New("the token is not one of this cluster")
+	ErrInvitationForged  = errors.New("the token is not one that this node has made, or it was withdrawn")
 	ErrInvitationExpired = errors.New("the token has expired")
 )
 
-// An invitation's secret is the start of the authority's hash, the expiry in Unix seconds, and a MAC
-// of both. Each of the two hashes has 128 bits.
+// An invitation's secret is the start of the authority's hash, the expiry in Unix seconds, and 128
+// random bits. Release 552d427 kept no list of its invitations, and put a MAC of the rest there.
 const (
 	pinBytes    = 16
 	signedBytes = pinBytes + 8
@@ -51,7 +52,7 @@ type Invitation struct {
 	secret  [secretBytes]byte
 }
 
-// Invite makes an invitation that every node with the same authority key accepts until a time.
+// Invite makes an invitation that is good until a time. The caller must note its ID for the node's Welcome.
 func (c *Certificates) Invite(address string, until time.Time) (Invitation, error) {
 	authority := c.current.Load().authority
 	if authority == nil {
@@ -60,10 +61,12 @@ func (c *Certificates) Invite(address string, until time.Time) (Invitation, erro
 	i := Invitation{Address: address}
 	copy(i.secret[:], pinOf(authority.certificate))
 	binary.BigEndian.PutUint64(i.secret[pinBytes:], uint64(max(0, until.Unix())))
-	proof, err := authority.prove(i.secret[:signedBytes])
-	copy(i.secret[signedBytes:], proof)
+	_, err := rand.Read(i.secret[signedBytes:])
 	return i, err
 }
+
+// ID names an invitation without giving its secret away.
+func (i Invitation) ID() string { return fmt.Sprintf("%x", sha256.Sum256(i.secret[:])) }
 
 func pinOf(authority *x509.Certificate) []byte {
 	sum := sha256.Sum256(authority.Raw)
@@ -93,9 +96,9 @@ func ParseInvitation(token string) (Invitation, error) {
 	return Invitation{address, [secretBytes]byte(secret)}, nil
 }
 
-// Welcome answers an invited machine that wants to be the node with this name. Its error is shown
-// there.
-type Welcome func(ctx context.Context, name string) (json.RawMessage, error)
+// Welcome answers an invited machine that wants to be the node with this name. It must check that it
+// knows the invitation's ID, which is empty for one that has a valid MAC. Its error is shown there.
+type Welcome func(ctx context.Context, invitation, name string) (json.RawMessage, error)
 
 // Declined is the reason that a node gave to an invited machine.
 type Declined string
@@ -175,9 +178,9 @@ func (m *material) answerInvited(ctx context.Context, conn net.Conn, welcome Wel
 		return fmt.Errorf("read an invitation: %w", err)
 	}
 	var given invitedAnswer
-	err := m.checkInvitation(asked.Secret)
+	id, err := m.checkInvitation(asked.Secret)
 	if err == nil {
-		given.Answer, err = welcome(ctx, asked.Name)
+		given.Answer, err = welcome(ctx, id, asked.Name)
 	}
 	if err != nil {
 		given = invitedAnswer{Declined: Declined(err.Error())}
@@ -185,16 +188,16 @@ func (m *material) answerInvited(ctx context.Context, conn net.Conn, welcome Wel
 	return errors.Join(err, json.NewEncoder(conn).Encode(given))
 }
 
-func (m *material) checkInvitation(secret []byte) error {
-	if len(secret) != secretBytes {
-		return ErrInvitationForged
-	}
-	if proof, err := m.authority.prove(secret[:signedBytes]); err != nil || !hmac.Equal(proof, secret[signedBytes:]) {
-		return ErrInvitationForged
+func (m *material) checkInvitation(secret []byte) (id string, _ error) {
+	if len(secret) != secretBytes || !bytes.Equal(secret[:pinBytes], pinOf(m.authority.certificate)) {
+		return "", ErrInvitationForged
 	}
 	until := time.Unix(int64(binary.BigEndian.Uint64(secret[pinBytes:])), 0) //nolint:gosec // G115: Invite wrote it from an int64
 	if !m.now().Before(until) {
-		return fmt.Errorf("%w: it was good until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
+		return "", fmt.Errorf("%w: it was good until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
-	return nil
+	if proof, err := m.authority.prove(secret[:signedBytes]); err == nil && hmac.Equal(proof, secret[signedBytes:]) {
+		return "", nil
+	}
+	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil
 }

@@ -25,7 +25,7 @@ type Options struct {
 	// why; remote is nil where accepting itself failed. It is called from many
 	// goroutines at a time, must not block, and must not call Port.Close.
 	Rejected func(remote net.Addr, err error)
-	// Welcome, if set, answers machines with a valid invitation, within HandshakeTimeout.
+	// Welcome, if set, answers machines that show an invitation, within HandshakeTimeout.
 	Welcome Welcome
 }
 
@@ -170,6 +170,7 @@ func (p *Port) admit(raw net.Conn) {
 }
 
 func (p *Port) handOn(conn *nodeConn) error {
+	conn.own = p.options.Certificates
 	switch agreed := conn.ConnectionState().NegotiatedProtocol; agreed {
 	case ProtocolRaft:
 		return p.raft.push(conn)

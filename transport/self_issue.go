@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -56,26 +55,41 @@ func (m *material) due() bool {
 	return m.authority != nil && m.now().Sub(m.issued).Abs() >= reissueAfter
 }
 
-// Own returns the node's certificate, for an API that uses it too.
-func (c *Certificates) Own() *tls.Certificate { return &c.fresh().own }
+// Own returns the certificate that the node has issued for its API.
+func (c *Certificates) Own() *tls.Certificate { return &c.fresh().api }
 
-// issue gives m a new certificate with a new key.
-func (m *material) issue() error {
-	now := m.now()
+// issue gives m new certificates with new keys.
+func (m *material) issue() (err error) {
+	m.issued = m.now()
+	if m.own, err = m.issueBy(m.authority); err != nil {
+		return err
+	}
+	m.presented = []*x509.Certificate{m.own.Leaf}
+	m.api, err = m.issueForClients()
+	return err
+}
+
+func (m *material) issueBy(a *Authority) (tls.Certificate, error) {
 	// With a clock from before the authority, the certificate is not valid yet, and the node waits.
-	from := now.Add(-Leeway)
-	if first := m.authority.certificate.NotBefore.Add(backdating); from.Before(first) {
+	from := m.issued.Add(-Leeway)
+	if first := a.certificate.NotBefore.Add(backdating); from.Before(first) {
 		from = first
 	}
-	pair, err := m.authority.Issue(m.self.Identity, Validity{From: from, For: Leeway + selfIssuedFor}, m.self.Hosts...)
+	pair, err := a.Issue(m.self.Identity, Validity{From: from, For: Leeway + selfIssuedFor}, m.self.Hosts...)
 	if err != nil {
-		return err
+		return tls.Certificate{}, err
 	}
-	if m.own, err = tls.X509KeyPair(pair.Certificate, pair.Key); err != nil {
-		return err
+	return tls.X509KeyPair(pair.Certificate, pair.Key)
+}
+
+// HasKey reports whether a private key belongs to one of some authorities. Both are in PEM.
+func HasKey(authorities, key []byte) bool {
+	for block, rest := pem.Decode(text.PEM(authorities)); block != nil; block, rest = pem.Decode(rest) {
+		if _, err := authorityOf(pem.EncodeToMemory(block), key); err == nil {
+			return true
+		}
 	}
-	m.presented, m.issued = []*x509.Certificate{m.own.Leaf}, now
-	return nil
+	return false
 }
 
 // readAuthorityKey finds the authority to which the key of m.self belongs.
@@ -84,11 +98,11 @@ func (m *material) readAuthorityKey(authorities string) error {
 	if err != nil {
 		return fmt.Errorf("read the authority's key: %w", err)
 	}
+	if m.former, err = readFormer(key); err != nil {
+		return fmt.Errorf("%s: %w", m.self.AuthorityKey, err)
+	}
 	for _, certificate := range m.authorities {
-		pair := Pair{pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), key}
-		loaded, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-		if signer, ok := loaded.PrivateKey.(crypto.Signer); err == nil && ok {
-			m.authority = &Authority{pair: pair, certificate: certificate, key: signer}
+		if m.authority, err = authorityOf(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), key); err == nil {
 			return nil
 		}
 	}

@@ -131,7 +131,9 @@ func (m *material) verify(presented []*x509.Certificate, usage x509.ExtKeyUsage)
 	leaf, now := presented[0], m.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
-		intermediates.AddCert(certificate)
+		if !isBridge(certificate) {
+			intermediates.AddCert(certificate)
+		}
 	}
 	chains, err := leaf.Verify(x509.VerifyOptions{
 		Roots:         m.roots,

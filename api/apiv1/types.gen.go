@@ -198,6 +198,7 @@ const (
 	CodeSigningKeyInUse        Code = "signing_key_in_use"
 	CodeSigningKeyLimitReached Code = "signing_key_limit_reached"
 	CodeSigningKeyNotFound     Code = "signing_key_not_found"
+	CodeSiteAnswers            Code = "site_answers"
 	CodeStagingIncomplete      Code = "staging_incomplete"
 	CodeStagingLimitReached    Code = "staging_limit_reached"
 	CodeStagingMismatch        Code = "staging_mismatch"
@@ -485,6 +486,8 @@ func (e Code) Valid() bool {
 	case CodeSigningKeyLimitReached:
 		return true
 	case CodeSigningKeyNotFound:
+		return true
+	case CodeSiteAnswers:
 		return true
 	case CodeStagingIncomplete:
 		return true
@@ -1785,6 +1788,24 @@ type Explanation struct {
 	Pools []PoolAnswer `json:"pools,omitempty"`
 }
 
+// Exposure Example: {"away":1,"no_ride_out":4,"safe":120,"sites":["lyon","paris"],"unanchored":0}
+type Exposure struct {
+	// Away Seats that were last renewed at another site than their holder's.
+	Away uint64 `json:"away"`
+
+	// NoRideOut Seats of pools without `ride_out`.
+	NoRideOut uint64 `json:"no_ride_out"`
+
+	// Safe Seats that are anchored at their holder's site, or whose holder's site is not known.
+	Safe uint64 `json:"safe"`
+
+	// Sites The sites whose networks are known.
+	Sites []string `json:"sites,omitempty"`
+
+	// Unanchored Seats whose program has asked for no anchor.
+	Unanchored uint64 `json:"unanchored"`
+}
+
 // ExtraSeats defines model for ExtraSeats.
 type ExtraSeats struct {
 	Expiry time.Time `json:"expiry"`
@@ -1944,6 +1965,8 @@ type Handle = string
 
 // Health Example: {"status":"ok"}
 type Health struct {
+	// Home From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6).
+	Home   bool         `json:"home,omitempty"`
 	Status HealthStatus `json:"status"`
 }
 
@@ -3704,6 +3727,15 @@ type Safeguards struct {
 	// BackupFault Why its last attempt failed.
 	BackupFault string `json:"backup_fault,omitempty"`
 
+	// Copies It is set up to copy its backups off the machine.
+	Copies bool `json:"copies,omitempty"`
+
+	// Copy When it last did so.
+	Copy *time.Time `json:"copy,omitempty"`
+
+	// CopyFault Why its last copy failed.
+	CopyFault string `json:"copy_fault,omitempty"`
+
 	// HasAuthority It holds the key of the cluster's authority.
 	HasAuthority bool `json:"has_authority,omitempty"`
 
@@ -3993,6 +4025,9 @@ type SigningKey struct {
 
 	// State Signatures of a former key are valid; those of a retired one are not.
 	State SigningKeyState `json:"state"`
+
+	// Stops In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew.
+	Stops *[]string `json:"stops,omitempty"`
 }
 
 // SigningKeyHolder defines model for SigningKeyHolder.
@@ -5317,6 +5352,18 @@ type SetClockParams struct {
 
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetExposureParams defines parameters for GetExposure.
+type GetExposureParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

@@ -220,6 +220,9 @@ schemas:
       recovery_file: {type: string, format: date-time, description: When a recovery file was last written there., pointer: true}
       recovery_file_outdated: {type: boolean, description: Keys have changed since.}
       has_authority: {type: boolean, description: It holds the key of the cluster's authority.}
+      copies: {type: boolean, description: It is set up to copy its backups off the machine.}
+      copy: {type: string, format: date-time, description: When it last did so., pointer: true}
+      copy_fault: {type: string, description: Why its last copy failed.}
 
   Rollback:
     description: Whether the cluster can go back to the version before its last upgrade.
@@ -330,6 +333,7 @@ schemas:
     properties:
       id: KeyID
       state: SigningKeyState
+      stops: {type: array, items: {type: string}, pointer: true, description: "In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew."}
 
   SigningKeyState:
     description: Signatures of a former key are valid; those of a retired one are not.

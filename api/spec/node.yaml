@@ -69,6 +69,7 @@ schemas:
     required: [status]
     properties:
       status: {type: string, enum: [ok]}
+      home: {type: boolean, description: "From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6)."}
     example: {status: ok}
 
   Consensus:

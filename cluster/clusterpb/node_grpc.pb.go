@@ -39,6 +39,8 @@ const (
 	Node_Replace_FullMethodName          = "/licet.cluster.v1.Node/Replace"
 	Node_CompareLogs_FullMethodName      = "/licet.cluster.v1.Node/CompareLogs"
 	Node_Confirm_FullMethodName          = "/licet.cluster.v1.Node/Confirm"
+	Node_HandOverSeats_FullMethodName    = "/licet.cluster.v1.Node/HandOverSeats"
+	Node_PutSecrets_FullMethodName       = "/licet.cluster.v1.Node/PutSecrets"
 )
 
 // NodeClient is the client API for Node service.
@@ -83,6 +85,11 @@ type NodeClient interface {
 	CompareLogs(ctx context.Context, in *CompareLogsRequest, opts ...grpc.CallOption) (*CompareLogsReply, error)
 	// Confirm asks an anchor to give up the leases that have ended. Only members may call it.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*ConfirmReply, error)
+	// HandOverSeats brings the last confirmation of an anchor that has left the cluster.
+	HandOverSeats(ctx context.Context, in *HandOverSeatsRequest, opts ...grpc.CallOption) (*HandOverSeatsReply, error)
+	// PutSecrets replaces secrets that all nodes share. Only members may call it. No call reads them,
+	// because a stolen machine can pose as a member until the authority is replaced.
+	PutSecrets(ctx context.Context, in *PutSecretsRequest, opts ...grpc.CallOption) (*PutSecretsReply, error)
 }
 
 type nodeClient struct {
@@ -263,6 +270,26 @@ func (c *nodeClient) Confirm(ctx context.Context, in *ConfirmRequest, opts ...gr
 	return out, nil
 }
 
+func (c *nodeClient) HandOverSeats(ctx context.Context, in *HandOverSeatsRequest, opts ...grpc.CallOption) (*HandOverSeatsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HandOverSeatsReply)
+	err := c.cc.Invoke(ctx, Node_HandOverSeats_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *nodeClient) PutSecrets(ctx context.Context, in *PutSecretsRequest, opts ...grpc.CallOption) (*PutSecretsReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PutSecretsReply)
+	err := c.cc.Invoke(ctx, Node_PutSecrets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // NodeServer is the server API for Node service.
 // All implementations must embed UnimplementedNodeServer
 // for forward compatibility.
@@ -305,6 +332,11 @@ type NodeServer interface {
 	CompareLogs(context.Context, *CompareLogsRequest) (*CompareLogsReply, error)
 	// Confirm asks an anchor to give up the leases that have ended. Only members may call it.
 	Confirm(context.Context, *ConfirmRequest) (*ConfirmReply, error)
+	// HandOverSeats brings the last confirmation of an anchor that has left the cluster.
+	HandOverSeats(context.Context, *HandOverSeatsRequest) (*HandOverSeatsReply, error)
+	// PutSecrets replaces secrets that all nodes share. Only members may call it. No call reads them,
+	// because a stolen machine can pose as a member until the authority is replaced.
+	PutSecrets(context.Context, *PutSecretsRequest) (*PutSecretsReply, error)
 	mustEmbedUnimplementedNodeServer()
 }
 
@@ -365,6 +397,12 @@ func (UnimplementedNodeServer) CompareLogs(context.Context, *CompareLogsRequest)
 }
 func (UnimplementedNodeServer) Confirm(context.Context, *ConfirmRequest) (*ConfirmReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Confirm not implemented")
+}
+func (UnimplementedNodeServer) HandOverSeats(context.Context, *HandOverSeatsRequest) (*HandOverSeatsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method HandOverSeats not implemented")
+}
+func (UnimplementedNodeServer) PutSecrets(context.Context, *PutSecretsRequest) (*PutSecretsReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method PutSecrets not implemented")
 }
 func (UnimplementedNodeServer) mustEmbedUnimplementedNodeServer() {}
 func (UnimplementedNodeServer) testEmbeddedByValue()              {}
@@ -693,6 +731,42 @@ func _Node_Confirm_Handler(srv interface{}, ctx context.Context, dec func(interf
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Node_HandOverSeats_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HandOverSeatsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NodeServer).HandOverSeats(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Node_HandOverSeats_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NodeServer).HandOverSeats(ctx, req.(*HandOverSeatsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Node_PutSecrets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PutSecretsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NodeServer).PutSecrets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Node_PutSecrets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NodeServer).PutSecrets(ctx, req.(*PutSecretsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Node_ServiceDesc is the grpc.ServiceDesc for Node service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -767,6 +841,14 @@ var Node_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Confirm",
 			Handler:    _Node_Confirm_Handler,
+		},
+		{
+			MethodName: "HandOverSeats",
+			Handler:    _Node_HandOverSeats_Handler,
+		},
+		{
+			MethodName: "PutSecrets",
+			Handler:    _Node_PutSecrets_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -215,6 +215,14 @@ groups:
           summary: "{{ $labels.job }} has no recent backup"
           description: "No node has written one for twice backup.every."
           next: "`licet doctor` says why. Meanwhile write one with `licet backup FILE`."
+      - alert: LicetBackupCopyOld
+        expr: time() - max by (job) (licet_backup_copy_timestamp_seconds > 0) > 2 * max by (job) (licet_backup_every_seconds > 0)
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backups of {{ $labels.job }} no longer leave its machines"
+          description: "No node has copied one for twice backup.every."
+          next: "`licet doctor` says why."
       - alert: LicetFileDescriptors
         expr: process_open_fds{job=~"licet.*"} / process_max_fds > 0.8
         for: 5m

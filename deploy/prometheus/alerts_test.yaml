@@ -277,6 +277,17 @@ tests:
       - eval_time: 4h
         expr: 'ALERTS{alertname="LicetBackupOld", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="LicetBackupOld",alertstate="firing",severity="ticket",job="licet"}', value: 1}]
+  - name: LicetBackupCopyOld
+    interval: 5m
+    input_series:
+      - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="a:1"}', values: '0x60'}
+      - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="b:1"}', values: '3600x60'}
+      - {series: 'licet_backup_every_seconds{job="licet",instance="b:1"}', values: '3600x60'}
+    promql_expr_test:
+      - {eval_time: 3h, expr: 'ALERTS{alertname="LicetBackupCopyOld", alertstate="firing"}', exp_samples: []}
+      - eval_time: 4h
+        expr: 'ALERTS{alertname="LicetBackupCopyOld", alertstate="firing"}'
+        exp_samples: [{labels: 'ALERTS{alertname="LicetBackupCopyOld",alertstate="firing",severity="ticket",job="licet"}', value: 1}]
   - name: LicetCertificateExpires
     interval: 1m
     input_series:

@@ -94,6 +94,7 @@ var stateOnly = map[string]int{
 var elsewhere = map[string]string{
 	"D1": "TestViewConcurrently and the digests after each script", "D3": "TestD3LeadersClockJumps", "D5": "TestD5TimeIsSetBack",
 	"D6": "TestEveryDifferenceIsFound, TestWrongCountsAreMendedByTheUpgrade and the check after each step of a script",
+	"S6": "TestSitesHaveNetworks and TestSeatComesHomeAndIsHandedOver",
 	"E2": "TestLeaderKilled", "E3": "TestAllKilled",
 	"not_initialised": "TestInitialise: a cluster that serves is initialised",
 	"P8":              "e2e/testdata/scopes.txtar", "R1": "e2e/testdata/scopes.txtar", "R2": "e2e/testdata/scopes.txtar",

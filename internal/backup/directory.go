@@ -32,6 +32,11 @@ type Stored struct {
 	Bytes int64
 }
 
+// SameWriter reports whether one node of one cluster has written both backups.
+func (s Stored) SameWriter(other Stored) bool {
+	return s.Cluster == other.Cluster && s.Node == other.Node
+}
+
 // Name returns the file name of a backup in a directory. It holds the cluster's id, so a backup
 // never replaces that of another cluster.
 func Name(h signed.BackupHeader) string {

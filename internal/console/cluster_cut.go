@@ -9,19 +9,15 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// proposedRide is how long the seats of a new pool ride out a cut, in seconds (rule S1).
-const proposedRide = 4 * 3600
-
 // inTime is a number of seconds with its unit.
 func inTime(seconds uint32) string { return inSeconds.spell(uint64(seconds), 0) }
 
-// proposeRide returns the ride of a new pool, and a sentence about it. During an upgrade there is
-// none: older nodes don't know it, and the upgrade could not be undone any more.
+// proposeRide returns the ride of a new pool, and a sentence about it.
 func (v *visit) proposeRide() (seconds uint32, words string) {
-	if a, err := v.api.Status(v.ctx); err == nil && a.Value.History != nil && a.Value.History.KeepsRenewals {
+	if a, err := v.api.Status(v.ctx); err == nil && !noun.CanRideOut(a.Value) {
 		return 0, ""
 	}
-	return proposedRide, "People whose site is cut off keep working for " + inTime(proposedRide) + ", unless you change that below. " +
+	return noun.UsualRideOut, "People whose site is cut off keep working for " + inTime(noun.UsualRideOut) + ", unless you change that below. " +
 		"The price: if a whole site loses power, its seats stay taken that long, or until an operator declares the site dark."
 }
 

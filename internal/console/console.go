@@ -28,6 +28,8 @@ type Options struct {
 	Key func() ([]byte, error)
 	// Authority returns the API's certificate authority as PEM, for connection files. It may be nil.
 	Authority func() []byte
+	// OnlyBrowsers reports whether a host has a certificate of another authority. It may be nil.
+	OnlyBrowsers func(host string) bool
 	// Issuer signs people in; nil leaves only tokens.
 	Issuer *oidc.Issuer
 	// Examine runs the checks of `licet doctor` through a client.

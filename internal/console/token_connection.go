@@ -31,7 +31,13 @@ func (v *visit) connectionFile(ctx context.Context, token string) *download {
 		ca = v.Authority()
 	}
 	here := url.URL{Scheme: either(v.secure(), "https", "http"), Host: v.r.Host}
-	file := connection.New([]string{here.String()}, members, ca, token)
+	known := here.String()
+	if v.OnlyBrowsers != nil && v.OnlyBrowsers(here.Hostname()) {
+		if a, err := v.api.Status(ctx); err == nil {
+			known = a.Value.HTTP
+		}
+	}
+	file := connection.New([]string{known}, members, ca, token)
 	return &download{
 		Label: "Download the connection file", Name: connection.DefaultName,
 		Hint: "It has the token, and leads to " + strings.Join(file.Endpoints, ", ") + `. Copy it to each desktop: into C:\ProgramData\licet on Windows, ` +

@@ -56,6 +56,7 @@ var nodeFamilies = []Family{
 	{"licet_audit_copy_lost_rows_total", counter, []string{"target"}, "rows", "Rows that this node had already deleted when a running copy needed them."},
 	{"licet_certificate_expiry_timestamp_seconds", gauge, []string{"certificate"}, "seconds since 1970", "Time at which a certificate or its authority ends: node (between nodes), http (the API)."},
 	{"licet_backup_timestamp_seconds", gauge, nil, "seconds since 1970", "Time of this node's newest backup; 0 if there is none."},
+	{"licet_backup_copy_timestamp_seconds", gauge, nil, "seconds since 1970", "When this node last copied a backup off its machine; 0 if it never has."},
 	{"licet_backup_every_seconds", gauge, nil, "seconds", "The setting backup.every; 0 if the node writes no backups."},
 	{"licet_audit_rows", gauge, nil, "", "Rows of the audit trail in the state."},
 	{"licet_request_ids", gauge, nil, "", "Request ids whose outcome the state remembers."},
@@ -84,6 +85,7 @@ type Sample struct {
 	Certificates map[string]time.Time
 	Backup       time.Time
 	BackupEvery  time.Duration
+	BackupCopy   time.Time
 	// View is the node's state; all that is told of seats is read from it.
 	View *fsm.View
 }
@@ -243,6 +245,7 @@ func (e emitter) storage(s *Sample) {
 	e.gauge("licet_trail_reach_seconds", s.TrailReach.Seconds())
 	e.gauge("licet_trail_wanted_seconds", s.TrailWanted.Seconds())
 	e.gauge("licet_backup_timestamp_seconds", number(max(0, s.Backup.Unix())))
+	e.gauge("licet_backup_copy_timestamp_seconds", number(max(0, s.BackupCopy.Unix())))
 	e.gauge("licet_backup_every_seconds", s.BackupEvery.Seconds())
 	for name, ends := range s.Certificates {
 		e.gauge("licet_certificate_expiry_timestamp_seconds", number(ends.Unix()), name)

@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -18,15 +19,18 @@ const CertificateSoon = 30 * 24 * time.Hour
 // rollbackNews is for how long it is worth saying that an upgrade can't be undone.
 const rollbackNews = 30 * 24 * time.Hour
 
-// Safeguards says how old the newest backup is, and whether the recovery file is current. Members
+// Safeguards says how old the newest backup and its copy are, and whether the recovery file is current. Members
 // that don't answer, or are too old to say, don't count.
 func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 	for _, m := range members {
 		if s := m.Safeguards; s != nil && s.BackupFault != "" {
 			lines = append(lines, Upkeep{"backups", fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault), "Look at its backup.dir. It tries again every hour."})
 		}
+		if s := m.Safeguards; s != nil && s.CopyFault != "" {
+			lines = append(lines, Upkeep{"backups", fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault), "Check that the node's user can reach and write that place. It tries again every minute."})
+		}
 	}
-	for _, line := range []Upkeep{lastBackup(members, now), recoveryFile(members)} {
+	for _, line := range []Upkeep{lastBackup(members, now), lastCopy(members, now), recoveryFile(members)} {
 		if line.What != "" {
 			lines = append(lines, line)
 		}
@@ -69,6 +73,32 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	return line
 }
 
+// anyHas reports whether the safeguards of some member pass a test.
+func anyHas(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
+	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
+}
+
+func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
+	m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
+	switch {
+	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 }):
+		return Upkeep{}
+	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
+		return Upkeep{
+			"backups", "no node that answers copies its backups elsewhere, so they are lost with the machines",
+			"Set backup.copy_dir or backup.copy_command in the configuration of a node, and reload it.",
+		}
+	case m == nil:
+		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node does that as soon as it has written one"}
+	}
+	age := max(0, now.Sub(*m.Safeguards.Copy))
+	line := Upkeep{Check: "backups", What: fmt.Sprintf("the last copy left %s %s ago, at %s", m.ID, Span(age.Round(time.Second)), When(*m.Safeguards.Copy))}
+	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
+		line.Next = "Look for `backup` in that node's log, and check that the share or the command doesn't hang."
+	}
+	return line
+}
+
 func recoveryFile(members []apiv1.Member) Upkeep {
 	const next = "Run `licet recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
@@ -78,10 +108,12 @@ func recoveryFile(members []apiv1.Member) Upkeep {
 		}
 		return Upkeep{Check: "recovery", What: what + ", and has the current keys"}
 	}
-	for _, m := range members {
-		if m.Safeguards != nil && m.Safeguards.HasAuthority {
-			return Upkeep{"recovery", "no node that answers knows of a recovery file; without one, the cluster's keys are lost with its machines", next}
-		}
+	const none = "no node that answers knows of a recovery file; without one, the cluster's keys are lost with its machines"
+	switch {
+	case anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }):
+		return Upkeep{"recovery", none, next + " If the cluster is from before `licet init`, `licet convert` does that and more."}
+	case anyHas(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }):
+		return Upkeep{"recovery", none, next}
 	}
 	return Upkeep{}
 }

@@ -93,9 +93,19 @@ type Options struct {
 	// Safeguards returns what the node keeps for a disaster. Both may be nil.
 	CertificateEnds func() time.Time
 	Safeguards      func() Safeguards
+	// Files keeps the secrets that the configuration names. It may be nil.
+	Files SecretFiles
 	// Log should give its sub-loggers independent levels, because a stopping node silences those of
 	// Raft and gossip.
 	Log hclog.Logger
+}
+
+// SecretFiles are the files with the secrets that all nodes share.
+type SecretFiles interface {
+	// Replace writes files, by the setting that names them, and puts them to use.
+	Replace(files map[string][]byte) error
+	// Describe returns the authorities that the node believes, in PEM, and why Replace would not help, if so.
+	Describe() (authorities []byte, obstacle error)
 }
 
 // Safeguards says what a node keeps for a disaster. A zero time means never.
@@ -104,6 +114,10 @@ type Safeguards struct {
 	Backup      time.Time
 	BackupEvery time.Duration
 	BackupFault string
+	// Copies is set if the node is to copy its backups off the machine, and Copy is when it last did.
+	Copies    bool
+	Copy      time.Time
+	CopyFault string
 	// RecoveryFile is when a recovery file was last written at the node.
 	RecoveryFile         time.Time
 	RecoveryFileOutdated bool
@@ -119,6 +133,7 @@ func (c *Core) Safeguards() *clusterpb.Safeguards {
 	s := c.Options.Safeguards()
 	return &clusterpb.Safeguards{
 		BackupMs: msOf(s.Backup), BackupEveryMs: s.BackupEvery.Milliseconds(), BackupFault: s.BackupFault,
+		Copies: s.Copies, CopyMs: msOf(s.Copy), CopyFault: s.CopyFault,
 		RecoveryFileMs: msOf(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 	}
 }

@@ -47,11 +47,11 @@ func (g *Guard) refuseBarred(node string) {
 }
 
 // AdmitCalls is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
-// so that they learn that they were removed.
+// so that they learn that they were removed, and then hand over their seats.
 func (g *Guard) AdmitCalls(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	caller, _ := transport.PeerNode(ctx)
 	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
-	if !open && g.core.Identity.Barred(caller) {
+	if !open && info.FullMethod != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.Barred(caller) {
 		g.refuseBarred(caller)
 		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
 	}

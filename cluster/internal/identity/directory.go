@@ -15,6 +15,10 @@ type Directory struct {
 	Left bool
 	// Copy is true if the directory was copied from where the node last ran.
 	Copy bool
+	// Unreached is true if a leader has admitted the node, but no list of members has reached it since.
+	Unreached bool
+	// Former lists the former members that the node knows of.
+	Former []string
 }
 
 // DirectoryOf reads a data directory's identity without locking it. It returns the zero value if
@@ -29,7 +33,10 @@ func DirectoryOf(dir string) (Directory, error) {
 		err = json.Unmarshal(text, &is)
 	}
 	inode, _ := inodeOf(filepath.Join(dir, LockFile)) // a copy may lack the file
-	return Directory{Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory}, err
+	return Directory{
+		Node: is.Node, Cluster: is.Cluster, Left: is.Left, Copy: inode != is.Directory,
+		Unreached: is.Cluster != "" && is.Admission != 0 && is.MembersIndex == 0, Former: append(is.Removed, is.Dropped...),
+	}, err
 }
 
 // SigningKeyFile returns the path of the cluster's private signing keys in a data directory.

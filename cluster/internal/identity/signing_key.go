@@ -73,3 +73,14 @@ func (i *Identity) ForgetFormerKeys(v *fsm.View) (forgotten []string, err error)
 	}
 	return forgotten, i.writeSigningKeys(k)
 }
+
+// KeepDerivation saves other keys for deriving handles and token secrets.
+func (i *Identity) KeepDerivation(handles, tokens []byte) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	k, err := i.signing.Deriving(handles, tokens)
+	if err != nil {
+		return err
+	}
+	return i.writeSigningKeys(k)
+}

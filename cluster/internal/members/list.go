@@ -48,6 +48,7 @@ func (m *Member) takeUpkeep(r *clusterpb.ProbeReply) {
 	if s := r.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
 			Backup: timeAt(s.BackupMs), BackupEvery: time.Duration(s.BackupEveryMs) * time.Millisecond, BackupFault: s.BackupFault,
+			Copies: s.Copies, Copy: timeAt(s.CopyMs), CopyFault: s.CopyFault,
 			RecoveryFile: timeAt(s.RecoveryFileMs), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -143,6 +144,14 @@ func (r *Rideout) AskAnchor(ctx context.Context, asked *fsmpb.Confirmation) (*fs
 	}
 	reply, err := client.Confirm(ctx, &clusterpb.ConfirmRequest{Asked: asked})
 	return reply.GetConfirmed(), err
+}
+
+// Answers reports whether the node behind an anchor's name answers. It is asked to confirm nothing.
+func (r *Rideout) Answers(ctx context.Context, anchor string) bool {
+	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	defer cancel()
+	_, err := r.AskAnchor(ctx, &fsmpb.Confirmation{Node: anchor})
+	return err == nil
 }
 
 // Alone returns for how long the node has known no leader, or 0 if that is less than AloneAfter.

@@ -6,6 +6,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"strconv"
 )
 
@@ -23,7 +24,7 @@ const tokenInfo = "licet API tokens v1"
 
 // derivation holds two keys, one for deriving handles and one for token secrets. It comes from the
 // cluster's first signing key and survives rotations, so that a retried request still gets the same
-// handle or token (rule E1).
+// handle or token (rule E1). Only `licet shut-out` replaces it.
 type derivation [2 * sha256.Size]byte
 
 func (d *derivation) handles() []byte { return d[:sha256.Size] }
@@ -66,3 +67,14 @@ func (k Set) TokenSecret(actor, requestID string) (secret []byte, ok bool) {
 // Derivation returns the derivation keys that a joining node passes to New. The set must not be
 // empty.
 func (k Set) Derivation() []byte { return k.derives[:] }
+
+// Deriving returns the set with other keys for handles and for tokens. An empty one stays as it is.
+func (k Set) Deriving(handles, tokens []byte) (Set, error) {
+	if k.derives == nil {
+		return k, errors.New("the node belongs to no cluster yet")
+	}
+	k.derives = new(*k.derives)
+	copy(k.derives.handles(), handles)
+	copy(k.derives.tokens(), tokens)
+	return k, nil
+}

@@ -39,14 +39,22 @@ func CheckAPIHost(c config.HTTP) error {
 	if err != nil || pair.Leaf == nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
 		return nil //nolint:nilerr // whoever reads the pair says what is wrong with it
 	}
-	hosts := append([]string{}, pair.Leaf.DNSNames...)
-	for _, ip := range pair.Leaf.IPAddresses {
-		hosts = append(hosts, ip.String())
-	}
+	hosts := APIHosts(c)
 	if len(hosts) == 0 {
 		hosts = []string{"no host"}
 	}
 	return fmt.Errorf("%s is for %s, and not for %s, where http.advertise sends clients", c.Cert, strings.Join(hosts, ", "), advertised.Hostname())
+}
+
+// APIHosts returns the names and addresses in http.cert, if that can be read.
+func APIHosts(c config.HTTP) (hosts []string) {
+	if pair, err := readPair(c); err == nil {
+		hosts = pair.Leaf.DNSNames
+		for _, ip := range pair.Leaf.IPAddresses {
+			hosts = append(hosts, ip.String())
+		}
+	}
+	return hosts
 }
 
 // HostRemedy is what to do about it.

@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
 	"io"
@@ -18,12 +20,14 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/backup"
+	"github.com/licet/licet/internal/pace"
 )
 
 const (
-	// backupTick is how often a node looks whether a backup is due. The first look comes after one
-	// tick, when the node has started.
+	// backupTick is how long a node runs before it writes a scheduled backup.
 	backupTick = time.Minute
+	// backupLook is how often it looks whether a backup or a copy is due.
+	backupLook = time.Second
 	// backupRetry is the pause after a backup has failed.
 	backupRetry = time.Hour
 	// backupSpare is the space that a backup leaves on its disk, which may be that of the log.
@@ -35,6 +39,7 @@ type backups struct {
 	config config.Config
 	log    hclog.Logger
 	last   atomic.Pointer[lastBackup]
+	copier *backupCopier
 }
 
 // lastBackup is the newest backup of this node, and the last failure if none has succeeded since.
@@ -45,7 +50,7 @@ type lastBackup struct {
 }
 
 func newBackups(c config.Config, log hclog.Logger) *backups {
-	b := &backups{config: c, log: log}
+	b := &backups{config: c, log: log, copier: newBackupCopier(c, log)}
 	b.last.Store(new(lastBackup))
 	if is, err := cluster.DirectoryOf(c.Node.DataDir); err == nil {
 		list, _ := backup.List(c.BackupDir()) // the next backup reports what is wrong with the directory
@@ -64,27 +69,48 @@ func (b *backups) start(ctx context.Context, node *cluster.Node, tick time.Durat
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { b.run(ctx, node, tick) })
+	// A share that hangs must hold up neither the backups nor a stop.
+	go func() {
+		for pace.Beat(ctx, min(tick, backupLook)) {
+			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
+		}
+	}()
 	return func() {
 		cancel()
 		running.Wait()
 	}
 }
 
+// era changes with all that makes earlier backups a poor way back: a restore, and a new signing key. A node that
+// catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
+type era struct {
+	countedAt uint64
+	key       string
+}
+
 // run writes backups until ctx ends.
 func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duration) {
-	for b.config.Backup.Every > 0 {
-		select {
-		case <-time.After(tick):
-		case <-ctx.Done():
-			return
-		}
-		// A time in the future comes from a clock that was wrong, and must not stop the backups.
-		now, last := node.Wall(), *b.last.Load()
-		due := now.Sub(last.Created).Abs() >= b.config.Backup.Every && now.Sub(last.failed).Abs() >= min(backupRetry, b.config.Backup.Every)
-		if !due || node.Ready() != nil {
+	saved := era{countedAt: node.View().CountedAt()}
+	for started := time.Now(); b.config.Backup.Every > 0 && pace.Beat(ctx, min(tick, backupLook)); {
+		if node.Ready() != nil {
 			continue
 		}
-		stored, err := b.write(node, node.View(), last.Bytes)
+		v, now, last := node.View(), node.Wall(), *b.last.Load()
+		present := era{v.CountedAt(), string(v.SigningKeys()[0])}
+		if saved.key = cmp.Or(saved.key, present.key); present.countedAt <= last.Index {
+			// The node has only replayed its log.
+			saved.countedAt = present.countedAt
+		}
+		// A time in the future comes from a clock that was wrong, and must not stop the backups.
+		scheduled := time.Since(started) >= tick && now.Sub(last.Created).Abs() >= b.config.Backup.Every
+		if last.fault != nil {
+			scheduled = now.Sub(last.failed).Abs() >= min(backupRetry, b.config.Backup.Every)
+		}
+		if !scheduled && present == saved || !canSign(node, v) {
+			continue
+		}
+		saved = present
+		stored, err := b.write(node, v, last.Bytes)
 		if err != nil {
 			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
 			last.fault, last.failed = err, now
@@ -94,6 +120,12 @@ func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duratio
 		}
 		b.last.Store(&last)
 	}
+}
+
+// canSign is false for a moment on a node that has missed a rotation of the signing key.
+func canSign(node *cluster.Node, v *fsm.View) bool {
+	_, err := node.Sign(v, func(crypto.Signer) (string, error) { return "", nil })
+	return err == nil
 }
 
 // write writes a backup and reads it back. Only then does it get its name, and older ones go.
@@ -118,7 +150,7 @@ func (b *backups) write(node *cluster.Node, v *fsm.View, expected int64) (s back
 	if err := os.Rename(fresh, s.Path); err != nil {
 		return s, err
 	}
-	if err := backup.Prune(dir, func(x backup.Stored) bool { return x.Cluster == s.Cluster && x.Node == s.Node }); err != nil {
+	if err := backup.Prune(dir, s.SameWriter); err != nil {
 		b.log.Warn("old backups were not deleted", "reason", err)
 	}
 	return s, nil
@@ -146,6 +178,9 @@ func (b *backups) safeguards() cluster.Safeguards {
 	s := cluster.Safeguards{Backup: last.Created, BackupEvery: b.config.Backup.Every, HasAuthority: b.config.TLS.CaKey != ""}
 	if last.fault != nil {
 		s.BackupFault = last.fault.Error()
+	}
+	if copied := b.copier.last.Load(); b.copier.wanted() {
+		s.Copies, s.Copy, s.CopyFault = true, copied.At, copied.fault
 	}
 	s.RecoveryFile, s.RecoveryFileOutdated = recovery.Last(b.config)
 	return s

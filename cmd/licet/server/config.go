@@ -76,7 +76,8 @@ func checkContents(c config.Config) error {
 		_, certificate = readAuthorities("http.client_ca", c.HTTP.ClientCA)
 	}
 	_, copies := readAuthorities("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
-	if err := errors.Join(keys, tokens, mail, certificate, copies); err != nil {
+	_, console := ConsoleURL(c)
+	if err := errors.Join(keys, tokens, mail, certificate, console, copies); err != nil {
 		return command.Usagef("Put the right contents into these files, or name others.", "%v", err)
 	}
 	return nil
@@ -122,13 +123,18 @@ func CertificateFiles(c config.Config) transport.Files {
 	if c.TLS.CaKey == "" {
 		return files
 	}
+	files.Self = &transport.SelfIssue{AuthorityKey: c.TLS.CaKey, Identity: transport.Identity{Role: transport.RoleNode, Name: c.Node.ID}, Hosts: OwnHosts(c)}
+	return files
+}
+
+// OwnHosts returns the names and addresses for a certificate that the node issues itself.
+func OwnHosts(c config.Config) []string {
 	hosts := append([]string{"localhost", "127.0.0.1", "::1", c.Node.Advertise.Host()}, c.TLS.Hosts...)
 	if api, err := url.Parse(c.HTTP.Advertise); err == nil {
 		hosts = append(hosts, api.Hostname())
 	}
 	slices.Sort(hosts)
-	files.Self = &transport.SelfIssue{AuthorityKey: c.TLS.CaKey, Identity: transport.Identity{Role: transport.RoleNode, Name: c.Node.ID}, Hosts: slices.Compact(hosts)}
-	return files
+	return slices.Compact(hosts)
 }
 
 // LoadCertificates reads or issues the certificate of the configured node. now is its clock; nil

@@ -11,18 +11,23 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/transport"
 )
 
 // Examiner checks the health of a cluster through one node.
 type Examiner = func(context.Context, *client.Client) []console.Check
 
 // withConsole puts the web pages in front of the API, unless they are turned off. They stop waiting for changes when ctx ends.
-func withConsole(ctx context.Context, c config.Config, handler http.Handler, running *cluster.Node, signsIn *oidc.Issuer, examine Examiner, log hclog.Logger) http.Handler {
+func withConsole(ctx context.Context, c config.Config, handler http.Handler, running *cluster.Node, certificates *transport.Certificates, signsIn *oidc.Issuer, examine Examiner, log hclog.Logger) http.Handler {
 	if !c.HTTP.Console {
 		return handler
 	}
 	return console.New(console.Options{
 		API: handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
 		Authority: func() []byte { return apiAuthority(c) },
+		OnlyBrowsers: func(host string) bool {
+			shown, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it
+			return forBrowsers(host, shown, certificates.Own())
+		},
 	})
 }

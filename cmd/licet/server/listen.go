@@ -85,13 +85,14 @@ func (s *served) Reload() error {
 
 // NotAfter is when the certificate expires; zero if there is none.
 func (s *served) NotAfter() time.Time {
-	if s.own != nil {
+	var until time.Time
+	if current := s.current.Load(); current != nil {
+		until = current.until
+	}
+	if s.own != nil && (until.IsZero() || s.own.NotAfter().Before(until)) {
 		return s.own.NotAfter()
 	}
-	if current := s.current.Load(); current != nil {
-		return current.until
-	}
-	return time.Time{}
+	return until
 }
 
 // readPair reads the certificate of the API and its key.
@@ -110,7 +111,19 @@ func readPair(files config.HTTP) (tls.Certificate, error) {
 func (s *served) read() (c *tls.Config, until time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
 	if s.own != nil {
-		c.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.own.Own(), nil }
+		console, err := consoleCertificate(s.files)
+		if err != nil {
+			return nil, time.Time{}, err
+		}
+		if console != nil {
+			until = console.Leaf.NotAfter
+		}
+		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			if own := s.own.Own(); !forBrowsers(hello.ServerName, console, own) {
+				return own, nil
+			}
+			return console, nil
+		}
 	} else {
 		pair, err := readPair(s.files)
 		if err != nil {

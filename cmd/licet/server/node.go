@@ -282,6 +282,7 @@ func addUpkeep(member *apiv1.Member, m cluster.Member) {
 	if s := m.Safeguards; s != nil {
 		member.Safeguards = &apiv1.Safeguards{
 			Backup: optional(s.Backup), BackupEverySeconds: uint64(s.BackupEvery.Seconds()), BackupFault: s.BackupFault,
+			Copies: s.Copies, Copy: optional(s.Copy), CopyFault: s.CopyFault,
 			RecoveryFile: optional(s.RecoveryFile), RecoveryFileOutdated: s.RecoveryFileOutdated, HasAuthority: s.HasAuthority,
 		}
 	}
@@ -295,6 +296,7 @@ func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
 	if b := n.backups; b != nil {
 		sample.Backup, sample.BackupEvery = b.last.Load().Created, b.config.Backup.Every
+		sample.BackupCopy = b.copier.last.Load().At
 	}
 	for target, c := range n.Copies {
 		if sample.Copies == nil {

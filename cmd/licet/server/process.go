@@ -33,7 +33,7 @@ type Process struct {
 	Version string
 	Examine Examiner
 	// Clock and BackupTick are for tests that move the clock. If they are zero, the node has the
-	// system's clock and looks for a due backup once a minute.
+	// system's clock and writes no scheduled backup in its first minute.
 	Clock      cluster.Clock
 	BackupTick time.Duration
 }
@@ -82,8 +82,9 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	}
 	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
 	backups := newBackups(c, log.Named("backup"))
+	shared := &secrets{config: c, certificates: certificates, log: log}
 	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
-		o.Metrics, o.Tracer, o.Safeguards = measured, traces.tracer(), backups.safeguards
+		o.Metrics, o.Tracer, o.Safeguards, o.Files = measured, traces.tracer(), backups.safeguards, shared
 		o.CertificateEnds = func() time.Time { return firstEnd(all) }
 	})
 	if err != nil {
@@ -101,16 +102,18 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return errors.Join(err, listener.Close(), running.Stop(ctx))
 	}
+	shared.handler.Store(handler)
+	reload{"tokens", shared}.run(log)
 	go boundMemory(ctx)
 	go checkVendorKeys(ctx, serving, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))
 	defer stopBackups()
-	changes := &reconfiguration{read: p.Read, current: c, levels: loggers, node: running, handler: handler, log: log}
-	stopReloads := keepReloading(log, []string{c.TLS.CA, c.TLS.CaKey, c.TLS.Cert, c.TLS.Key, c.HTTP.Cert, c.HTTP.Key, c.HTTP.ClientCA}, all, reload{"configuration", changes})
+	changes := &reconfiguration{read: p.Read, current: c, levels: loggers, node: running, handler: handler, copier: backups.copier, log: log}
+	stopReloads := keepReloading(log, watchedFiles(c), append([]reload{{"tokens", shared}}, all...), reload{"configuration", changes})
 	go watchExpiry(ctx, log, all...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	front := withConsole(ctx, c, handler, running, signsIn, p.Examine, log.Named("console"))
+	front := withConsole(ctx, c, handler, running, certificates, signsIn, p.Examine, log.Named("console"))
 	return serve(ctx, running, listener, handler, api.Server(front, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http")), log)
 }
 

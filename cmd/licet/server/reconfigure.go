@@ -20,6 +20,7 @@ type reconfiguration struct {
 	levels  *levels
 	node    *cluster.Node
 	handler *api.Handler
+	copier  *backupCopier
 	log     hclog.Logger
 }
 
@@ -42,6 +43,7 @@ func (r *reconfiguration) Reload() error {
 	r.node.SetMaxClockSkew(next.Limits.MaxClockSkew)
 	r.handler.SetMaxBody(int64(next.Limits.BodyBytes))
 	r.handler.SetRates(ratesOf(next.Limits))
+	r.copier.to.Store(&next.Backup)
 	r.current = taken(r.current, next)
 	r.log.Info("configuration changed", "keys", strings.Join(reloaded, ", "))
 	return nil
@@ -53,6 +55,7 @@ func (r *reconfiguration) NotAfter() time.Time { return time.Time{} }
 // taken is the configuration that is in force after a reload.
 func taken(current, next config.Config) config.Config {
 	current.Log.Level, current.Autopilot = next.Log.Level, next.Autopilot
+	current.Backup.CopyDir, current.Backup.CopyCommand = next.Backup.CopyDir, next.Backup.CopyCommand
 	current.Limits.MaxClockSkew, current.Limits.BodyBytes = next.Limits.MaxClockSkew, next.Limits.BodyBytes
 	current.Limits.RatePrincipal, current.Limits.RatePrincipalBurst = next.Limits.RatePrincipal, next.Limits.RatePrincipalBurst
 	current.Limits.RateAddress, current.Limits.RateAddressBurst = next.Limits.RateAddress, next.Limits.RateAddressBurst

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/text"
 )
 
@@ -27,7 +28,15 @@ type reload struct {
 // lookEvery is how often the files of certificates are looked at.
 const lookEvery = 3 * time.Second
 
-// keepReloading reads certificates anew when their files change, and the configuration too at SIGHUP, until the returned function is called.
+// watchedFiles are those that a running node reads again when they change.
+func watchedFiles(c config.Config) []string {
+	return []string{
+		c.TLS.CA, c.TLS.CaKey, c.TLS.Cert, c.TLS.Key, c.HTTP.Cert, c.HTTP.Key, c.HTTP.ConsoleCert, c.HTTP.ConsoleKey, c.HTTP.ClientCA,
+		c.Auth.OperatorTokenFile, c.Auth.MetricsTokenFile,
+	}
+}
+
+// keepReloading reads certificates and tokens anew when their files change, and the configuration too at SIGHUP, until the returned function is called.
 func keepReloading(log hclog.Logger, files []string, certificates []reload, configuration reload) (stop func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)

@@ -55,6 +55,8 @@ func readNode(t *testing.T, c config.Config) string {
 		add(served.ClientCAs.Subjects(), nil) //nolint:staticcheck // SA1019: this pool is not the system's
 	}
 	add(until, err)
+	_, err = consoleCertificate(c.HTTP)
+	add(nil, err)
 	_, err = newCourier(c, "")
 	add(nil, err)
 	add(readPassword("mail.password_file", c.Mail.PasswordFile))
@@ -91,6 +93,7 @@ func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 		key  *string
 	}{
 		"http.cert": {"paris.pem", &c.HTTP.Cert}, "http.key": {"paris-key.pem", &c.HTTP.Key}, "http.client_ca": {"ca.pem", &c.HTTP.ClientCA},
+		"http.console_cert": {"paris.pem", &c.HTTP.ConsoleCert}, "http.console_key": {"paris-key.pem", &c.HTTP.ConsoleKey},
 		"gossip.key_file": {"gossip.key", &c.Gossip.KeyFile}, "tls.ca": {"ca.pem", &c.TLS.CA}, "tls.cert": {"paris.pem", &c.TLS.Cert}, "tls.key": {"paris-key.pem", &c.TLS.Key},
 		"cluster.join_token_file": {"join", &c.Cluster.JoinTokenFile}, "cluster.vendor_keys": {"vendor.pub", new(string)},
 		"auth.operator_token_file": {"operator", &c.Auth.OperatorTokenFile}, "auth.metrics_token_file": {"metrics", &c.Auth.MetricsTokenFile},

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,9 +30,10 @@ type Welcome struct {
 	JoinToken string   `json:"join_token"`
 }
 
-// welcome answers the machines that show a valid invitation at the node port.
+// welcome answers the machines that show an invitation at the node port.
 func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
-	return func(ctx context.Context, name string) (json.RawMessage, error) {
+	var counting sync.Mutex
+	return func(ctx context.Context, invitation, name string) (json.RawMessage, error) {
 		node := started.Load()
 		switch {
 		case !command.IsNodeID(name):
@@ -39,31 +41,40 @@ func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.W
 		case node == nil:
 			return nil, errors.New("it is starting")
 		}
-		if err := node.Ready(); err != nil {
-			return nil, err
-		}
-		w := Welcome{Cluster: node.View().ClusterID()}
-		members, err := node.Members(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range members {
-			if m.ID == name && m.LastIndex > 0 {
-				return nil, fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name", name, m.Address)
-			}
-			w.Peers = append(w.Peers, m.Address)
-		}
-		if w.JoinToken, _, err = node.SignJoinToken(name, joinWithin); err != nil {
-			return nil, err
-		}
-		if w.Shared, err = c.Shared(); err != nil {
-			return nil, err
-		}
-		if err := noteWelcome(ctx, node, name); err != nil {
+		counting.Lock()
+		defer counting.Unlock()
+		var w Welcome
+		if err := InvitationsOf(c).admit(invitation, name, func() error { return w.fill(ctx, c, node, name) }); err != nil {
 			return nil, err
 		}
 		return json.Marshal(w)
 	}
+}
+
+func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node, name string) error {
+	if err := node.Ready(); err != nil {
+		return err
+	}
+	w.Cluster = node.View().ClusterID()
+	members, err := node.Members(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range members {
+		if m.ID == name && m.LastIndex > 0 {
+			return fmt.Errorf("the cluster has a running member %s at %s; choose another name with --name", name, m.Address)
+		}
+		if m.ID != name {
+			w.Peers = append(w.Peers, m.Address)
+		}
+	}
+	if w.JoinToken, _, err = node.SignJoinToken(name, joinWithin); err != nil {
+		return err
+	}
+	if w.Shared, err = c.Shared(); err != nil {
+		return err
+	}
+	return noteWelcome(ctx, node, name)
 }
 
 // noteWelcome writes the audit row without which no secret leaves (rule R2).

@@ -1,0 +1,41 @@
+package keys
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/transport"
+)
+
+// ServePutSecrets answers another node's call.
+func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+	if fault := ks.guard.MemberFault(ctx); fault != nil {
+		return nil, fault
+	}
+	files := ks.core.Options.Files
+	if files == nil {
+		return nil, errors.New("the node has no files with secrets")
+	}
+	caller, _ := transport.PeerNode(ctx)
+	if len(request.Files) > 0 {
+		if err := files.Replace(request.Files); err != nil {
+			return nil, err
+		}
+		ks.core.Log.Warn("secrets replaced", "settings", slices.Sorted(maps.Keys(request.Files)), "from", caller)
+	}
+	if len(request.HandleKey)+len(request.TokenKey) > 0 {
+		if err := ks.core.Identity.KeepDerivation(request.HandleKey, request.TokenKey); err != nil {
+			return nil, err
+		}
+		ks.core.Log.Warn("derivation keys replaced", "for_handles", len(request.HandleKey) > 0, "for_tokens", len(request.TokenKey) > 0, "from", caller)
+	}
+	authorities, obstacle := files.Describe()
+	reply := &clusterpb.PutSecretsReply{Authorities: authorities, HasAuthority: ks.core.Options.Certificates.AuthorityKey() != nil}
+	if obstacle != nil {
+		reply.Obstacle = obstacle.Error()
+	}
+	return reply, nil
+}

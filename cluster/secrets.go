@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/transport"
+)
+
+// PutSecrets gives one member new secrets. Like Survey, it needs a node's certificate but no node.
+func PutSecrets(ctx context.Context, certificates *transport.Certificates, id, address string, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+	p := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), func(string) peers.Peer { return peers.Peer{Address: address, ID: id} }, time.Now)
+	defer func() { _ = p.Close() }() // the answer is there, or an error
+	member, err := p.At(address)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := member.PutSecrets(ctx, secrets)
+	switch {
+	case status.Code(err) == codes.Unimplemented:
+		return nil, errors.New("it runs an older version")
+	case err != nil:
+		return nil, errors.New(status.Convert(err).Message())
+	}
+	return reply, nil
+}

@@ -1,0 +1,163 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/backup"
+)
+
+const (
+	copyRetry   = time.Minute
+	copyTimeout = time.Hour
+	// copySaid is how much of a failed command's output is kept, from its end.
+	copySaid = 300
+)
+
+// backupCopier takes a node's newest backup off its machine. Only copyIfDue must not run concurrently.
+type backupCopier struct {
+	// mark is the file that keeps last across a restart.
+	mark string
+	log  hclog.Logger
+	to   atomic.Pointer[config.Backup]
+	last atomic.Pointer[lastCopy]
+}
+
+// lastCopy is the last copy that succeeded, and the failure since, if any.
+type lastCopy struct {
+	At time.Time `json:"at"`
+	// Job is a hash of the backup and of where it went.
+	Job              string `json:"job"`
+	fault, failedJob string
+	failed           time.Time
+}
+
+func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
+	x, last := &backupCopier{mark: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}, new(lastCopy)
+	if text, err := os.ReadFile(x.mark); err == nil {
+		_ = json.Unmarshal(text, last) // without it, the backup is copied once more
+	}
+	x.to.Store(&c.Backup)
+	x.last.Store(last)
+	return x
+}
+
+func (c *backupCopier) wanted() bool {
+	to := c.to.Load()
+	return to.CopyDir != "" || to.CopyCommand != ""
+}
+
+func (c *backupCopier) copyIfDue(ctx context.Context, s backup.Stored, now func() time.Time) {
+	to, last := c.to.Load(), *c.last.Load()
+	if s.Path == "" || to.CopyDir+to.CopyCommand == "" {
+		return
+	}
+	job := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendln(nil, s.Path, s.Index, to.CopyDir, to.CopyCommand)))
+	if job == last.Job && last.fault == "" || job == last.failedJob && now().Sub(last.failed).Abs() < copyRetry {
+		return
+	}
+	switch err := errors.Join(copyInto(to.CopyDir, s), copyWith(ctx, to.CopyCommand, s)); {
+	case ctx.Err() != nil:
+		return
+	case err != nil:
+		fault := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
+		if fault != last.fault {
+			c.log.Error("the backup was not copied off this machine", "reason", fault)
+		}
+		last.fault, last.failedJob, last.failed = fault, job, now()
+	default:
+		last = lastCopy{At: now().UTC(), Job: job}
+		c.log.Info("backup copied", "file", s.Path)
+		text, _ := json.Marshal(last) // a time and a text can be encoded
+		if err := replaceFile(c.mark, text); err != nil {
+			c.log.Warn("the time of the copy was not saved", "reason", err)
+		}
+	}
+	c.last.Store(&last)
+}
+
+// copyInto copies a backup into a directory, if one is named. Only when the copy is whole does it get its name,
+// and older ones go.
+func copyInto(dir string, s backup.Stored) error {
+	if dir == "" {
+		return nil
+	}
+	fresh := filepath.Join(dir, "."+s.Cluster+"-"+s.Node+".copy")
+	defer func() { _ = os.Remove(fresh) }() // after the rename there is nothing to remove
+	err := copyChecked(fresh, s.Path)
+	if err == nil {
+		err = os.Rename(fresh, filepath.Join(dir, filepath.Base(s.Path)))
+	}
+	if err == nil {
+		err = backup.Prune(dir, s.SameWriter)
+	}
+	if err != nil {
+		return fmt.Errorf("backup.copy_dir: %w", err)
+	}
+	return nil
+}
+
+// copyChecked copies a file, and reads the copy back.
+func copyChecked(path, original string) (err error) {
+	from, err := os.Open(original)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = from.Close() }() // it was only read
+	to, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, to.Close()) }()
+	sent, arrived := sha256.New(), sha256.New()
+	size, err := io.Copy(io.MultiWriter(to, sent), from)
+	if err := errors.Join(err, to.Sync()); err != nil {
+		return err
+	}
+	if _, err = io.Copy(arrived, io.NewSectionReader(to, 0, size)); err == nil && !bytes.Equal(sent.Sum(nil), arrived.Sum(nil)) {
+		return errors.New("the copy differs from the backup")
+	}
+	return err
+}
+
+// copyWith runs the operator's command, if there is one. The file's name is an argument, and never part of the command.
+func copyWith(ctx context.Context, command string, s backup.Stored) error {
+	if command == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	var said tail
+	run := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path) //nolint:gosec // G204: the operator has configured it
+	run.Stdout, run.Stderr, run.WaitDelay = &said, &said, time.Second
+	run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	run.Cancel = func() error { return syscall.Kill(-run.Process.Pid, syscall.SIGKILL) }
+	if err := run.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+		return fmt.Errorf("backup.copy_command: %w: %s", errors.Join(ctx.Err(), err), said)
+	}
+	return nil
+}
+
+// tail keeps the last copySaid bytes that are written to it.
+type tail []byte
+
+func (t *tail) Write(p []byte) (int, error) {
+	*t = append(*t, p...)
+	*t = (*t)[max(0, len(*t)-copySaid):]
+	return len(p), nil
+}

@@ -1,0 +1,44 @@
+package server
+
+import (
+	"crypto/tls"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/config"
+)
+
+// consoleCertificate reads the company's certificate for browsers. It returns nil if there is none.
+func consoleCertificate(c config.HTTP) (*tls.Certificate, error) {
+	if c.ConsoleCert == "" {
+		return nil, nil //nolint:nilnil // the setting is optional
+	}
+	pair, err := readPair(config.HTTP{Cert: c.ConsoleCert, Key: c.ConsoleKey})
+	if err != nil {
+		return nil, fmt.Errorf("http.console_cert, http.console_key: %w", err)
+	}
+	return &pair, nil
+}
+
+// forBrowsers reports whether a host gets the console's certificate. The node's own names never do, because
+// desktops trust only the cluster's authority.
+func forBrowsers(host string, console, own *tls.Certificate) bool {
+	return console != nil && console.Leaf.VerifyHostname(host) == nil && own.Leaf.VerifyHostname(host) != nil
+}
+
+// ConsoleURL returns where people open the console. It fails if the console's certificate would never be shown.
+func ConsoleURL(c config.Config) (string, error) {
+	console, err := consoleCertificate(c.HTTP)
+	if console == nil {
+		return c.HTTP.Advertise + "/", err
+	}
+	own := OwnHosts(c)
+	for _, name := range console.Leaf.DNSNames {
+		if !slices.Contains(own, name) {
+			return fmt.Sprintf("https://%s:%d/", strings.Replace(name, "*", "NAME", 1), c.HTTP.Listen.Port()), nil
+		}
+	}
+	return "", fmt.Errorf("http.console_cert: the certificate needs a name of its own, such as licenses.example.com, because desktops expect the cluster's authority at %s",
+		strings.Join(own, ", "))
+}

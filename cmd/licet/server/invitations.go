@@ -1,0 +1,81 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/transport"
+)
+
+// LongestInvitation is the longest time for which an invitation works.
+const LongestInvitation = 24 * time.Hour
+
+// Invitations is the directory with the invitations that were made on a node. Each is a file that is named after
+// its ID. The first line says how many machines it admits, and the node adds a line for each.
+type Invitations string
+
+// InvitationsOf returns those of a node.
+func InvitationsOf(c config.Config) Invitations {
+	return Invitations(filepath.Join(c.Node.DataDir, "invitations"))
+}
+
+// Add notes a new invitation, and forgets those that have surely expired.
+func (dir Invitations) Add(id string, machines uint64) error {
+	if err := os.MkdirAll(string(dir), 0o700); err != nil {
+		return err
+	}
+	if _, err := dir.Withdraw(LongestInvitation); err != nil {
+		return err
+	}
+	return transport.WriteSecret(filepath.Join(string(dir), id), fmt.Appendln(nil, machines))
+}
+
+// Withdraw deletes the invitations that were not touched for a time, and returns their number.
+func (dir Invitations) Withdraw(age time.Duration) (n int, _ error) {
+	all, err := os.ReadDir(string(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	for _, e := range all {
+		if info, gone := e.Info(); gone == nil && time.Since(info.ModTime()).Abs() >= age {
+			n, err = n+1, errors.Join(err, os.Remove(filepath.Join(string(dir), e.Name())))
+		}
+	}
+	return n, errors.Join(err, syncDir(string(dir)))
+}
+
+// admit calls welcome if an invitation has room for a machine, and then counts that machine. One that tries
+// again under the same name counts once. Calls must not overlap.
+func (dir Invitations) admit(id, name string, welcome func() error) error {
+	if id == "" {
+		return welcome()
+	}
+	path := filepath.Join(string(dir), id)
+	text, _ := os.ReadFile(path) // without its file, there is no such invitation
+	lines := strings.Fields(string(text))
+	if len(lines) == 0 {
+		return transport.ErrInvitationForged
+	}
+	known := slices.Contains(lines[1:], name)
+	if most, _ := strconv.Atoi(lines[0]); !known && len(lines[1:]) >= most {
+		return fmt.Errorf("the token has admitted all the machines that it was made for: %s", strings.Join(lines[1:], ", "))
+	}
+	if err := welcome(); err != nil || known {
+		return err
+	}
+	// Appending can't bring back a file that was deleted meanwhile.
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return transport.ErrInvitationForged
+	}
+	_, err = fmt.Fprintln(file, name)
+	return errors.Join(err, file.Sync(), file.Close())
+}

@@ -1,0 +1,168 @@
+package server
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/renameio/v2"
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/text"
+	"github.com/licet/licet/transport"
+)
+
+// The settings whose files `licet shut-out` replaces.
+const (
+	AuthorityFile     = "tls.ca"
+	AuthorityKeyFile  = "tls.ca_key"
+	OperatorTokenFile = "auth.operator_token_file" //nolint:gosec // G101: it is the name of a setting
+	MetricsTokenFile  = "auth.metrics_token_file"  //nolint:gosec // G101: it is the name of a setting
+)
+
+// secrets keeps a running node in step with the files of its shared secrets. It is safe for concurrent use.
+type secrets struct {
+	config       config.Config
+	certificates *transport.Certificates
+	handler      atomic.Pointer[api.Handler]
+	log          hclog.Logger
+	mu           sync.Mutex
+}
+
+// paths has the files that may be replaced. A node without the authority's key could not follow a new authority.
+func (s *secrets) paths() map[string]string {
+	c := s.config
+	paths := map[string]string{OperatorTokenFile: c.Auth.OperatorTokenFile}
+	if c.Auth.MetricsTokenFile != "" {
+		paths[MetricsTokenFile] = c.Auth.MetricsTokenFile
+	}
+	if c.TLS.CaKey != "" {
+		paths[AuthorityFile], paths[AuthorityKeyFile] = c.TLS.CA, c.TLS.CaKey
+	}
+	return paths
+}
+
+// Replace writes the files that this node has. It takes a file back with which the node would not start again.
+func (s *secrets) Replace(files map[string][]byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, path := range s.paths() {
+		if files[key] == nil {
+			continue
+		}
+		before, err := os.ReadFile(path)
+		if err == nil {
+			err = replaceFile(path, files[key])
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+		if err := errors.Join(s.certificates.Reload(), s.readTokens()); err != nil {
+			return errors.Join(err, replaceFile(path, before))
+		}
+	}
+	return nil
+}
+
+// replaceFile keeps a file's mode, and returns when the change would survive a loss of power.
+func replaceFile(path string, content []byte) error {
+	if err := renameio.WriteFile(path, content, command.SecretMode); err != nil {
+		return err
+	}
+	return syncDir(filepath.Dir(path))
+}
+
+func syncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// Describe returns tls.ca, and what stands in the way of replacing the files.
+func (s *secrets) Describe() (authorities []byte, obstacle error) {
+	for key, path := range s.paths() {
+		trial, err := os.CreateTemp(filepath.Dir(path), ".trial-")
+		if err == nil {
+			err = errors.Join(trial.Close(), os.Remove(trial.Name()))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("it can't write the file of %s in %s: %w", key, filepath.Dir(path), errors.Unwrap(err))
+		}
+	}
+	if clients, _ := readAuthorities("http.client_ca", s.config.HTTP.ClientCA); clients != nil && s.config.TLS.CaKey != "" {
+		if _, err := s.certificates.Own().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
+			return nil, errors.New("its http.client_ca has the cluster's authority, so each client needs a certificate of another one first")
+		}
+	}
+	return text.ReadPEM(s.config.TLS.CA)
+}
+
+// Reload reads the tokens anew.
+func (s *secrets) Reload() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.readTokens()
+}
+
+// NotAfter is zero: these tokens do not end.
+func (s *secrets) NotAfter() time.Time { return time.Time{} }
+
+func (s *secrets) readTokens() error {
+	handler := s.handler.Load()
+	if handler == nil {
+		return errors.New("the node is starting")
+	}
+	tokens, err := readTokens(s.config.Auth)
+	if err != nil {
+		return err
+	}
+	handler.SetTokens(tokens)
+	if err := refreshConnection(s.config); err != nil {
+		s.log.Warn("root's connection file on this machine is out of date", "reason", err)
+	}
+	return nil
+}
+
+// refreshConnection brings the file that `licet init` has written beside the token up to date. It leaves
+// alone a file that others can read, that leads elsewhere, or that has a token with a role.
+func refreshConnection(c config.Config) error {
+	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
+	info, absent := os.Stat(path)
+	was, _ := connection.Read(path) // without endpoints, it is left alone
+	now, err := OwnConnection(c)
+	if _, _, hasRole := fsm.ParseToken(was.Token); err != nil || absent != nil || info.Mode().Perm() != command.SecretMode || hasRole || was.Token == "" ||
+		!slices.Equal(was.Endpoints, now.Endpoints) {
+		return err
+	}
+	if now.CA = cmp.Or(now.CA, was.CA); bytes.Equal(was.Text(), now.Text()) {
+		return nil
+	}
+	return replaceFile(path, now.Text())
+}
+
+// OwnConnection says how root on a node's machine reaches that node.
+func OwnConnection(c config.Config) (connection.File, error) {
+	token, err := ReadSecret(OperatorTokenFile, c.Auth.OperatorTokenFile, MinToken)
+	endpoint := c.HTTP.Advertise
+	// A container may not reach the address that it advertises.
+	if listen := c.HTTP.Listen; c.APIUsesOwnCertificate() && listen.Host() == "0.0.0.0" {
+		endpoint = "https://127.0.0.1:" + strconv.Itoa(listen.Port())
+	}
+	return connection.New([]string{endpoint}, nil, apiAuthority(c), token), err
+}

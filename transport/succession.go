@@ -1,0 +1,108 @@
+package transport
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Nodes drop a stolen authority at once, but it takes days to reach every desktop. Meanwhile the API's certificate
+// still comes from the old authority, and the new one vouches for the old in a short-lived certificate, a bridge.
+// So a desktop needs only one of the two, and gets a new file once. A bridge is for servers alone, which keeps it
+// from vouching for a node.
+
+const (
+	// formerBlock is the type of the PEM blocks that follow the authority's key in its file. Each holds the
+	// certificate and the key of a former authority, in PEM.
+	formerBlock = "LICET FORMER AUTHORITY"
+	// MaxFormer bounds the former authorities, since each adds a certificate to every handshake.
+	MaxFormer = 16
+)
+
+// ErrManyFormer says that MaxFormer is reached.
+var ErrManyFormer = errors.New("clients are still served for too many former authorities")
+
+// Successor makes a new authority, and returns the contents of its two files. The key's file also has this
+// node's present and former authorities.
+func (c *Certificates) Successor(name string, validity Validity) (Pair, error) {
+	m := c.current.Load()
+	switch {
+	case m.authority == nil:
+		return Pair{}, ErrNoAuthorityKey
+	case len(m.former) >= MaxFormer:
+		return Pair{}, ErrManyFormer
+	}
+	next, err := makeAuthority(name, validity, 1)
+	if err != nil {
+		return Pair{}, err
+	}
+	files := next.Pair()
+	for _, a := range append(slices.Clone(m.former), m.authority) {
+		files.Key = append(files.Key, pem.EncodeToMemory(&pem.Block{Type: formerBlock, Bytes: slices.Concat(a.pair.Certificate, a.pair.Key)})...)
+	}
+	return files, nil
+}
+
+// AuthorityKey returns the content of the key's file without the former authorities, or nil if the node has none.
+func (c *Certificates) AuthorityKey() []byte {
+	if a := c.current.Load().authority; a != nil {
+		return a.pair.Key
+	}
+	return nil
+}
+
+func readFormer(keyFile []byte) (list []*Authority, _ error) {
+	for block, rest := pem.Decode(keyFile); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != formerBlock {
+			continue
+		}
+		a, err := authorityOf(block.Bytes, block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("a former authority is damaged: %w", err)
+		}
+		list = append(list, a)
+	}
+	return list, nil
+}
+
+// issueForClients returns a certificate that leads to the authority, and to each former one that has not ended.
+func (m *material) issueForClients() (tls.Certificate, error) {
+	all := slices.DeleteFunc(slices.Clone(m.former), func(a *Authority) bool { return m.issued.Add(Leeway).After(a.certificate.NotAfter) })
+	if len(all) == 0 {
+		return m.own, nil
+	}
+	chain, err := m.issueBy(all[0])
+	if err != nil {
+		return chain, err
+	}
+	oldest := all[0].certificate
+	for _, later := range append(all[1:], m.authority) {
+		bridge, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{
+			RawSubject: oldest.RawSubject, SubjectKeyId: oldest.SubjectKeyId, NotBefore: m.issued.Add(-Leeway), NotAfter: m.issued.Add(Leeway),
+			KeyUsage: x509.KeyUsageCertSign, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+			BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
+		}, later.certificate, oldest.PublicKey, later.key)
+		if err != nil {
+			return chain, err
+		}
+		chain.Certificate = append(chain.Certificate, bridge)
+	}
+	return chain, nil
+}
+
+func isBridge(c *x509.Certificate) bool {
+	return slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
+}
+
+// believes reports whether the authority at the end of a verified chain is still one of the node's. A renewed
+// certificate of an authority counts, because it has the same key.
+func (c *Certificates) believes(chain []*x509.Certificate) bool {
+	return slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
+		return bytes.Equal(a.RawSubjectPublicKeyInfo, chain[len(chain)-1].RawSubjectPublicKeyInfo)
+	})
+}
