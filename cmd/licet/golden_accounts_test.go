@@ -86,6 +86,7 @@ var noTable = map[string]string{
 	"token limit": "scopes.txtar of e2e", "share list": "scopes.txtar of e2e", "share set": "scopes.txtar of e2e", "share remove": "scopes.txtar of e2e",
 	"group import": "TestGroupImport", "observe": "e2e/testdata/watching.txtar",
 	"person show": "TestForget of e2e", "person forget": "TestForget of e2e",
+	"convert": "TestConvert of install", "shut-out": "TestStolenNode of install",
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install", "recovery-file": "TestAllMachinesAreLost of install",
 	"debug backup": "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }

@@ -21,7 +21,7 @@ var parts = map[string][]string{
 	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
 	"pools":     {"pool", "group", "import", "observe", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
 	"records":   {"audit", "events", "report", "person"},
-	"cluster":   {"init", "join", "invite", "recovery-file", "status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
+	"cluster":   {"init", "join", "convert", "invite", "recovery-file", "shut-out", "status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
 	"access":    {"token", "share", "keys", "vendors", "vendor-key", "tls"},
 	"local":     {"verify", "vendor", "config", "server", "dev", "debug", "completion", "version", "help"},
 }

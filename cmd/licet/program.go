@@ -37,7 +37,7 @@ func program() command.Program {
 		history.Audit, history.Report, history.Events,
 		admin.Token, contracts.Share, history.Person, admin.Settings, admin.Keys, contracts.Vendors, contracts.VendorKey,
 		signing.Verify, signing.Vendor, certs.TLS,
-		install.Init, install.Join, install.Invite, install.RecoveryFile,
+		install.Init, install.Join, install.Convert, install.Invite, install.RecoveryFile, install.ShutOut,
 		server.Config, func() *cli.Command { return server.Command(health.ForConsole) }, dev.Command,
 		command.Version, command.Completion, admin.Backup, admin.Restore, datadir.Debug,
 	}}

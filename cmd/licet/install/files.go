@@ -19,7 +19,7 @@ import (
 )
 
 // install writes the node's files, all or none. It first writes them into a directory of their own
-// and checks them there. prepare may then fill the data directory, or be nil.
+// and checks them there. prepare runs next, and can still stop it.
 func (m *machine) install(shared config.Shared, prepare func(config.Config) error) (c config.Config, err error) {
 	files, err := m.files(shared)
 	if err != nil {
@@ -38,33 +38,44 @@ func (m *machine) install(shared config.Shared, prepare func(config.Config) erro
 			return c, m.notWritten(err)
 		}
 	}
-	if c, err = config.Load(filepath.Join(stage, configFile), nil, nil); err == nil {
-		err = c.CheckFiles()
-	}
-	if err != nil {
+	if c, err = loadChecked(filepath.Join(stage, configFile)); err != nil {
 		return c, m.Usagef("%s", strings.ReplaceAll(err.Error(), stage, m.dir))
 	}
 	if _, err := server.LoadCertificates(c, nil); err != nil {
 		return c, err
 	}
-	if prepare != nil {
-		if err := m.fillData(c, prepare); err != nil {
-			return c, err
-		}
+	if err := prepare(c); err != nil {
+		return c, err
 	}
-	if err := errors.Join(m.moveIn(stage, files), m.handOver(m.dir), m.handOver(m.dataDir())); err != nil {
+	if err := errors.Join(m.moveIn(stage, files), m.handOver(m.dir)); err != nil {
 		return c, m.notWritten(err)
+	}
+	if !m.member {
+		if err := m.handOver(m.dataDir()); err != nil {
+			return c, m.notWritten(err)
+		}
 	}
 	return config.Load(m.config(), nil, nil)
 }
 
+func loadChecked(path string) (config.Config, error) {
+	c, err := config.Load(path, nil, nil)
+	if err == nil {
+		err = c.CheckFiles()
+	}
+	if err == nil {
+		_, err = server.ConsoleURL(c)
+	}
+	return c, err
+}
+
 // fillData runs prepare. If that fails, it removes what was added to the data directory.
-func (m *machine) fillData(c config.Config, prepare func(config.Config) error) error {
+func (m *machine) fillData(prepare func() error) error {
 	before, err := os.ReadDir(m.dataDir())
 	if err != nil {
 		return m.notWritten(err)
 	}
-	if err = prepare(c); err == nil {
+	if err = prepare(); err == nil {
 		return nil
 	}
 	after, _ := os.ReadDir(m.dataDir()) // it could be read a moment ago
@@ -114,6 +125,6 @@ func chownLike(model, path string) error {
 		if err != nil {
 			return err
 		}
-		return os.Lchown(path, int(owner.Uid), int(owner.Gid)) //nolint:gosec // G122: links are not followed, and the node does not run
+		return os.Lchown(path, int(owner.Uid), int(owner.Gid)) //nolint:gosec // G122: links are not followed
 	})
 }

@@ -23,7 +23,7 @@ const authorityFor = 30 * 365 * 24 * time.Hour
 func Init() *cli.Command {
 	return command.Verb{
 		Name: "init", Usage: "found a cluster on this machine, and print the line for the others", Run: runInit,
-		Flags: machineFlags(&cli.StringFlag{Name: "recovery-file", Usage: "take the keys and settings of a lost cluster from `FILE`; then restore its backup"}),
+		Flags: machineFlags(machinesFlag(), &cli.StringFlag{Name: "recovery-file", Usage: "take the keys and settings of a lost cluster from `FILE`; then restore its backup"}),
 		About: "The command makes the cluster's certificate authority, its keys and the node's configuration. With the Debian package\n" +
 			"it also starts the node. Every node gets the authority's key, and renews its own certificate with it.\n" +
 			"Exit code 3: this machine has a node already. Nothing was changed.",
@@ -31,7 +31,11 @@ func Init() *cli.Command {
 }
 
 func runInit(s *command.Session) error {
-	m, err := newMachine(s)
+	machines, err := machinesOf(s)
+	if err != nil {
+		return err
+	}
+	m, err := newMachine(s, false)
 	if err != nil {
 		return err
 	}
@@ -52,9 +56,11 @@ func runInit(s *command.Session) error {
 		return err
 	}
 	var id string
-	c, err := m.install(shared, func(c config.Config) (err error) {
-		id, err = found(s, c, lost)
-		return err
+	c, err := m.install(shared, func(c config.Config) error {
+		return m.fillData(func() (err error) {
+			id, err = found(s, c, lost)
+			return err
+		})
 	})
 	if err != nil {
 		return err
@@ -63,34 +69,61 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	invited, err := invite(c, defaultInvitation)
+	invited, err := invite(c, defaultInvitation, machines)
 	if err != nil {
 		return err
 	}
-	return s.PrintOwn(map[string]any{"cluster": id, "node": c.Node.ID, "config": m.config(), "console": c.HTTP.Advertise + "/", "invitation": invited, "started": members != nil}, func(p *command.Page) {
+	return m.sayFounded(c, id, invited, members != nil)
+}
+
+func (m *machine) sayFounded(c config.Config, id string, invited invitation, started bool) error {
+	console, _ := server.ConsoleURL(c) // install has checked it
+	return m.PrintOwn(map[string]any{"cluster": id, "node": c.Node.ID, "config": m.config(), "console": console, "invitation": invited, "started": started}, func(p *command.Page) {
 		p.Line("Node %s has founded cluster %s.", c.Node.ID, id)
-		if members == nil {
+		if !started {
 			m.sayHowToStart(p)
 		}
 		p.Line("")
 		invited.show(p)
-		p.Line("\nThe console is at %s/. Sign in with the token in %s.", c.HTTP.Advertise, c.Auth.OperatorTokenFile)
-		if lost != nil {
-			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n  licet restore DIRECTORY --into %s --recovery-file %s", id, s.String("recovery-file"))
+		p.Line("\nThe console is at %s. Sign in with the token in %s.", console, c.Auth.OperatorTokenFile)
+		if m.IsSet("recovery-file") {
+			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n  licet restore DIRECTORY --into %s --recovery-file %s", id, m.String("recovery-file"))
 			return
 		}
-		p.Line("Browsers and programs need the authority in %s.", c.TLS.CA)
-		p.Line("Backups go to %s. Run `licet recovery-file FILE` once, and keep both off these machines.", c.BackupDir())
+		if c.APIUsesOwnCertificate() && c.HTTP.ConsoleCert == "" {
+			p.Line("Browsers will warn until you set http.console_cert and http.console_key to a certificate of your company.")
+		}
+		p.Line("Don't install %s in a browser or a system: its key is on every node, and it can vouch for any site.\n", c.TLS.CA)
+		sayBackups(p, c)
+		p.Line("Run `licet recovery-file FILE` once, and keep that file off these machines.")
 	})
 }
 
+func sayBackups(p *command.Page, c config.Config) {
+	if c.Backup.CopyDir+c.Backup.CopyCommand == "" {
+		p.Line("Backups go to %s. Set backup.copy_dir or backup.copy_command on a node, so that they leave the machine.", c.BackupDir())
+	} else {
+		p.Line("Backups go to %s, and are copied from there. `licet doctor` says when that last succeeded.", c.BackupDir())
+	}
+}
+
+func authorityValidity() transport.Validity {
+	return transport.Validity{From: time.Now().Add(-transport.Leeway), For: authorityFor}
+}
+
+func newKey() []byte {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // it never fails
+	return key
+}
+
+func newToken() []byte { return []byte(rand.Text() + rand.Text() + "\n") }
+
 // foundingSecrets returns the keys and settings of a lost cluster, and makes what is missing.
 func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared, error) {
-	gossipKey := make([]byte, 32)
-	_, _ = rand.Read(gossipKey) // it never fails
 	shared := config.Shared{Settings: config.Settings{"cluster.require_join_token": {"true"}}, Files: map[string][]byte{
-		"auth.operator_token_file": []byte(rand.Text() + rand.Text() + "\n"),
-		"gossip.key_file":          []byte(base64.StdEncoding.EncodeToString(gossipKey) + "\n"),
+		"auth.operator_token_file": newToken(),
+		"gossip.key_file":          []byte(base64.StdEncoding.EncodeToString(newKey()) + "\n"),
 	}}
 	if lost != nil {
 		shared = lost.Shared
@@ -101,7 +134,7 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	if lost != nil {
 		s.Note("the lost nodes did not have their authority's key, so this cluster gets a new authority: give clients the new ca.pem")
 	}
-	authority, err := transport.NewAuthority("licet "+noun.When(time.Now()), transport.Validity{From: time.Now().Add(-transport.Leeway), For: authorityFor})
+	authority, err := transport.NewAuthority("licet "+noun.When(time.Now()), authorityValidity())
 	if err != nil {
 		return shared, err
 	}

@@ -1,6 +1,8 @@
 package install_test
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/backup"
 )
@@ -91,19 +94,30 @@ func TestThreeYears(t *testing.T) {
 	})
 }
 
+// sell makes a vendor in a directory, and the pool desk from a contract for this cluster.
+func (s *site) sell(dir string) {
+	s.want(0, "", "vendor", "keygen", "--dir", filepath.Join(dir, "vendor"))
+	s.want(0, "", "vendors", "admit", "maker", filepath.Join(dir, "vendor/vendor.pub"))
+	s.sign(dir, 1)
+	s.want(0, "", "pool", "create", "--name", "desk", "--contract", "acme", "--size", "9", "--product", "cad")
+	s.want(0, "", "pool", "activate", "desk")
+}
+
+// sign loads a revision of the contract for the cluster's present key.
+func (s *site) sign(dir string, revision int) {
+	file := filepath.Join(dir, fmt.Sprint("acme", revision))
+	check(s.t, os.WriteFile(file+".yaml", fmt.Appendf(nil, "id: acme\nrevision: %d\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\n"+
+		"products: {cad: {model: floating, quantity: 9}}\n%s", revision, regexp.MustCompile(`cluster_key: \S+`).FindString(s.want(0, "", "keys"))), 0o600))
+	s.want(0, "", "vendor", "sign", file+".yaml", "--key", filepath.Join(dir, "vendor/vendor.key"), "--out", file)
+	s.want(0, "", "contract", "apply", file)
+}
+
 // The default schedule and the one file bring back the seats, the tokens, and the vendor's proof.
 func TestAllMachinesAreLost(t *testing.T) {
 	t.Parallel()
 	sites, kept := threeSites(t), t.TempDir()
 	first, at := sites[0], func(name string) string { return filepath.Join(kept, name) }
-	first.want(0, "", "vendor", "keygen", "--dir", at("vendor"))
-	first.want(0, "", "vendors", "admit", "maker", at("vendor/vendor.pub"))
-	check(t, os.WriteFile(at("acme.yaml"), []byte("id: acme\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\n"+
-		"products: {cad: {model: floating, quantity: 9}}\n"+regexp.MustCompile(`cluster_key: \S+`).FindString(first.want(0, "", "keys"))), 0o600))
-	first.want(0, "", "vendor", "sign", at("acme.yaml"), "--key", at("vendor/vendor.key"), "--out", at("acme"))
-	first.want(0, "", "contract", "apply", at("acme"))
-	first.want(0, "", "pool", "create", "--name", "desk", "--contract", "acme", "--size", "9", "--product", "cad")
-	first.want(0, "", "pool", "activate", "desk")
+	first.sell(kept)
 	first.want(0, "", "token", "create", "desktops", "--role", "client", "--pools", "desk", "--out", at("token"))
 	token, err := os.ReadFile(at("token"))
 	check(t, err)
@@ -188,8 +202,8 @@ func TestJoin(t *testing.T) {
 	name := []string{"--name", "nantes"}
 	refused(command.ExitUsage, "not whole", token[1:], name...)
 	refused(command.ExitRefused, "does not belong to the cluster of this token", altered(3), name...)
-	refused(command.ExitRefused, "not one of this cluster", altered(30), name...) // a later expiry
-	refused(command.ExitRefused, "not one of this cluster", altered(50), name...)
+	refused(command.ExitRefused, "not one that this node has made", altered(30), name...) // a later expiry
+	refused(command.ExitRefused, "not one that this node has made", altered(50), name...)
 	refused(command.ExitRefused, "choose another name", token, "--name", "lyon")
 	refused(command.ExitUnreachable, "no node answers", fmt.Sprint(secret, "@127.0.0.1:", nantes.ports[0]), name...)
 	refused(command.ExitUsage, "raft.trailing_logs", token, "--name", "nantes", "--set", "raft.trailing_logs=many")
@@ -288,4 +302,98 @@ func TestInitThatFailsLeavesNothing(t *testing.T) {
 	}
 	check(t, taken.Close())
 	s.found()
+}
+
+func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
+	t.Parallel()
+	first := newSite(t, "bordeaux", new(clock))
+	lyon, paris := newSite(t, "lyon", first.clock), newSite(t, "paris", first.clock)
+	token := first.found("--machines", "1")
+
+	t.Log("nothing listens at lyon's first address")
+	lyon.want(0, "", slices.Concat([]string{"join", token}, lyon.flags()[:4], []string{"--host", "127.0.0.2"}, lyon.flags()[6:])...)
+	lyon.start()
+	eventually(t, "lyon is admitted", func() error {
+		if is, err := cluster.DirectoryOf(filepath.Join(lyon.dir, "data")); !is.Unreached {
+			return fmt.Errorf("%+v: %w", is, err)
+		}
+		return nil
+	})
+	lyon.want(command.ExitRefused, "Stop the node", append([]string{"join", token}, lyon.flags()...)...)
+	lyon.stop()
+	lyon.join(token)
+
+	first.stop()
+	first.start()
+	first.followsLeader()
+	paris.want(command.ExitRefused, "all the machines that it was made for: lyon", append([]string{"join", token}, paris.flags()...)...)
+	token = tokenIn(first.want(0, "admits 4 machines", "invite", "--config", first.config()))
+	first.want(0, "has withdrawn 2 invitations", "invite", "--withdraw", "--config", first.config())
+	paris.want(command.ExitRefused, "withdrawn", append([]string{"join", token}, paris.flags()...)...)
+}
+
+// Browsers get the company's certificate under its name, on a node that has joined, and desktops keep the cluster's.
+func TestConsoleCertificate(t *testing.T) {
+	t.Parallel()
+	first, company := newSite(t, "bordeaux", new(clock)), &site{t: t, dir: t.TempDir()}
+	first.want(0, "", "tls", "init", "--dir", company.dir, "--nodes", "web", "--hosts", "licenses.example,localhost")
+	first.want(0, "", "tls", "node", "clash", "--dir", company.dir, "--hosts", "localhost")
+	with := func(name string) []string {
+		return []string{"--set", "http.console_cert=" + filepath.Join(company.dir, name+".pem"), "--set", "http.console_key=" + filepath.Join(company.dir, name+"-key.pem")}
+	}
+	first.want(command.ExitUsage, "needs a name of its own", slices.Concat([]string{"init"}, first.flags(), with("clash"))...)
+	lyon := newSite(t, "lyon", first.clock)
+	lyon.join(first.found(with("web")...))
+	check(t, lyon.handshake("licenses.example", company.read("ca.pem")))
+	check(t, lyon.handshake("localhost", first.read("ca.pem")))
+}
+
+// handshake connects to the API as a client that asks for a name and trusts an authority.
+func (s *site) handshake(name string, ca []byte) error {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	conn, err := (&tls.Dialer{Config: &tls.Config{ServerName: name, RootCAs: roots, MinVersion: tls.VersionTLS12}}).DialContext(s.t.Context(), "tcp", strings.TrimPrefix(s.url(), "https://"))
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// A node with files as make-secrets and configure-node write them.
+func TestConvert(t *testing.T) {
+	t.Parallel()
+	s, kept := newSite(t, "bordeaux", new(clock)), t.TempDir()
+	s.want(0, "", "tls", "init", "--dir", s.dir, "--nodes", s.name, "--hosts", "127.0.0.1,balancer.example")
+	key, ca := filepath.Join(kept, "ca-key.pem"), s.read("ca.pem")
+	check(t, os.Rename(filepath.Join(s.dir, "ca-key.pem"), key))
+	check(t, os.WriteFile(filepath.Join(s.dir, "token"), []byte("a-token-that-is-long-enough"), 0o600))
+	check(t, os.WriteFile(s.config(), fmt.Appendf(nil, `
+node: {id: bordeaux, site: aquitaine, data_dir: data, listen: "127.0.0.1:%d"}
+http: {listen: "127.0.0.1:%d", cert: bordeaux.pem, key: bordeaux-key.pem}
+gossip: {listen: "127.0.0.1:%d", key_file: gossip.key}
+tls: {ca: ca.pem, cert: bordeaux.pem, key: bordeaux-key.pem}
+cluster: {expect: 1}
+autopilot: {stabilisation: 100ms}
+auth: {operator_token_file: token}
+`, s.ports[0], s.ports[1], s.ports[2]), 0o600))
+	s.start()
+	s.followsLeader()
+	before := run(t, []string{"LICET_TOKEN=" + s.token()}, "doctor", "--endpoints", s.url(), "--ca", filepath.Join(s.dir, "ca.pem")).Out
+	if !regexp.MustCompile(`(?s)warn +backups.*warn +recovery.*licet convert`).MatchString(before) {
+		t.Errorf("doctor says\n%s", before)
+	}
+	s.want(command.ExitUsage, "is not the private key of the authority", "convert", filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)
+	for range 2 {
+		s.want(0, "is converted", "convert", key, "--dir", s.dir, "--recovery-file", filepath.Join(kept, "recovery"), "--set", "backup.copy_dir="+kept)
+	}
+	s.stop()
+	s.start()
+	s.says("the last copy left bordeaux", "doctor")
+	s.says("has the current keys", "doctor")
+	s.says("aquitaine", "cluster", "members")
+	check(t, s.handshake("balancer.example", ca))
+	s.followsLeader()
+	newSite(t, "lyon", s.clock).join(tokenIn(s.want(0, "", "invite", "--config", s.config())))
+	s.want(0, "new authority", "shut-out", "--no-member", "--config", s.config())
+	check(t, s.handshake("balancer.example", ca))
 }

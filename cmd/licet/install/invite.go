@@ -14,7 +14,27 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-const defaultInvitation = time.Hour
+const (
+	defaultInvitation = time.Hour
+	// defaultMachines is enough for a cluster of five.
+	defaultMachines = 4
+	maxMachines     = 100
+)
+
+func machinesFlag() cli.Flag {
+	return &cli.StringFlag{Name: "machines", Usage: "the line for others admits `N` machines, 1 to 100 (default 4)"}
+}
+
+func machinesOf(s *command.Session) (uint64, error) {
+	if !s.IsSet("machines") {
+		return defaultMachines, nil
+	}
+	n, err := noun.Whole(s.String("machines"), 1, maxMachines)
+	if err != nil {
+		return 0, s.Usagef("--machines: %v", err)
+	}
+	return n, nil
+}
 
 func configFlag() cli.Flag {
 	return &cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of this machine's node", Value: filepath.Join(systemDir, configFile)}
@@ -24,42 +44,67 @@ func configFlag() cli.Flag {
 func Invite() *cli.Command {
 	return command.Verb{
 		Name: "invite", Usage: "print the line with which other machines join", Run: runInvite,
-		Flags: []cli.Flag{configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`TIME` for which the line works, 1m to 24h (default 1h)"}},
-		About: "Run it as root on a node. Whoever has the line can fetch the cluster's keys until it expires, and it can't be revoked.\n" +
+		Flags: []cli.Flag{
+			configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`TIME` for which the line works, 1m to 24h (default 1h)"}, machinesFlag(),
+			&cli.BoolFlag{Name: "withdraw", Usage: "make no line, and withdraw all that were made on this machine"},
+		},
+		About: "Run it as root on a node. Whoever has the line can fetch the cluster's keys from this node, until it expires or is used up.\n" +
 			"The audit trail has a row for each machine that used it.",
 	}.Command()
 }
 
 // invitation is the line for other machines.
 type invitation struct {
-	Token   string    `json:"token"`
-	Expires time.Time `json:"expires"`
+	Token    string    `json:"token"`
+	Expires  time.Time `json:"expires"`
+	Machines uint64    `json:"machines"`
 }
 
 func (i invitation) show(p *command.Page) {
-	p.Line("Run this as root on each further machine, until %s. Keep it secret:\n\n  licet join %s", noun.When(i.Expires), i.Token)
+	p.Line("Run this as root on each further machine, until %s. It admits %s. Keep it secret:\n\n  licet join %s", noun.When(i.Expires), noun.Count(i.Machines, "machine"), i.Token)
 }
 
 func runInvite(s *command.Session) error {
 	ttl := defaultInvitation
 	if s.IsSet("ttl") {
 		var err error
-		if ttl, err = time.ParseDuration(s.String("ttl")); err != nil || ttl < time.Minute || ttl > 24*time.Hour {
+		if ttl, err = time.ParseDuration(s.String("ttl")); err != nil || ttl < time.Minute || ttl > server.LongestInvitation {
 			return s.Usagef("--ttl: %.40q is not a time from 1m to 24h", s.String("ttl"))
 		}
+	}
+	machines, err := machinesOf(s)
+	if err != nil {
+		return err
 	}
 	c, err := server.LoadConfig(s, s.String("config"))
 	if err != nil {
 		return err
 	}
-	invited, err := invite(c, ttl)
+	if s.Bool("withdraw") {
+		return withdraw(s, c)
+	}
+	invited, err := invite(c, ttl, machines)
 	if err != nil {
 		return err
 	}
 	return s.PrintOwn(invited, invited.show)
 }
 
-func invite(c config.Config, ttl time.Duration) (invitation, error) {
+func withdraw(s *command.Session, c config.Config) error {
+	if s.IsSet("ttl") || s.IsSet("machines") {
+		return s.Usagef("--withdraw makes no line, so it takes neither --ttl nor --machines")
+	}
+	n, err := server.InvitationsOf(c).Withdraw(0)
+	if err != nil {
+		return command.Failf(command.ExitInternal, "Run the command as root.", "invite: %v", command.PathError(err))
+	}
+	return s.PrintOwn(map[string]int{"withdrawn": n}, func(p *command.Page) {
+		p.Line("Node %s has withdrawn %s. Lines that end with another node's address must be withdrawn there.", c.Node.ID, noun.Count(n, "invitation"))
+		p.Line("`licet audit list --actor invitation` shows which machines have fetched the keys.")
+	})
+}
+
+func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, error) {
 	certificates, err := server.LoadCertificates(c, nil)
 	if err != nil {
 		return invitation{}, err
@@ -67,8 +112,11 @@ func invite(c config.Config, ttl time.Duration) (invitation, error) {
 	until := time.Now().Add(ttl).UTC().Truncate(time.Second)
 	made, err := certificates.Invite(c.Node.Advertise.String(), until)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
-		err = command.Failf(command.ExitRefused, "Set tls.ca_key in place of tls.cert and tls.key, or give the new node its certificate by hand; docs/operations.md has both.",
+		err = command.Failf(command.ExitRefused, "Run `licet convert`, or give the new node its certificate by hand; docs/operations.md has both.",
 			"node %s can't invite others, because it does not have its authority's key", c.Node.ID)
 	}
-	return invitation{made.Token(), until}, err
+	if list := server.InvitationsOf(c); err == nil {
+		err = errors.Join(list.Add(made.ID(), machines), chownLike(c.Node.DataDir, string(list)))
+	}
+	return invitation{made.Token(), until, machines}, err
 }

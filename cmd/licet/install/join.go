@@ -10,8 +10,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/transport"
 )
@@ -28,6 +30,7 @@ func Join() *cli.Command {
 		About: "TOKEN comes from `licet init` or `licet invite`; with -, licet reads it from standard input. It lets this machine check\n" +
 			"the cluster, and brings the cluster's keys and settings. With the Debian package the command also starts the node.\n" +
 			"Otherwise start it within a day. A machine with the name of a member that has lost its data takes that member's place.\n" +
+			"If the others could not reach the node because of a wrong --host, run the command again with the right one.\n" +
 			"Exit code 3: the token was refused, or this machine has a node already. Nothing was changed.",
 	}.Command()
 }
@@ -45,7 +48,7 @@ func runJoin(s *command.Session) error {
 	if err != nil {
 		return command.Usagef("Copy the whole line again; `licet invite` on a node prints a new one.", "join: TOKEN: %v", err)
 	}
-	m, err := newMachine(s)
+	m, err := newMachine(s, true)
 	if err != nil {
 		return err
 	}
@@ -55,7 +58,7 @@ func runJoin(s *command.Session) error {
 	}
 	m.own["cluster.peers"] = slices.Compact(slices.Sorted(slices.Values(append(w.Peers, invitation.Address))))
 	w.Files["cluster.join_token_file"] = []byte(w.JoinToken + "\n")
-	c, err := m.install(w.Shared, nil)
+	c, err := m.install(w.Shared, m.forgetAdmission)
 	if err != nil {
 		return err
 	}
@@ -78,6 +81,20 @@ func runJoin(s *command.Session) error {
 			p.Line("Add a third one: with two, the cluster stops if either fails.")
 		}
 	})
+}
+
+// forgetAdmission lets a node that the others never reached ask again, from its new address.
+func (m *machine) forgetAdmission(config.Config) error {
+	if !m.unreached {
+		return nil
+	}
+	if err := m.stop(); err != nil {
+		return err
+	}
+	if err := cluster.ForgetAdmission(m.dataDir()); err != nil {
+		return command.Failf(command.ExitRefused, "Stop the node, and run the command again.", "%v", err)
+	}
+	return nil
 }
 
 // ask fetches what a node of this name needs from the inviting node.

@@ -1,5 +1,5 @@
-// Package install has the commands that put a node on a machine: init, join, invite and
-// recovery-file.
+// Package install has the commands that root runs on a node's machine: init, join, convert, invite,
+// recovery-file and shut-out.
 package install
 
 import (
@@ -38,6 +38,10 @@ type machine struct {
 	own config.Settings
 	// configured is set if dir already has a configuration, whose node has lost its data.
 	configured bool
+	// unreached is set if the node was admitted, but the others never reached it.
+	unreached bool
+	// member is set if the node has its data, and may be running.
+	member bool
 }
 
 func machineFlags(more ...cli.Flag) []cli.Flag {
@@ -51,7 +55,22 @@ func machineFlags(more ...cli.Flag) []cli.Flag {
 
 // newMachine works out the node's own settings. It refuses a machine that already has a member's
 // data, and changes nothing.
-func newMachine(s *command.Session) (*machine, error) {
+func newMachine(s *command.Session, joins bool) (*machine, error) {
+	m, err := readMachine(s)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.chooseName(); err != nil {
+		return nil, err
+	}
+	if err := m.checkData(joins); err != nil {
+		return nil, err
+	}
+	return m, m.chooseAddresses()
+}
+
+// readMachine takes the settings of a former configuration, or else the usual ones, and those of --set.
+func readMachine(s *command.Session) (*machine, error) {
 	dir, err := filepath.Abs(cmp.Or(s.String("dir"), systemDir))
 	if err != nil {
 		return nil, err
@@ -61,25 +80,19 @@ func newMachine(s *command.Session) (*machine, error) {
 	}}
 	if dir == systemDir {
 		m.own["node.data_dir"] = []string{systemData}
-		if _, err := os.Stat(systemBackups); err == nil {
-			m.own["backup.dir"] = []string{systemBackups}
-		}
 	}
 	if err := m.keepFormerSettings(); err != nil {
 		return nil, err
+	}
+	if _, err := os.Stat(systemBackups); err == nil && dir == systemDir && m.own.Get("backup.dir") == "" {
+		m.own["backup.dir"] = []string{systemBackups}
 	}
 	for _, override := range s.StringSlice("set") {
 		if err := m.own.Set(override); err != nil {
 			return nil, s.Usagef("--set: %v", err)
 		}
 	}
-	if err := m.chooseName(); err != nil {
-		return nil, err
-	}
-	if err := m.checkData(); err != nil {
-		return nil, err
-	}
-	return m, m.chooseAddresses()
+	return m, nil
 }
 
 // keepFormerSettings lets a node that has lost its data come back with its name and addresses.
@@ -128,7 +141,7 @@ func (m *machine) chooseName() error {
 	return nil
 }
 
-func (m *machine) checkData() error {
+func (m *machine) checkData(joins bool) error {
 	is, err := cluster.DirectoryOf(m.dataDir())
 	wipe := "To start afresh, stop the node and empty " + m.dataDir() + "."
 	switch {
@@ -136,6 +149,8 @@ func (m *machine) checkData() error {
 		return m.notWritten(err)
 	case is.Left:
 		return command.Failf(command.ExitRefused, wipe, "%s has the data of node %s, which is not a member of its cluster any more. Nothing was changed.", m.dataDir(), is.Node)
+	case joins && is.Unreached && is.Node == m.id():
+		m.unreached = true
 	case is.Cluster != "":
 		return command.Failf(command.ExitRefused, "`licet invite` prints the line for further machines. "+wipe,
 			"this machine is already node %s of cluster %s. Nothing was changed.", is.Node, is.Cluster)
@@ -200,6 +215,17 @@ func (m *machine) ownHost() (string, error) {
 // files returns the files of the node: the secrets, and a configuration with the settings of the
 // cluster and its own.
 func (m *machine) files(shared config.Shared) (map[string][]byte, error) {
+	// The service may not be able to read the console's certificate where the operator has it.
+	for _, key := range []string{"http.console_cert", "http.console_key"} {
+		if name := m.own.Get(key); name != "" {
+			content, err := m.ReadPEM("--set "+key, name)
+			if err != nil {
+				return nil, err
+			}
+			shared.Files[key] = content
+			delete(m.own, key)
+		}
+	}
 	settings, files, err := shared.Unpack()
 	if err != nil {
 		return nil, command.Failf(command.ExitRefused, "Install the cluster's version of licet on this machine.", "%v", err)

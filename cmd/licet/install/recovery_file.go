@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/config"
 )
 
 // RecoveryFile is `licet recovery-file`.
@@ -36,20 +37,29 @@ func runRecoveryFile(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	name := s.Args[0]
+	if err := writeRecoveryFile(s, c, contents, name, password); err != nil {
+		return err
+	}
+	return s.PrintOwn(map[string]string{"file": name, "cluster": contents.Cluster}, func(p *command.Page) { sayRecoveryFile(p, name, contents.Cluster) })
+}
+
+func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.Contents, name, password string) error {
 	sealed, err := contents.Seal(password)
 	if err != nil {
 		return err
 	}
-	name := s.Args[0]
 	if err := s.Save(name, sealed, command.SecretMode); err != nil {
 		return err
 	}
 	if err := errors.Join(contents.Mark(s, c.Node.DataDir, time.Now()), chownLike(c.Node.DataDir, recovery.MarkFile(c.Node.DataDir))); err != nil {
 		s.Note("`licet doctor` will not know of this file: %v", command.PathError(err))
 	}
-	return s.PrintOwn(map[string]string{"file": name, "cluster": contents.Cluster}, func(p *command.Page) {
-		p.Line("%s has the keys and settings of cluster %s. Keep it and its password off the nodes.", command.Clean(name), contents.Cluster)
-	})
+	return nil
+}
+
+func sayRecoveryFile(p *command.Page, name, cluster string) {
+	p.Line("%s has the keys and settings of cluster %s. Keep it and its password off the nodes.", command.Clean(name), cluster)
 }
 
 // newPassword also reads a pipe if the file goes to one, because `kubectl exec` passes no variables.

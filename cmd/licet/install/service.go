@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -57,7 +56,7 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 	if err := m.systemctl("restart"); err != nil {
 		return nil, err
 	}
-	node, err := client.New(client.Options{Endpoints: own.Endpoints, CA: own.Authority(), Token: own.Token, Timeout: 3 * time.Second})
+	node, err := ownClient(m.Session, own, 3*time.Second)
 	if err != nil {
 		return nil, err
 	}
@@ -76,10 +75,21 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 		case <-time.After(startTick):
 		case <-ctx.Done():
 			return nil, command.Failf(command.ExitUnreachable,
-				"The node keeps trying. Check that the other nodes reach "+c.Node.Advertise.String()+"; `licet doctor --config "+m.config()+"` and `journalctl -u licet` say more.",
+				"The node keeps trying. Check that the other nodes reach "+c.Node.Advertise.String()+"; `licet doctor --config "+m.config()+"` and `journalctl -u licet` say more. "+
+					"If `licet join` got a wrong --host, run it again with the right one.",
 				"node %s is installed and runs, but is not a full member yet: %v", c.Node.ID, reason)
 		}
 	}
+}
+
+// ownClient reaches this machine's node as root. Flags and variables add only what the node's files lack.
+func ownClient(s *command.Session, own connection.File, timeout time.Duration) (*client.Client, error) {
+	given, _ := s.ClientOptions() // a connection file need not exist yet
+	o := client.Options{Endpoints: own.Endpoints, CA: own.Authority(), Token: own.Token, Certificate: given.Certificate, Key: given.Key, Timeout: timeout}
+	if o.CA == nil {
+		o.CA = given.CA
+	}
+	return client.New(o)
 }
 
 func settled(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
@@ -99,21 +109,11 @@ func settled(ctx context.Context, node *client.Client, c config.Config) ([]apiv1
 // connect writes a connection file with the operator's token beside the configuration, so that
 // commands on this machine need no flags. Only those who can read the token can read it.
 func (m *machine) connect(c config.Config) (connection.File, error) {
-	token, err := server.ReadSecret("auth.operator_token_file", c.Auth.OperatorTokenFile, server.MinToken)
+	file, err := server.OwnConnection(c)
 	if err != nil {
-		return connection.File{}, err
+		return file, err
 	}
-	endpoint, ca := c.HTTP.Advertise, []byte(nil)
-	if c.APIUsesOwnCertificate() {
-		if ca, err = os.ReadFile(c.TLS.CA); err != nil {
-			return connection.File{}, err
-		}
-		// A container may not reach the address that it advertises.
-		if listen := c.HTTP.Listen; listen.Host() == "0.0.0.0" {
-			endpoint = "https://127.0.0.1:" + strconv.Itoa(listen.Port())
-		}
-	}
-	file, path := connection.New([]string{endpoint}, nil, ca, token), filepath.Join(m.dir, connection.DefaultName)
+	path := filepath.Join(m.dir, connection.DefaultName)
 	if err := m.Save(path, file.Text(), command.SecretMode); err != nil {
 		return file, err
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/cmd/licet/install"
 	"github.com/licet/licet/cmd/licet/offline/certs"
@@ -31,7 +32,8 @@ import (
 	"github.com/licet/licet/config"
 )
 
-var run = commandtest.Only(install.Init, install.Join, install.Invite, install.RecoveryFile, admin.Backup, admin.Restore, admin.Cluster, admin.Keys,
+var run = commandtest.Only(install.Init, install.Join, install.Invite, install.RecoveryFile, install.ShutOut, install.Convert, admin.Group, admin.Gossip, health.Status, seats.Lease,
+	admin.Backup, admin.Restore, admin.Cluster, admin.Keys,
 	admin.Token, admin.Notice, contracts.Contract, contracts.Vendors, seats.Pool, signing.Vendor, certs.TLS, health.Doctor, health.Ready, history.Audit)
 
 // patience only ends a test that hangs.
@@ -58,6 +60,8 @@ type site struct {
 	ports [3]int
 	clock *clock
 	stop  func()
+	// removed allows the node to end because it is no member.
+	removed bool
 }
 
 // lastPort stays below the ports that the system hands out, and those of other packages' tests.
@@ -88,6 +92,10 @@ func (s *site) flags() []string {
 }
 
 func (s *site) config() string { return filepath.Join(s.dir, "licet.yaml") }
+
+func (s *site) url() string { return fmt.Sprint("https://127.0.0.1:", s.ports[1]) }
+
+func (s *site) token() string { return strings.TrimSpace(string(s.read("token"))) }
 
 // try runs a command as root of the machine would.
 func (s *site) try(args ...string) commandtest.Ran {
@@ -151,12 +159,12 @@ func (s *site) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)
 	go func() {
-		ended <- server.Process{Read: read, Logs: s.t.Output(), Version: "test", Clock: s.clock, BackupTick: 20 * time.Millisecond}.Run(ctx, c)
+		ended <- server.Process{Read: read, Logs: s.t.Output(), Version: "test", Clock: s.clock, BackupTick: 100 * time.Millisecond}.Run(ctx, c)
 	}()
 	s.stop = func() {
 		s.stop = func() {}
 		cancel()
-		if err := <-ended; err != nil {
+		if err := <-ended; err != nil && (!s.removed || !errors.Is(err, cluster.ErrNotMember)) {
 			s.t.Errorf("%s ended with: %v", s.name, err)
 		}
 	}
@@ -176,7 +184,7 @@ func (s *site) client(ca []byte, o client.Options) *client.Client {
 	s.t.Helper()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
-	o.Endpoints, o.Timeout = []string{fmt.Sprint("https://127.0.0.1:", s.ports[1])}, patience
+	o.Endpoints, o.Timeout = []string{s.url()}, patience
 	o.HTTPClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, Time: s.clock.wall, MinVersion: tls.VersionTLS12}}}
 	c, err := client.New(o)
 	if err != nil {
@@ -187,11 +195,11 @@ func (s *site) client(ca []byte, o client.Options) *client.Client {
 }
 
 // threeSites installs a cluster by the short way.
-func threeSites(t *testing.T) []*site {
+func threeSites(t *testing.T, more ...string) []*site {
 	t.Helper()
 	c := new(clock)
 	sites := []*site{newSite(t, "bordeaux", c), newSite(t, "lyon", c), newSite(t, "paris", c)}
-	token := sites[0].found()
+	token := sites[0].found(more...)
 	sites[1].join(token)
 	sites[2].join(token)
 	return sites

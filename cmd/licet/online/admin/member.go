@@ -78,7 +78,8 @@ func clusterRemove(s *command.Session) error {
 	if !command.IsNodeID(id) {
 		return s.Usagef("ID: %.80q is not a node id: use a-z, 0-9 and, inside, -", id)
 	}
-	return changeMembers(s, "Member "+id+" was removed.", func(c *client.Client) (*client.Answer[struct{}], error) {
+	return changeMembers(s, "Member "+id+" was removed. Its disk still has the operator's token, the signing key and, after `licet init`, the authority's key.\n"+
+		"next: Wipe that disk. If you can't, run `licet shut-out "+id+"` as root on a node.", func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.RemoveMember(s.Ctx(), id)
 	})
 }

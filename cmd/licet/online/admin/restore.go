@@ -2,7 +2,6 @@ package admin
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/ed25519"
 	"io"
@@ -33,7 +32,8 @@ func Restore() *cli.Command {
 		},
 		About: "Contracts, instances, accounts, pools, leases, tickets and settings return to the state of the backup. Everything\n" +
 			"decided since then is lost. The cluster keeps its id, keys, clock and audit trail. No node needs a restart.\n" +
-			"FILE can be - for standard input, or a directory: then licet takes the cluster's newest backup that is whole.\n" +
+			"FILE can be - for standard input, or a directory: then licet takes the cluster's newest backup that is whole, or\n" +
+			"with --recovery-file the newest that its keys have sealed. It names newer ones that it has left out.\n" +
 			"Exit code 3: this is the wrong cluster, or the backup is damaged, too new or from somebody else. Nothing was changed.",
 	}.Command()
 }
@@ -44,13 +44,17 @@ func restore(s *command.Session) error {
 		return err
 	}
 	into, from := s.String("into"), s.String("from")
-	if lost != nil {
-		from = cmp.Or(from, lost.Cluster)
-	}
-	b, text, err := findBackup(s, s.Args[0], cmp.Or(from, into))
-	switch {
-	case err != nil:
+	want := wanted{into: into, from: from, lost: lost}
+	b, text, err := want.find(s, s.Args[0])
+	if err != nil {
 		return err
+	}
+	if lost != nil && from == "" {
+		if from = lost.Cluster; want.opens(b) {
+			from = b.Cluster
+		}
+	}
+	switch {
 	case b.Cluster != into && from == "":
 		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".", "the backup is of cluster %s, not of %s", b.Cluster, into)
 	case from != "" && b.Cluster != from:
@@ -69,30 +73,6 @@ func restore(s *command.Session) error {
 		p.Line("Cluster %s has the contents of the backup that node %s wrote at %s.", command.Clean(into), command.Clean(r.Node), noun.When(r.Created))
 		p.Line("It goes on at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
-}
-
-// findBackup reads the backup in a file, or the newest whole one of a cluster in a directory.
-func findBackup(s *command.Session, name, cluster string) (*backup.Backup, []byte, error) {
-	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
-		return readBackup(s, name)
-	}
-	list, err := backup.List(name)
-	if err != nil {
-		return nil, nil, s.Usagef("FILE: %v", command.PathError(err))
-	}
-	next := "Name the directory with the backups."
-	for _, x := range list {
-		if x.Cluster != cluster {
-			next = "It has backups of cluster " + x.Cluster + ". If you want those, add --from " + x.Cluster + "."
-			continue
-		}
-		b, text, err := readBackup(s, x.Path)
-		if err == nil {
-			return b, text, nil
-		}
-		s.Note("left out: %v", err)
-	}
-	return nil, nil, command.Failf(command.ExitRefused, next, "%.200s has no whole backup of cluster %s", name, cluster)
 }
 
 // readBackup reads a backup and keeps its bytes, because standard input can be read only once. They

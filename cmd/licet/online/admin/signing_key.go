@@ -22,13 +22,14 @@ func signingKeyCommand() *cli.Command {
 			Name: "rotate", Usage: "make the cluster sign with a new key", Run: signingKeyRotate,
 			About: "Everything that was signed stays valid. Members that are down get the key when they are back. Programs that verify\n" +
 				"offline need the new public key: `licet keys --out FILE`.\n" +
-				"Do this after you removed a node that somebody else could use.\n" +
+				"If a whole node got into other hands, use `licet shut-out` instead.\n" +
 				"Exit code 3: a member could not store the key (rotation_incomplete), or there are 16 keys (signing_key_limit_reached).",
 		}.Command(),
 		command.Verb{
 			Name: "retire", Usage: "make everything invalid that an old key signed", Args: []string{"KEY"}, Flags: command.WriteFlags(), Run: signingKeyRetire,
 			About: "The cluster then refuses license keys, borrow tokens, join tokens and backups with this signature. Before that, hand\n" +
-				"out new license keys (`licet instance key`) and take a new backup. You can't undo this.",
+				"out new license keys (`licet instance key`) and take a new backup. You can't undo this.\n" +
+				"--dry-run names the contracts that their vendors must first sign for the current key.",
 		}.Command(),
 	)
 }
@@ -86,7 +87,15 @@ func signingKeyRetire(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.SigningKey) {
-		p.Line("Everything that key %s signed is refused.", k.ID)
+		is, refuse := "is", "refuse"
+		if a.DryRun {
+			is, refuse = "would be", "would refuse"
+		}
+		p.Line("Everything that key %s signed %s refused.", k.ID, is)
+		if k.Stops != nil {
+			p.Line("The vendors' programs %s the seats of these contracts, also those in use: %s.", refuse, command.Clean(strings.Join(*k.Stops, ", ")))
+			p.Line("next: Send the vendors the line cluster_key of `licet keys`, and load the contracts that they sign with it.")
+		}
 		p.Line("next: Take a new backup and a new recovery file. An older pair would bring the key back.")
 	})
 }

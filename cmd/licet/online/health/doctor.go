@@ -31,8 +31,10 @@ func Doctor() *cli.Command {
 			"  quorum      warns if one more failure would stop writes\n" +
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +
-			"  backups     warns if a node fails to write one, or the newest is older than twice backup.every\n" +
-			"  recovery    warns if the recovery file is outdated, or a cluster of `licet init` has none\n" +
+			"  backups     warns if a node fails to write or copy one, none is copied, or the newest is older than twice backup.every\n" +
+			"  recovery    warns if the recovery file is outdated, or there is none\n" +
+			"  keys        warns if `licet shut-out` was interrupted, or is not finished\n" +
+			"  cuts        warns of pools and seats that would not ride out a cut between the sites\n" +
 			"  contracts   warns if the vendor key of a contract was revoked, or the vendor's programs refuse its seats\n" +
 			"  names       warns if a person has two accounts in an instance, or a pool both includes and excludes somebody\n" +
 			"  groups      warns if a pool has rules about groups, and believes the groups that a caller names\n" +
@@ -207,7 +209,9 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	d.examineContracts(c)
 	d.examineTokens(c)
 	d.examineSetback(nodes)
-	d.examineNames(c)
+	d.examineShutOut(c)
+	d.examineExposure(exposureOf(d.Ctx(), c, nodes, members), members)
+	d.examineNames(c, members)
 }
 
 func (d *doctor) examineSafeguards(members []apiv1.Member) {

@@ -112,13 +112,8 @@ func (d *doctor) examineCounts(members []apiv1.Member) {
 
 // examineTokens warns of API tokens that expire within 30 days.
 func (d *doctor) examineTokens(c *client.Client) {
-	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
-		return c.Tokens(d.Ctx(), client.NumberPage{After: after})
-	}, func(l *apiv1.TokenList) uint64 { return l.Next })
-	if err != nil {
-		return
-	}
-	for _, x := range all.Value.Tokens {
+	all, _ := AllTokens(d.Ctx(), c.Tokens) // who may not read them is told nothing
+	for _, x := range all {
 		if x.Expires == nil || x.State != apiv1.TokenStateActive {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 
 // examineNames warns of people whom the cluster takes for two, as builds did that told names apart by their spelling (rule N1). Who may
 // not read accounts and pools is told nothing.
-func (d *doctor) examineNames(c *client.Client) {
+func (d *doctor) examineNames(c *client.Client, members []apiv1.Member) {
 	instances, err := command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
 		return c.Instances(d.Ctx(), client.InstancePage{After: after, Limit: mostListed})
 	}, func(l *apiv1.InstanceList) uint64 { return l.Next })
@@ -42,6 +42,9 @@ func (d *doctor) examineNames(c *client.Client) {
 		d.warn("pools", w.Next, "%s", w.What)
 	}
 	d.examineTrust(pools.Value.Pools)
+	if len(noun.Sites(members)) > 1 {
+		d.examineRideOut(pools.Value.Pools)
+	}
 }
 
 // mostListed is how many a node lists at once.

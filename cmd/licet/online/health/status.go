@@ -29,7 +29,7 @@ func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the state of every node, what is wrong and what to do", Run: showStatus,
 		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "ask all members, not only the endpoints"}),
-		About: "After an upgrade it also says whether you can still roll back.\n" +
+		About: "It also says how many seats would not survive a cut of their site, and after an upgrade whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: nodes contradict each other.\n" +
 			"With -o json the output is {\"nodes\": [...]}. Each entry has the endpoint, and its status or the problem.",
 	}.Command()
@@ -57,6 +57,10 @@ func showStatus(s *command.Session) error {
 	}
 	found := examine(nodes, members)
 	shown, rollback := map[string]any{"nodes": nodes}, noun.Rollback(members, time.Now())
+	if x := exposureOf(s.Ctx(), c, nodes, members); x != nil {
+		shown["exposure"] = x
+		found.exposure(x)
+	}
 	if rollback != "" {
 		shown["rollback"] = rollback
 	}
@@ -109,6 +113,17 @@ func askOne(ctx context.Context, c *client.Client, endpoint string) Asked {
 
 // membersOf asks nodes that have just answered who should be there; nil if nobody knows.
 func membersOf(ctx context.Context, c *client.Client, nodes []Asked) []apiv1.Member {
+	list := askLed(ctx, c, nodes, func(ctx context.Context, one *client.Client) (*client.Answer[apiv1.MemberList], error) {
+		return one.Members(ctx)
+	})
+	if list == nil {
+		return nil
+	}
+	return list.Members
+}
+
+// askLed returns the first answer of the nodes that know a leader, or nil.
+func askLed[T any](ctx context.Context, c *client.Client, nodes []Asked, ask func(context.Context, *client.Client) (*client.Answer[T], error)) *T {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	for _, x := range nodes {
@@ -119,8 +134,8 @@ func membersOf(ctx context.Context, c *client.Client, nodes []Asked) []apiv1.Mem
 		if err != nil {
 			continue
 		}
-		if a, err := one.Members(ctx); err == nil {
-			return a.Value.Members
+		if a, err := ask(ctx, one); err == nil {
+			return &a.Value
 		}
 	}
 	return nil

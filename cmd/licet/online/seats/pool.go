@@ -26,6 +26,7 @@ func Pool() *cli.Command {
 			Name: "create", Usage: "create a pool from a file or from flags", Args: []string{"[FILE]"}, Flags: command.WriteFlags(poolfile.Flags()...), Run: poolCreate,
 			About: "FILE is YAML, as `licet pool example` prints it; - reads standard input. Flags override the file.\n" +
 				"A date without a time in valid_until includes that day. Unknown or repeated fields are errors.\n" +
+				"Without FILE, a pool of a cluster with several sites rides out a cut for four hours, unless you give --ride-out.\n" +
 				"The new pool is inactive. `licet pool activate` starts it.",
 		}.Command(),
 		ownVerb().Command(),
@@ -83,7 +84,7 @@ func poolCreate(s *command.Session) error {
 		return s.Usagef("FILE is missing, or some of --name, --contract, --size and --product")
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		return c.CreatePool(ctx, *d)
+		return createPool(ctx, s, c, *d, len(s.Args) > 0)
 	})
 	return printPoolChange(s, a, err)
 }

@@ -20,6 +20,7 @@ func ownVerb() command.Verb {
 		About: "Use it for test rigs, or for a tool's licenses that CI jobs share. The pool is active at once and has a queue. Its\n" +
 			"product has the pool's name. `licet run POOL -- PROGRAM` sets LICET_SEAT to the seat's number, from 1 to SEATS.\n" +
 			"SEATS can also be names with commas between them, such as rig-a,rig-b. Such seats prove nothing to any vendor.\n" +
+			"In a cluster with several sites, the pool rides out a cut for four hours.\n" +
 			"Resize the pool with `licet pool change --name POOL --size N`, or with add-seat and remove-seat if its seats have names.",
 	}
 }
@@ -34,7 +35,7 @@ func poolOwn(s *command.Session) error {
 		return s.Usagef("%v", err)
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		return c.CreatePool(ctx, d)
+		return createPool(ctx, s, c, d, false)
 	})
 	return printPoolChange(s, a, err)
 }

@@ -1,0 +1,272 @@
+package install
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pace"
+)
+
+// stepTimeout is how long one step may take, with an election in between.
+const stepTimeout = 30 * time.Second
+
+// ShutOut is `licet shut-out`.
+func ShutOut() *cli.Command {
+	return command.Verb{
+		Name: "shut-out", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runShutOut,
+		Flags: []cli.Flag{
+			configFlag(),
+			&cli.BoolFlag{Name: "dry-run", Usage: "show what would happen and what people must do afterwards, and change nothing"},
+			&cli.BoolFlag{Name: "no-member", Usage: "in place of NODE: the secrets were lost with an old disk, a recovery file or an invitation"},
+			&cli.BoolFlag{Name: "keep-files", Usage: "leave the authority and the operator's token alone, because you have replaced their files yourself"},
+			&cli.BoolFlag{Name: "finish", Usage: "in place of NODE, some days later: end what was kept so that programs could go on"},
+			&cli.BoolFlag{Name: "force", Usage: "with --finish: do it although programs would stop"},
+		},
+		About: "Run it as root on another node, while all other members run. No node stops, and programs keep their seats.\n" +
+			"It replaces the authority, the operator's token and the cluster's keys, and revokes people's tokens. Programs go on with\n" +
+			"their tokens, the old authority and what the old key signed, until you have handed out new ones and run --finish.\n" +
+			"If the command is interrupted, run it again. Exit code 3: it was refused, and nothing was changed.",
+	}.Command()
+}
+
+func runShutOut(s *command.Session) error {
+	x := &shutOut{Session: s}
+	switch named, other := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
+	case named == other, s.Bool("no-member") && s.Bool("finish"):
+		return s.Usagef("give exactly one of NODE, --no-member and --finish")
+	case s.Bool("force") && !s.Bool("finish"):
+		return s.Usagef("--force is only for --finish")
+	case named:
+		if x.node = s.Args[0]; !command.IsNodeID(x.node) {
+			return s.Usagef("NODE: %.80q is not a node id: use a-z, 0-9 and, inside, -", x.node)
+		}
+	}
+	defer x.disconnect()
+	if err := x.survey(); err != nil {
+		return err
+	}
+	if s.Bool("finish") {
+		return x.finish()
+	}
+	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
+	// export the signing key. So that key comes last.
+	begun := func() error { return x.mark(health.ShutOutBegun, ofPeople) }
+	done := func() error { return x.mark(health.ShutOutDone, ofPeople) }
+	return x.carryOut(x.plan(), x.removeNode, begun, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
+}
+
+func (x *shutOut) carryOut(p plan, steps ...func() error) error {
+	if p.DryRun = x.Bool("dry-run"); !p.DryRun {
+		for _, step := range steps {
+			if err := step(); err != nil {
+				f, _ := command.AsFailure(err)
+				return &command.Failure{
+					Exit: command.ExitInternal, Code: string(apiv1.CodeRotationIncomplete), Cause: err,
+					Detail: "The command was interrupted, so some of the stolen secrets still work: " + f.Detail,
+					Next:   "Run the same command again when `licet status --all` shows the other members well.",
+				}
+			}
+		}
+	}
+	return x.PrintOwn(p, p.show)
+}
+
+// insist repeats a change of the cluster, which the client sends only once.
+func (x *shutOut) insist(change func() error) error {
+	for begun := time.Now(); ; {
+		err := change()
+		if err == nil || time.Since(begun) > stepTimeout || !pace.Sleep(x.Ctx(), time.Second) {
+			return err
+		}
+	}
+}
+
+func (x *shutOut) removeNode() error {
+	if !x.isMember {
+		return nil
+	}
+	return x.insist(func() error {
+		a, err := x.api.Status(x.Ctx())
+		if err == nil && a.Value.Leader == x.node {
+			_, err = x.api.TransferLeadership(x.Ctx(), "")
+		}
+		if err == nil {
+			_, err = x.api.RemoveMember(x.Ctx(), x.node)
+		}
+		if client.CodeOf(err) == apiv1.CodeMemberNotFound {
+			return nil
+		}
+		return err
+	})
+}
+
+// replaceAuthority takes each step on all members before the next, so they understand each other wherever it is
+// interrupted. Another run then begins afresh, with another authority.
+func (x *shutOut) replaceAuthority() error {
+	if !x.replacesAuthority() {
+		return nil
+	}
+	certificates, err := server.LoadCertificates(x.config, nil)
+	if err != nil {
+		return err
+	}
+	// Clients find an authority by its name.
+	next, err := certificates.Successor("licet "+noun.When(time.Now())+" "+rand.Text()[:6], authorityValidity())
+	if err != nil {
+		return err
+	}
+	for _, m := range x.members {
+		if _, err := x.put(m, oneFile(server.AuthorityFile, slices.Concat(x.authorities[m.ID], []byte("\n"), next.Certificate))); err != nil {
+			return err
+		}
+	}
+	if err := x.putAll(oneFile(server.AuthorityKeyFile, next.Key)); err != nil {
+		return err
+	}
+	return x.putAll(oneFile(server.AuthorityFile, next.Certificate))
+}
+
+func oneFile(setting string, content []byte) *clusterpb.PutSecretsRequest {
+	return &clusterpb.PutSecretsRequest{Files: map[string][]byte{setting: content}}
+}
+
+// replaceTokenFiles also replaces the key from which a node can work out every API token and session.
+func (x *shutOut) replaceTokenFiles() error {
+	secrets := &clusterpb.PutSecretsRequest{TokenKey: newKey()}
+	if !x.Bool("keep-files") {
+		secrets.Files = map[string][]byte{server.OperatorTokenFile: newToken(), server.MetricsTokenFile: newToken()}
+	}
+	if err := x.putAll(secrets); err != nil {
+		return err
+	}
+	return x.connect()
+}
+
+func (x *shutOut) rotateKeys() error {
+	return x.insist(func() error {
+		_, err := x.api.RotateGossipKey(x.Ctx())
+		if err == nil || client.CodeOf(err) == apiv1.CodeGossipPlain {
+			_, err = x.api.RotateSigningKey(x.Ctx())
+		}
+		return err
+	})
+}
+
+// ofPrograms reports whether a token is one that desktops, jobs or applications work with.
+func ofPrograms(t apiv1.Token) bool {
+	return fsm.Role(t.Role) == fsm.OfClient || t.Instance != 0
+}
+
+// ofPeople is for all other tokens with a secret.
+func ofPeople(t apiv1.Token) bool { return t.Person == "" && !ofPrograms(t) }
+
+// mark notes how far the command has come, and revokes the stolen tokens, also those that they make meanwhile.
+func (x *shutOut) mark(name string, stolen func(apiv1.Token) bool) error {
+	own, err := x.api.CreateToken(x.Ctx(), apiv1.TokenCreation{Name: name, Role: apiv1.AccessRole(fsm.Operator)})
+	if err != nil {
+		return err
+	}
+	return x.revoke(func(t apiv1.Token) bool { return t.ID != own.Value.ID && stolen(t) })
+}
+
+func (x *shutOut) revoke(stolen func(apiv1.Token) bool) error {
+	const rounds = 10
+	for range rounds {
+		all, err := health.AllTokens(x.Ctx(), x.api.Tokens)
+		if err != nil || !slices.ContainsFunc(all, stolen) {
+			return err
+		}
+		for _, t := range only(all, stolen) {
+			if _, err := x.api.RevokeToken(x.Ctx(), t.ID); err != nil && client.CodeOf(err) != apiv1.CodeTokenNotFound {
+				return err
+			}
+		}
+	}
+	return errors.New("somebody keeps making tokens; `licet audit list --kind create_token` shows who")
+}
+
+func (x *shutOut) putAll(secrets *clusterpb.PutSecretsRequest) error {
+	for _, m := range x.members {
+		if _, err := x.put(m, secrets); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// put speaks as this machine's node, with the files that it has by now.
+func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*clusterpb.PutSecretsReply, error) {
+	certificates, err := server.LoadCertificates(x.config, nil)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(x.Ctx(), askTimeout)
+	defer cancel()
+	reply, err := cluster.PutSecrets(ctx, certificates, m.ID, m.Address, secrets)
+	if err != nil {
+		return nil, fmt.Errorf("member %s at %s can't take new secrets: %w", m.ID, m.Address, err)
+	}
+	return reply, nil
+}
+
+// finish ends what the first run has kept for programs.
+func (x *shutOut) finish() error {
+	last, err := health.LastShutOut(x.Ctx(), x.api)
+	switch {
+	case err != nil:
+		return err
+	case last.Name == health.ShutOutBegun:
+		return command.Failf(command.ExitRefused, "Run it again, without --finish.", "`licet shut-out` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
+	case last.Name == "":
+		return command.Failf(command.ExitRefused, "Begin with `licet shut-out NODE --dry-run`.", "no machine was shut out, so there is nothing to finish")
+	case last.Name == health.ShutOutFinished:
+		return x.PrintOwn(plan{}, func(p *command.Page) {
+			p.Line("That was done at %s. Nothing is left to finish.", noun.When(last.Created))
+		})
+	}
+	stolen := func(t apiv1.Token) bool { return t.ID < last.ID && t.Person == "" && !health.MarksShutOut(t) }
+	p := x.planToFinish(only(x.tokens, stolen))
+	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
+		return command.Failf(command.ExitRefused, "See to that first, or add --force.", "programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
+	}
+	return x.carryOut(p, func() error { return x.revoke(stolen) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })
+}
+
+func (x *shutOut) retireKeys() error {
+	for _, key := range x.keys[1:] {
+		if _, err := x.api.RetireSigningKey(x.Ctx(), key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropFormerAuthorities also replaces the key for handles. A checkout that is repeated across that change is refused,
+// so it must not come when nodes drop their connections. Until now the thief has had the programs' tokens anyway.
+func (x *shutOut) dropFormerAuthorities() error {
+	certificates, err := server.LoadCertificates(x.config, nil)
+	if err != nil {
+		return err
+	}
+	secrets := &clusterpb.PutSecretsRequest{HandleKey: newKey()}
+	if x.replacesAuthority() {
+		secrets.Files = map[string][]byte{server.AuthorityKeyFile: certificates.AuthorityKey()}
+	}
+	return x.putAll(secrets)
+}

@@ -1,0 +1,142 @@
+package install
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/health"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
+)
+
+// lately is how long after its last recorded use a token may still be in use.
+const lately = 2 * fsm.TokenUseStep * time.Millisecond
+
+// plan is what `licet shut-out` tells the operator.
+type plan struct {
+	DryRun  bool      `json:"dry_run"`
+	Changes sentences `json:"changes,omitempty"`
+	GoesOn  sentences `json:"goes_on,omitempty"`
+	Stops   sentences `json:"stops,omitempty"`
+	ToDo    sentences `json:"to_do,omitempty"`
+}
+
+type sentences []string
+
+func (list *sentences) add(applies bool, format string, args ...any) {
+	if applies {
+		*list = append(*list, fmt.Sprintf(format, args...))
+	}
+}
+
+func (x plan) show(p *command.Page) {
+	first := "This is done:"
+	if x.DryRun {
+		first = "This is a dry run, and nothing was changed. Without --dry-run:"
+	}
+	for _, part := range []struct {
+		title string
+		lines sentences
+	}{
+		{first, x.Changes},
+		{"\nThis goes on working until you finish, for your programs and also for the thief:", x.GoesOn},
+		{"\nThis may stop programs:", x.Stops},
+		{"\nWhat you must do afterwards:", x.ToDo},
+	} {
+		if len(part.lines) > 0 {
+			p.Line("%s", part.title)
+		}
+		for _, line := range part.lines {
+			p.Line("- %s", command.Clean(line))
+		}
+	}
+}
+
+func (x *shutOut) plan() (p plan) {
+	c, files := x.config, !x.Bool("keep-files")
+	people := tokenList(only(x.tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.MarksShutOut(t) }))
+	programs, contracts := tokenList(only(x.tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) })), x.boundTo(x.keys)
+	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()
+
+	p.Changes.add(x.isMember, "Member %s is removed.", x.node)
+	p.Changes.add(true, "These members get new keys for signing, gossip and tokens: %s.", x.memberList())
+	p.Changes.add(x.replacesAuthority(), "They get a new authority, in %s. They refuse the old one's certificates and invitations.", c.TLS.CA)
+	p.Changes.add(files, "They get a new operator's token, in %s.", c.Auth.OperatorTokenFile)
+	p.Changes.add(people != "", "These tokens are revoked, because a node can work out their secrets: %s.", people)
+	p.Changes.add(true, "Everybody is signed out of the console.")
+
+	p.GoesOn.add(programs != "", "These tokens of desktops, jobs and applications: %s.", programs)
+	p.GoesOn.add(clientsTrustIt, "The old authority, for the clients that have it. The thief can pose as a server to them.")
+	p.GoesOn.add(true, "What the old signing key has signed: proofs of seats, license keys, borrows and backups.")
+
+	p.ToDo.add(true, "Look at `licet audit list` for changes since the loss that nobody of yours has made.")
+	p.ToDo.add(true, "Write a new recovery file with `licet recovery-file FILE`, and destroy the old one.")
+	p.ToDo.add(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
+	p.ToDo.add(programs != "", "Give the programs new tokens, and desktops a new connection file: `licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
+	p.ToDo.add(clientsTrustIt, "Replace every other copy of %s. If a browser or a system trusts the old authority, take it out there.", c.TLS.CA)
+	p.ToDo.add(contracts != "", "Send the vendors the new line cluster_key of `licet keys`, and have them sign these contracts with it: %s.", contracts)
+	p.ToDo.add(x.hasInstances, "Give each instance a new license key: `licet instance key`.")
+	p.ToDo.add(true, "If anybody verifies offline with the cluster's public key, give them the new one now: `licet keys --out FILE`.")
+	p.ToDo.add(files && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
+	p.ToDo.add(x.hasWebhooks, "Give the webhooks new addresses, if those are secret: `licet webhook list`.")
+	foreign := x.foreignSecrets()
+	p.ToDo.add(foreign != "", "Have these secrets revoked and replaced where they come from: %s.", foreign)
+	p.ToDo.add(c.TLS.CaKey == "", "The machine's own certificate is refused only by its name. Don't use that name again until you have changed the authority.")
+	p.ToDo.add(x.node != "", "If no program runs at its site, free the seats that wait for the node: `licet cluster declare-dark %s`.", x.node)
+	p.ToDo.add(x.node != "" && len(x.members)%2 == 0, "Install another node, since the cluster has only %d now.", len(x.members))
+	p.ToDo.add(true, "Then run `licet shut-out --finish`.")
+	return p
+}
+
+func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
+	used := tokenList(only(stolen, func(t apiv1.Token) bool { return t.Used != nil && time.Since(*t.Used) < lately }))
+	contracts := x.boundTo(x.keys[1:])
+	p.Changes.add(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
+	p.Changes.add(len(x.keys) > 1, "The former signing keys are retired: %s. The cluster refuses their license keys and backups, and their borrows can't be returned early.",
+		strings.Join(x.keys[1:], ", "))
+	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(), "Clients that have only the old authority can't connect any more.")
+	p.Stops.add(used != "", "These old tokens were used in the last two hours: %s.", used)
+	p.Stops.add(contracts != "", "These contracts are still signed for an old key, so the vendors' programs will refuse their seats: %s.", contracts)
+	p.ToDo.add(true, "Write a new recovery file with `licet recovery-file FILE`, and destroy the old one.")
+	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, give them a file without the old ones: `licet keys --out FILE`.")
+	return p
+}
+
+// boundTo lists the contracts whose seats are proven through one of some keys.
+func (x *shutOut) boundTo(keys []string) string {
+	bound := only(x.contracts, func(c apiv1.Contract) bool { return !c.Ended && slices.Contains(keys, c.ClusterKey) })
+	return listOf(bound, func(c apiv1.Contract) string { return c.ID })
+}
+
+// foreignSecrets lists the settings with secrets that licet has not made.
+func (x *shutOut) foreignSecrets() string {
+	c := x.config
+	var list sentences
+	list.add(c.HTTP.Key != "" && c.HTTP.Key != c.TLS.Key, "http.key")
+	list.add(c.HTTP.ConsoleKey != "", "http.console_key")
+	list.add(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
+	list.add(c.Mail.PasswordFile != "", "mail.password_file")
+	list.add(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
+	list.add(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the login with which backups are copied")
+	return strings.Join(list, ", ")
+}
+
+func (x *shutOut) memberList() string {
+	return listOf(x.members, func(m apiv1.Member) string { return m.ID + " at " + m.Address })
+}
+
+func tokenList(tokens []apiv1.Token) string {
+	return listOf(tokens, func(t apiv1.Token) string { return noun.Number(t.ID) + " (" + t.Name + ")" })
+}
+
+func listOf[T any](list []T, name func(T) string) string {
+	names := make([]string, len(list))
+	for i, x := range list {
+		names[i] = name(x)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,92 @@
+package admin
+
+import (
+	"cmp"
+	"os"
+	"slices"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/recovery"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/backup"
+)
+
+// wanted says which backup of a directory to restore. from is empty, and lost nil, without their flags.
+type wanted struct {
+	into, from string
+	lost       *recovery.Contents
+}
+
+// cluster is the one whose backups will do even without their key.
+func (w wanted) cluster() string {
+	if w.lost != nil {
+		return cmp.Or(w.from, w.lost.Cluster)
+	}
+	return cmp.Or(w.from, w.into)
+}
+
+// opens reports whether the recovery file has the key that sealed a backup.
+func (w wanted) opens(b *backup.Backup) bool {
+	return w.lost.SigningKey(b.State.View().SigningKeys()[0]) != nil
+}
+
+// mayBe reports whether a backup is worth reading. A cluster that came back from a disaster has a new id and
+// the old key, so the recovery file fits its backups, too.
+func (w wanted) mayBe(x backup.Stored) bool {
+	return x.Cluster == w.cluster() || w.lost != nil && w.from == "" && x.Cluster != w.into
+}
+
+// find reads the backup in a file, or the best one in a directory.
+func (w wanted) find(s *command.Session, name string) (*backup.Backup, []byte, error) {
+	if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
+		return readBackup(s, name)
+	}
+	list, err := backup.List(name)
+	if err != nil {
+		return nil, nil, s.Usagef("FILE: %v", command.PathError(err))
+	}
+	best, reasons := w.choose(s, list)
+	if best < 0 {
+		next := "Name the directory with the backups."
+		if i := slices.IndexFunc(list, func(x backup.Stored) bool { return x.Cluster != w.cluster() && x.Cluster != w.into }); i >= 0 {
+			next = "It has backups of cluster " + list[i].Cluster + ". If you want those, add --from " + list[i].Cluster + "."
+		}
+		return nil, nil, command.Failf(command.ExitRefused, next, "%.200s has no whole backup of cluster %s", name, w.cluster())
+	}
+	for i, why := range reasons[:best] {
+		if why != "" && slices.Index(reasons, why) == i {
+			s.Note("%s is newer, but %s. If you want it, restore that file with --from %s", command.Clean(list[i].Path), why, list[i].Cluster)
+		}
+	}
+	return readBackup(s, list[best].Path)
+}
+
+// choose returns the index of the best backup or -1, and why it has passed over each newer one.
+func (w wanted) choose(s *command.Session, list []backup.Stored) (best int, reasons []string) {
+	best, reasons = -1, make([]string, len(list))
+	for i, x := range list {
+		if !w.mayBe(x) {
+			if reasons[i] = "it is of cluster " + x.Cluster; x.Cluster == w.into {
+				reasons[i] = "it is of the cluster that you overwrite"
+			}
+			continue
+		}
+		switch b, _, err := readBackup(s, x.Path); {
+		case err != nil:
+			s.Note("left out: %v", err)
+		case x.Cluster != w.cluster() && isEmpty(b.State.View()):
+			reasons[i] = "it has no contract and no pool"
+		case w.lost == nil || w.opens(b):
+			return i, reasons
+		default:
+			reasons[i] = "the recovery file does not have its signing key " + signed.KeyID(b.State.View().SigningKeys()[0])
+			if best < 0 && x.Cluster == w.cluster() {
+				best = i
+			}
+		}
+	}
+	return best, reasons
+}
+
+func isEmpty(v *fsm.View) bool { return len(v.Contracts("", 1)) == 0 && len(v.Pools("", "", 1)) == 0 }

@@ -1,0 +1,78 @@
+package health
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
+)
+
+// exposureOf asks what a cut would do to the seats in use (rule S6). It returns nil if the cluster has one site,
+// or doesn't say.
+func exposureOf(ctx context.Context, c *client.Client, nodes []Asked, members []apiv1.Member) *apiv1.Exposure {
+	if len(noun.Sites(members)) < 2 {
+		return nil
+	}
+	return askLed(ctx, c, nodes, func(ctx context.Context, one *client.Client) (*client.Answer[apiv1.Exposure], error) {
+		return one.Exposure(ctx, client.Stale())
+	})
+}
+
+// exposure reports the seats that would not survive a cut. x may be nil.
+func (f *findings) exposure(x *apiv1.Exposure) {
+	if x == nil {
+		return
+	}
+	for _, part := range []struct {
+		seats     uint64
+		why, next string
+	}{
+		{x.NoRideOut, "the pool has no ride_out", "Give the pools a ride_out; `licet doctor` names them."},
+		{x.Away, "the program renews at another site's node", "Check that each site's node runs, and is in the desktops' connection file. Programs then move there within 30 minutes."},
+		{x.Unanchored, "the program has not asked to ride one out", "If the pool has just got its ride_out, wait for the next renewal. Otherwise see docs/ride-out.md."},
+	} {
+		if part.seats > 0 {
+			f.add(part.next, "%d of %s in use would not survive a cut of the holder's site: %s", part.seats, noun.Count(x.Safe+x.NoRideOut+x.Away+x.Unanchored, "seat"), part.why)
+		}
+	}
+}
+
+func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
+	if x == nil {
+		return
+	}
+	lacking := func(list, others []string) []string {
+		return slices.DeleteFunc(slices.Clone(list), func(a string) bool {
+			return slices.ContainsFunc(others, func(b string) bool { return strings.EqualFold(a, b) })
+		})
+	}
+	var f findings
+	f.exposure(x)
+	sites, guessed := noun.Sites(members), ""
+	for _, site := range lacking(x.Sites, sites) {
+		f.add("Correct the group's name, or install a node there.", "group %s%s has networks, but no node answers at a site %[2]s; the sites are %s", fsm.SiteGroup, site, strings.Join(sites, ", "))
+	}
+	if unnamed := lacking(sites, x.Sites); len(unnamed) > 0 {
+		guessed = ", provided that the fastest node is a program's own. To be sure, name the networks of " + strings.Join(unnamed, ", ") +
+			": `licet group set " + fsm.SiteGroup + unnamed[0] + " --network NETWORK`"
+	}
+	d.took("cuts", f, "of %s in use, none would end with a cut%s", noun.Count(x.Safe, "seat"), guessed)
+}
+
+// examineRideOut names the pools whose seats end with a cut.
+func (d *doctor) examineRideOut(pools []apiv1.Pool) {
+	var without []string
+	for _, x := range pools {
+		if x.Definition.RideOut == 0 && (x.State == apiv1.PoolStateActive || x.State == apiv1.PoolStateInactive) && x.Watch == nil {
+			without = append(without, x.Definition.Name)
+		}
+	}
+	if len(without) > 0 {
+		d.warn("cuts", "`licet pool change --name "+without[0]+" --ride-out "+noun.Number(noun.UsualRideOut)+"` keeps people working for four hours; docs/ride-out.md says what that costs.",
+			"these pools don't ride out a cut: %s", strings.Join(without, ", "))
+	}
+}

@@ -1,0 +1,61 @@
+package health
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
+)
+
+// `licet shut-out` revokes all operators' tokens, but a cluster must keep one, or a backup would bring the others
+// back. So it makes one whose secret nobody gets. That token's name says how far the command has come, and its
+// number tells the stolen tokens from the later ones.
+const (
+	ShutOutBegun    = "shut-out-begun"
+	ShutOutDone     = "shut-out"
+	ShutOutFinished = "shut-out-finished"
+)
+
+// AllTokens reads all pages of a list of tokens.
+func AllTokens(ctx context.Context, page func(context.Context, client.NumberPage, ...client.ReadOption) (*client.Answer[apiv1.TokenList], error)) ([]apiv1.Token, error) {
+	all, err := command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
+		return page(ctx, client.NumberPage{After: after})
+	}, func(l *apiv1.TokenList) uint64 { return l.Next })
+	if err != nil {
+		return nil, err
+	}
+	return all.Value.Tokens, nil
+}
+
+// MarksShutOut reports whether `licet shut-out` has made a token.
+func MarksShutOut(x apiv1.Token) bool {
+	return string(x.Role) == string(fsm.Operator) && slices.Contains([]string{ShutOutBegun, ShutOutDone, ShutOutFinished}, x.Name)
+}
+
+// LastShutOut returns the newest token of `licet shut-out`. Its name is empty if there is none.
+func LastShutOut(ctx context.Context, c *client.Client) (last apiv1.Token, err error) {
+	active, err := AllTokens(ctx, c.Tokens)
+	revoked, more := AllTokens(ctx, c.RevokedTokens)
+	for _, x := range slices.Concat(active, revoked) {
+		if MarksShutOut(x) && x.ID > last.ID {
+			last = x
+		}
+	}
+	return last, cmp.Or(err, more)
+}
+
+func (d *doctor) examineShutOut(c *client.Client) {
+	switch last, err := LastShutOut(d.Ctx(), c); {
+	case err != nil:
+	case last.Name == ShutOutBegun:
+		d.warn("keys", "Run the same command again, as root on a node.", "`licet shut-out` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
+	case last.Name == ShutOutDone:
+		d.warn("keys", "`licet shut-out --finish --dry-run`, as root on a node, says what is left to do.",
+			"a machine was shut out at %s, but the programs' tokens and the signing key that it knew are still good", noun.When(last.Created))
+	}
+}
