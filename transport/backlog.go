@@ -127,5 +127,6 @@ func (b borrowed) Close() error {
 // abort closes without saying goodbye, which could wait for seconds on a peer
 // that has stopped reading.
 func (c *nodeConn) abort() error {
+	c.forget()
 	return ignoreClosed(c.NetConn().Close())
 }

@@ -39,6 +39,7 @@ type Certificates struct {
 	reload  sync.Mutex
 	site    string // guarded by reload; empty until Bind
 	current atomic.Pointer[material]
+	open    sync.Map // of *nodeConn
 }
 
 // material never changes once made, so that one handshake cannot see the
@@ -117,6 +118,11 @@ func (c *Certificates) Reload() error {
 		return fmt.Errorf("reload certificates, keeping those in use: %s: %w", c.files.Certificate, err)
 	}
 	c.current.Store(loaded)
+	for conn := range c.open.Range {
+		if conn, ok := conn.(*nodeConn); ok {
+			c.judge(conn)
+		}
+	}
 	return nil
 }
 

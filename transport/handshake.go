@@ -46,30 +46,22 @@ type nodeConn struct {
 // its certificate: when the server refuses it, the first read says so.
 func (c *nodeConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if c.outlived() {
-		return 0, ErrForeignAuthority
-	}
 	if err != nil && c.judged != nil {
 		err = c.judged(err)
 	}
 	return n, err
 }
 
-// Write implements net.Conn.
-func (c *nodeConn) Write(p []byte) (int, error) {
-	if c.outlived() {
-		return 0, ErrForeignAuthority
-	}
-	return c.Conn.Write(p)
+// Close implements net.Conn.
+func (c *nodeConn) Close() error {
+	c.forget()
+	return c.Conn.Close()
 }
 
-// outlived closes a connection that was made with an authority which the node has dropped since.
-func (c *nodeConn) outlived() bool {
-	if c.own == nil || c.own.believes(c.chain) {
-		return false
+func (c *nodeConn) forget() {
+	if c.own != nil {
+		c.own.open.Delete(c)
 	}
-	_ = c.NetConn().Close() // its user closes it, too
-	return true
 }
 
 // accept does the server's half of the handshake. With invites, it also lets invited machines in:
@@ -112,7 +104,7 @@ func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, 
 		d.report(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
 	}
-	connected.own = d.certificates
+	d.certificates.watch(connected)
 	connected.judged = func(err error) error {
 		err = current.explain(err)
 		d.report(address, err)

@@ -170,7 +170,7 @@ func (p *Port) admit(raw net.Conn) {
 }
 
 func (p *Port) handOn(conn *nodeConn) error {
-	conn.own = p.options.Certificates
+	p.options.Certificates.watch(conn)
 	switch agreed := conn.ConnectionState().NegotiatedProtocol; agreed {
 	case ProtocolRaft:
 		return p.raft.push(conn)

@@ -99,10 +99,19 @@ func isBridge(c *x509.Certificate) bool {
 	return slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
 }
 
-// believes reports whether the authority at the end of a verified chain is still one of the node's. A renewed
-// certificate of an authority counts, because it has the same key.
-func (c *Certificates) believes(chain []*x509.Certificate) bool {
-	return slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
-		return bytes.Equal(a.RawSubjectPublicKeyInfo, chain[len(chain)-1].RawSubjectPublicKeyInfo)
-	})
+// watch ends a connection as soon as the node drops the peer's authority. If an idle one stayed, its next call would fail.
+func (c *Certificates) watch(conn *nodeConn) {
+	conn.own = c
+	c.open.Store(conn, nil)
+	c.judge(conn) // a reload may have overtaken the handshake
+}
+
+// judge ends a connection unless the peer's authority is still one of the node's. A renewed certificate of an
+// authority counts, because it has the same key.
+func (c *Certificates) judge(conn *nodeConn) {
+	if !slices.ContainsFunc(c.current.Load().authorities, func(a *x509.Certificate) bool {
+		return bytes.Equal(a.RawSubjectPublicKeyInfo, conn.chain[len(conn.chain)-1].RawSubjectPublicKeyInfo)
+	}) {
+		_ = conn.abort() // its user closes it, too
+	}
 }

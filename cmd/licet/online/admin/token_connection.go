@@ -48,6 +48,11 @@ func beginConnection(s *command.Session) (*connectionFile, error) {
 		saving.Discard()
 		return nil, err
 	}
+	for _, m := range members {
+		if m.HTTP == "" {
+			s.Note("member %s does not answer, so the file may not lead to it. Add its address, or its site's desktops can't ride out a cut", command.Clean(m.ID))
+		}
+	}
 	if o.Certificate != nil {
 		s.Note("a connection file has no client certificate. If the nodes want one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
