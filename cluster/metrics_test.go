@@ -68,7 +68,7 @@ func TestMetricsOfACluster(t *testing.T) {
 		s.start()
 		measured[i].Watch(func() metrics.Sample {
 			sample := s.node.Sample()
-			sample.Backup, sample.BackupEvery = time.Now(), time.Hour // the server adds these
+			sample.Backup, sample.BackupCopy, sample.BackupEvery = time.Now(), time.Now(), time.Hour // the server adds these
 			return sample
 		})
 	}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -33,6 +34,9 @@ func (l *loader) contradictions() {
 		"the first must be at least twice the second, or each new file would be the only one")
 	l.contradiction(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
 		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "authorities are looked at in TLS only")
+	within, _ := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir) // an error leaves it empty, which is not local
+	l.contradiction(c.Backup.CopyDir != "" && filepath.IsLocal(within), []string{"backup.copy_dir", "node.data_dir"},
+		"a copy in the data directory is lost with the node; name a directory on another machine's share")
 }
 
 // contradiction records one, unless one of the values is wrong by itself. It stands at the first of the keys that

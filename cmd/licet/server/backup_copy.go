@@ -99,7 +99,10 @@ func copyInto(dir string, s backup.Stored) error {
 	}
 	fresh := filepath.Join(dir, "."+s.Cluster+"-"+s.Node+".copy")
 	defer func() { _ = os.Remove(fresh) }() // after the rename there is nothing to remove
-	err := copyChecked(fresh, s.Path)
+	_, err := os.Stat(dir)
+	if err == nil {
+		err = copyChecked(fresh, s.Path)
+	}
 	if err == nil {
 		err = os.Rename(fresh, filepath.Join(dir, filepath.Base(s.Path)))
 	}

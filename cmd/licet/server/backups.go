@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,11 +82,11 @@ func (b *backups) start(ctx context.Context, node *cluster.Node, tick time.Durat
 	}
 }
 
-// era changes with all that makes earlier backups a poor way back: a restore, and a new signing key. A node that
+// era changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing key. A node that
 // catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
 type era struct {
 	countedAt uint64
-	key       string
+	keys      string
 }
 
 // run writes backups until ctx ends.
@@ -96,8 +97,8 @@ func (b *backups) run(ctx context.Context, node *cluster.Node, tick time.Duratio
 			continue
 		}
 		v, now, last := node.View(), node.Wall(), *b.last.Load()
-		present := era{v.CountedAt(), string(v.SigningKeys()[0])}
-		if saved.key = cmp.Or(saved.key, present.key); present.countedAt <= last.Index {
+		present := era{v.CountedAt(), string(slices.Concat(v.SigningKeys()...))}
+		if saved.keys = cmp.Or(saved.keys, present.keys); present.countedAt <= last.Index {
 			// The node has only replayed its log.
 			saved.countedAt = present.countedAt
 		}

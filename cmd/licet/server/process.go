@@ -102,12 +102,10 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return errors.Join(err, listener.Close(), running.Stop(ctx))
 	}
-	shared.handler.Store(handler)
-	reload{"tokens", shared}.run(log)
+	shared.serve(handler)
 	go boundMemory(ctx)
 	go checkVendorKeys(ctx, serving, c.Cluster.VendorKeys, log)
-	stopBackups := backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))
-	defer stopBackups()
+	defer backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))()
 	changes := &reconfiguration{read: p.Read, current: c, levels: loggers, node: running, handler: handler, copier: backups.copier, log: log}
 	stopReloads := keepReloading(log, watchedFiles(c), append([]reload{{"tokens", shared}}, all...), reload{"configuration", changes})
 	go watchExpiry(ctx, log, all...)

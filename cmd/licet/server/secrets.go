@@ -30,8 +30,8 @@ import (
 const (
 	AuthorityFile     = "tls.ca"
 	AuthorityKeyFile  = "tls.ca_key"
-	OperatorTokenFile = "auth.operator_token_file" //nolint:gosec // G101: it is the name of a setting
-	MetricsTokenFile  = "auth.metrics_token_file"  //nolint:gosec // G101: it is the name of a setting
+	OperatorTokenFile = "auth.operator_token_file"
+	MetricsTokenFile  = "auth.metrics_token_file" //nolint:gosec // G101: it is the name of a setting
 )
 
 // secrets keeps a running node in step with the files of its shared secrets. It is safe for concurrent use.
@@ -41,6 +41,12 @@ type secrets struct {
 	handler      atomic.Pointer[api.Handler]
 	log          hclog.Logger
 	mu           sync.Mutex
+}
+
+// serve gives a handler its tokens from now on. They may have changed since it was made.
+func (s *secrets) serve(handler *api.Handler) {
+	s.handler.Store(handler)
+	reload{"tokens", s}.run(s.log)
 }
 
 // paths has the files that may be replaced. A node without the authority's key could not follow a new authority.
@@ -80,7 +86,7 @@ func (s *secrets) Replace(files map[string][]byte) error {
 
 // replaceFile keeps a file's mode, and returns when the change would survive a loss of power.
 func replaceFile(path string, content []byte) error {
-	if err := renameio.WriteFile(path, content, command.SecretMode); err != nil {
+	if err := renameio.WriteFile(path, content, command.SecretMode); err != nil { //nolint:forbidigo // these are the node's own files
 		return err
 	}
 	return syncDir(filepath.Dir(path))
