@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -26,6 +27,8 @@ func PutSecrets(ctx context.Context, certificates *transport.Certificates, id, a
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return nil, errors.New("it runs an older version")
+	case status.Code(err) == codes.DeadlineExceeded, strings.Contains(status.Convert(err).Message(), "while dialing"):
+		return nil, errors.New("it does not answer")
 	case err != nil:
 		return nil, errors.New(status.Convert(err).Message())
 	}

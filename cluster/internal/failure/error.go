@@ -95,7 +95,7 @@ var advice = map[Code]string{
 	Unsupported:            "Finish the upgrade of all nodes first; `licet cluster members` shows their versions.",
 	LeaderOnly:             "Send it to the leader, as `licet restore` does; `licet cluster members` shows which node that is.",
 	WrongCluster:           "Compare the ids: `licet keys` and `licet debug backup FILE` show them. If it is meant, name both with --into and --from.",
-	BackupInvalid:          "`licet debug backup FILE` shows what the file is. Take another backup, or this cluster's version of licet.",
+	BackupInvalid:          "`licet debug backup FILE` shows what the file is. Take a backup that is whole, not from a newer version of licet, and not sealed with a key that was retired.",
 	IdempotencyMismatch:    "Send this request with a new Idempotency-Key.",
 	Forbidden:              "Ask an operator for a token with this right: `licet token create`. `licet token self` says what this one may do.",
 	StorageFailed:          "See to the node's disk: `df` shows whether it is full.",

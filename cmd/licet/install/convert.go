@@ -63,7 +63,7 @@ func runConvert(s *command.Session) error {
 			p.Line("Node %s is converted, and serves again. Convert the next node, if there is one.", c.Node.ID)
 		}
 		if sayBackups(p, c); c.BackupDir() != former.BackupDir() {
-			p.Line("Earlier backups stay in %s until you delete them.", former.BackupDir())
+			p.Line("Any earlier backups stay in %s until you delete them.", former.BackupDir())
 		}
 		if file != "" {
 			sayRecoveryFile(p, file, contents.Cluster)

@@ -63,6 +63,7 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 	defer node.Close()
 	ctx, cancel := context.WithTimeout(m.Ctx(), startTimeout)
 	defer cancel()
+	slow := time.After(startTimeout / 8)
 	for reason := errors.New("it does not answer"); ; {
 		members, err := settled(ctx, node, c)
 		if err == nil {
@@ -73,6 +74,8 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 		}
 		select {
 		case <-time.After(startTick):
+		case <-slow:
+			m.Note("node %s is not a full member yet; waiting for up to two minutes. The other nodes must reach it at %s", c.Node.ID, c.Node.Advertise)
 		case <-ctx.Done():
 			return nil, command.Failf(command.ExitUnreachable,
 				"The node keeps trying. Check that the other nodes reach "+c.Node.Advertise.String()+"; `licet doctor --config "+m.config()+"` and `journalctl -u licet` say more. "+

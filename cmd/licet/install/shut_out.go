@@ -64,11 +64,22 @@ func runShutOut(s *command.Session) error {
 	if s.Bool("finish") {
 		return x.finish()
 	}
+	return x.begin()
+}
+
+func (x *shutOut) begin() error {
+	if x.node != "" && !x.isMember && x.last.Name == health.ShutOutDone(x.node) {
+		// Another run would spoil the files and the key that were handed out since.
+		p := x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
+		p.Changes = sentences{fmt.Sprintf("Node %s was already shut out at %s, so nothing has changed now. To replace the secrets once more, give --no-member in its place.",
+			x.node, noun.When(x.last.Created))}
+		return x.PrintOwn(p, p.show)
+	}
 	// Until the authority is replaced, the thief can pose as a member and fetch keys. Until the tokens are, he can
 	// export the signing key. So that key comes last.
 	begun := func() error { return x.mark(health.ShutOutBegun, ofPeople) }
-	done := func() error { return x.mark(health.ShutOutDone, ofPeople) }
-	return x.carryOut(x.plan(), x.removeNode, begun, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
+	done := func() error { return x.mark(health.ShutOutDone(x.node), ofPeople) }
+	return x.carryOut(x.plan(x.tokens, x.keys), begun, x.removeNode, x.replaceAuthority, x.replaceTokenFiles, begun, x.rotateKeys, done)
 }
 
 func (x *shutOut) carryOut(p plan, steps ...func() error) error {
@@ -225,27 +236,28 @@ func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*cl
 	return reply, nil
 }
 
+// wasKnown reports whether a token is from before the last run.
+func (x *shutOut) wasKnown(t apiv1.Token) bool {
+	return t.ID < x.last.ID && t.Person == "" && !health.MarksShutOut(t)
+}
+
 // finish ends what the first run has kept for programs.
 func (x *shutOut) finish() error {
-	last, err := health.LastShutOut(x.Ctx(), x.api)
-	switch {
-	case err != nil:
-		return err
-	case last.Name == health.ShutOutBegun:
+	switch last := x.last; last.Name {
+	case health.ShutOutBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.", "`licet shut-out` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
-	case last.Name == "":
+	case "":
 		return command.Failf(command.ExitRefused, "Begin with `licet shut-out NODE --dry-run`.", "no machine was shut out, so there is nothing to finish")
-	case last.Name == health.ShutOutFinished:
+	case health.ShutOutFinished:
 		return x.PrintOwn(plan{}, func(p *command.Page) {
 			p.Line("That was done at %s. Nothing is left to finish.", noun.When(last.Created))
 		})
 	}
-	stolen := func(t apiv1.Token) bool { return t.ID < last.ID && t.Person == "" && !health.MarksShutOut(t) }
-	p := x.planToFinish(only(x.tokens, stolen))
+	p := x.planToFinish(only(x.tokens, x.wasKnown))
 	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
 		return command.Failf(command.ExitRefused, "See to that first, or add --force.", "programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
 	}
-	return x.carryOut(p, func() error { return x.revoke(stolen) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })
+	return x.carryOut(p, func() error { return x.revoke(x.wasKnown) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })
 }
 
 func (x *shutOut) retireKeys() error {

@@ -56,16 +56,17 @@ func (x plan) show(p *command.Page) {
 	}
 }
 
-func (x *shutOut) plan() (p plan) {
+// plan is for a machine that knew some tokens and signing keys.
+func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 	c, files := x.config, !x.Bool("keep-files")
-	people := tokenList(only(x.tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.MarksShutOut(t) }))
-	programs, contracts := tokenList(only(x.tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) })), x.boundTo(x.keys)
+	people := tokenList(only(tokens, func(t apiv1.Token) bool { return ofPeople(t) && !health.MarksShutOut(t) }))
+	programs, contracts := tokenList(only(tokens, func(t apiv1.Token) bool { return t.Person == "" && ofPrograms(t) })), x.boundTo(keys)
 	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()
 
 	p.Changes.add(x.isMember, "Member %s is removed.", x.node)
-	p.Changes.add(true, "These members get new keys for signing, gossip and tokens: %s.", x.memberList())
-	p.Changes.add(x.replacesAuthority(), "They get a new authority, in %s. They refuse the old one's certificates and invitations.", c.TLS.CA)
-	p.Changes.add(files, "They get a new operator's token, in %s.", c.Auth.OperatorTokenFile)
+	p.Changes.add(true, "These members have new keys for signing, gossip and tokens: %s.", x.memberList())
+	p.Changes.add(x.replacesAuthority(), "They have a new authority, in %s. They refuse the old one's certificates and invitations.", c.TLS.CA)
+	p.Changes.add(files, "They have a new operator's token, in %s.", c.Auth.OperatorTokenFile)
 	p.Changes.add(people != "", "These tokens are revoked, because a node can work out their secrets: %s.", people)
 	p.Changes.add(true, "Everybody is signed out of the console.")
 
@@ -75,6 +76,7 @@ func (x *shutOut) plan() (p plan) {
 
 	p.ToDo.add(true, "Look at `licet audit list` for changes since the loss that nobody of yours has made.")
 	p.ToDo.add(true, "Write a new recovery file with `licet recovery-file FILE`, and destroy the old one.")
+	p.ToDo.add(x.node != "" && len(x.members)%2 == 0, "Install another node, since the cluster has only %d now. Do that first, so that new connection files lead to it.", len(x.members))
 	p.ToDo.add(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
 	p.ToDo.add(programs != "", "Give the programs new tokens, and desktops a new connection file: `licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
 	p.ToDo.add(clientsTrustIt, "Replace every other copy of %s. If a browser or a system trusts the old authority, take it out there.", c.TLS.CA)
@@ -86,8 +88,7 @@ func (x *shutOut) plan() (p plan) {
 	foreign := x.foreignSecrets()
 	p.ToDo.add(foreign != "", "Have these secrets revoked and replaced where they come from: %s.", foreign)
 	p.ToDo.add(c.TLS.CaKey == "", "The machine's own certificate is refused only by its name. Don't use that name again until you have changed the authority.")
-	p.ToDo.add(x.node != "", "If no program runs at its site, free the seats that wait for the node: `licet cluster declare-dark %s`.", x.node)
-	p.ToDo.add(x.node != "" && len(x.members)%2 == 0, "Install another node, since the cluster has only %d now.", len(x.members))
+	p.ToDo.add(x.node != "", "If `licet status` shows seats that wait for the node, and no program runs at its site, free them: `licet cluster declare-dark %s`.", x.node)
 	p.ToDo.add(true, "Then run `licet shut-out --finish`.")
 	return p
 }
@@ -130,7 +131,7 @@ func (x *shutOut) memberList() string {
 }
 
 func tokenList(tokens []apiv1.Token) string {
-	return listOf(tokens, func(t apiv1.Token) string { return noun.Number(t.ID) + " (" + t.Name + ")" })
+	return listOf(tokens, func(t apiv1.Token) string { return t.Name + " (id " + noun.Number(t.ID) + ")" })
 }
 
 func listOf[T any](list []T, name func(T) string) string {

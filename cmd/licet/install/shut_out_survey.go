@@ -26,6 +26,8 @@ type shutOut struct {
 	members     []apiv1.Member
 	authorities map[string][]byte
 
+	// last says how far an earlier run has come.
+	last      apiv1.Token
 	tokens    []apiv1.Token
 	contracts []apiv1.Contract
 	// keys are the signing keys that are not retired, the current one first.
@@ -108,6 +110,9 @@ func (x *shutOut) askMembers() error {
 func (x *shutOut) readCluster() (err error) {
 	ctx := x.Ctx()
 	if x.tokens, err = health.AllTokens(ctx, x.api.Tokens); err != nil {
+		return err
+	}
+	if x.last, err = health.LastShutOut(ctx, x.api); err != nil {
 		return err
 	}
 	contracts, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {

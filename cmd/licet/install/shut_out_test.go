@@ -205,7 +205,11 @@ func TestStolenNode(t *testing.T) {
 	first.want(0, "would refuse the seats of these contracts, also those in use: maker:acme", "cluster", "signing-key", "retire", old, "--dry-run")
 	shutOut(command.ExitRefused, "will refuse their seats: maker:acme", "--finish")
 
-	first.follow("In the next days", dir, asWritten)
+	if said := first.follow("In the next days", dir, asWritten); strings.Contains(said, "does not answer") {
+		t.Error(said)
+	}
+	// This must not spoil the new file.
+	shutOut(0, "was already shut out", "paris")
 	first.sign(dir, 2)
 	stop()
 	stop = work(t, dir, "new.licet")

@@ -39,8 +39,10 @@ func showKeys(s *command.Session) error {
 	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.Keys) {
 		p.Line("cluster %s\n", command.Clean(k.Cluster))
 		var rows [][]string
+		signs := "license keys"
 		for _, key := range k.SigningKeys {
-			rows = append(rows, []string{key.ID, "license keys", command.PemLine(key.Pem)})
+			rows = append(rows, []string{key.ID, signs, command.PemLine(key.Pem)})
+			signs = "license keys, formerly"
 		}
 		for _, key := range k.VendorKeys {
 			rows = append(rows, []string{key.ID, noun.Joined(" of ", "contracts", key.Vendor), command.PemLine(key.Pem)})

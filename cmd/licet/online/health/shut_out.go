@@ -3,7 +3,9 @@ package health
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -17,9 +19,13 @@ import (
 // number tells the stolen tokens from the later ones.
 const (
 	ShutOutBegun    = "shut-out-begun"
-	ShutOutDone     = "shut-out"
 	ShutOutFinished = "shut-out-finished"
 )
+
+// ShutOutDone is the name between those two. node may be empty.
+func ShutOutDone(node string) string {
+	return strings.TrimSuffix(fmt.Sprintf("shut-out-done-%.48s", node), "-")
+}
 
 // AllTokens reads all pages of a list of tokens.
 func AllTokens(ctx context.Context, page func(context.Context, client.NumberPage, ...client.ReadOption) (*client.Answer[apiv1.TokenList], error)) ([]apiv1.Token, error) {
@@ -34,7 +40,7 @@ func AllTokens(ctx context.Context, page func(context.Context, client.NumberPage
 
 // MarksShutOut reports whether `licet shut-out` has made a token.
 func MarksShutOut(x apiv1.Token) bool {
-	return string(x.Role) == string(fsm.Operator) && slices.Contains([]string{ShutOutBegun, ShutOutDone, ShutOutFinished}, x.Name)
+	return string(x.Role) == string(fsm.Operator) && (x.Name == ShutOutBegun || x.Name == ShutOutFinished || strings.HasPrefix(x.Name, ShutOutDone("")))
 }
 
 // LastShutOut returns the newest token of `licet shut-out`. Its name is empty if there is none.
@@ -51,10 +57,10 @@ func LastShutOut(ctx context.Context, c *client.Client) (last apiv1.Token, err e
 
 func (d *doctor) examineShutOut(c *client.Client) {
 	switch last, err := LastShutOut(d.Ctx(), c); {
-	case err != nil:
+	case err != nil, last.Name == "", last.Name == ShutOutFinished:
 	case last.Name == ShutOutBegun:
 		d.warn("keys", "Run the same command again, as root on a node.", "`licet shut-out` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
-	case last.Name == ShutOutDone:
+	default:
 		d.warn("keys", "`licet shut-out --finish --dry-run`, as root on a node, says what is left to do.",
 			"a machine was shut out at %s, but the programs' tokens and the signing key that it knew are still good", noun.When(last.Created))
 	}

@@ -42,7 +42,7 @@ func TestStatus(t *testing.T) {
 		{"nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 5 << 30, SizeBytes: 100 << 30} }, command.ExitOK, []string{"paris has 5.0 GiB of disk left, 5 %"}},
 		{"full in bytes", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1 << 20, SizeBytes: 2 << 20} }, command.ExitOK, []string{"paris has 1.0 MiB of disk left, 50 %"}},
 		{"about to lose its certificate", func(s *apiv1.NodeStatus) { s.CertificateEnds = new(time.Now().Add(73 * time.Hour)) }, command.ExitOK, []string{"paris's certificate towards other nodes ends in 3 days", "SIGHUP"}},
-		{"without one for the API", func(s *apiv1.NodeStatus) { s.HTTPCertificateEnds = new(time.Now().Add(-73 * time.Hour)) }, command.ExitOK, []string{"paris's API's certificate ended 3 days ago"}},
+		{"without one for the API", func(s *apiv1.NodeStatus) { s.HTTPCertificateEnds = new(time.Now().Add(-73 * time.Hour)) }, command.ExitOK, []string{"paris's certificate for the API or the console ended 3 days ago"}},
 		{"well in all that", func(s *apiv1.NodeStatus) {
 			s.Consensus.LastContactMs, s.CertificateEnds = new(int64(12)), new(time.Now().Add(1000*time.Hour))
 			s.Disk, s.Clock = &apiv1.DiskSpace{FreeBytes: 50 << 30, SizeBytes: 100 << 30}, &apiv1.ClockStatus{Believed: true, LimitMs: 5000}

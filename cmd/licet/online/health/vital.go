@@ -36,7 +36,7 @@ func (f *findings) vitals(v *apiv1.NodeStatus, now time.Time) {
 	for _, c := range []struct {
 		name string
 		ends *time.Time
-	}{{"certificate towards other nodes", v.CertificateEnds}, {"API's certificate", v.HTTPCertificateEnds}} {
+	}{{"certificate towards other nodes", v.CertificateEnds}, {"certificate for the API or the console", v.HTTPCertificateEnds}} {
 		if c.ends != nil && c.ends.Sub(now) < noun.CertificateSoon {
 			f.add("Issue a new one, put it in its place and send the node SIGHUP.", "%s's %s %s", v.ID, c.name, ending(*c.ends, now))
 		}

@@ -168,6 +168,9 @@ func (r *running) afterLoss() string {
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeNoLeader {
 		return "Start it again when the license servers are back."
 	}
+	if client.CodeOf(r.seat.Err()) == apiv1.CodeUnauthorized {
+		return "Ask your administrator for a new connection file or token, and start it again."
+	}
 	return "Start it again."
 }
 
