@@ -73,6 +73,26 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	return line
 }
 
+const noRecoveryFile = "no node that answers knows of a recovery file; without one, the cluster's keys are lost with its machines"
+
+// NotSetUp names the safeguards that were never set up. They are for the checks of the cluster: the console's overview
+// would show them for ever to people who can't change a server.
+func NotSetUp(members []apiv1.Member) (lines []Upkeep) {
+	if anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 }) && !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
+		lines = append(lines, Upkeep{
+			"backups", "no node that answers copies its backups elsewhere, so they are lost with the machines",
+			"Set `backup.copy_dir` or `backup.copy_command` in the configuration of a node, and reload it.",
+		})
+	}
+	if recoveryFile(members).What == "" && anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
+		lines = append(lines, Upkeep{
+			"recovery", noRecoveryFile,
+			"Run `licet recovery-file FILE` as root on a node, and keep the file somewhere else. If the cluster is from before `licet init`, `licet convert` does that and more.",
+		})
+	}
+	return lines
+}
+
 // anyHas reports whether the safeguards of some member pass a test.
 func anyHas(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
 	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
@@ -81,13 +101,8 @@ func anyHas(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
 func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
 	switch {
-	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 }):
-		return Upkeep{}
 	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
-		return Upkeep{
-			"backups", "no node that answers copies its backups elsewhere, so they are lost with the machines",
-			"Set backup.copy_dir or backup.copy_command in the configuration of a node, and reload it.",
-		}
+		return Upkeep{}
 	case m == nil:
 		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node does that as soon as it has written one"}
 	}
@@ -108,12 +123,8 @@ func recoveryFile(members []apiv1.Member) Upkeep {
 		}
 		return Upkeep{Check: "recovery", What: what + ", and has the current keys"}
 	}
-	const none = "no node that answers knows of a recovery file; without one, the cluster's keys are lost with its machines"
-	switch {
-	case anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }):
-		return Upkeep{"recovery", none, next + " If the cluster is from before `licet init`, `licet convert` does that and more."}
-	case anyHas(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }):
-		return Upkeep{"recovery", none, next}
+	if anyHas(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }) {
+		return Upkeep{"recovery", noRecoveryFile, next}
 	}
 	return Upkeep{}
 }

@@ -215,7 +215,7 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 }
 
 func (d *doctor) examineSafeguards(members []apiv1.Member) {
-	for _, line := range noun.Safeguards(members, time.Now()) {
+	for _, line := range append(noun.Safeguards(members, time.Now()), noun.NotSetUp(members)...) {
 		if line.Next == "" {
 			d.ok(line.Check, "%s", line.What)
 		} else {

@@ -31,9 +31,9 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 		seats     uint64
 		why, next string
 	}{
-		{x.NoRideOut, "the pool has no ride_out", "Give the pools one with `licet pool change --name NAME --ride-out SECONDS`."},
+		{x.NoRideOut, "the pool has no `ride_out`", "Give the pools one with `licet pool change --name NAME --ride-out SECONDS`."},
 		{x.Away, "the program renews at another site's node", "Check that each site's node runs, and is in the desktops' connection file. Programs then move there within 30 minutes."},
-		{x.Unanchored, "no node is the lease's anchor", "After a new ride_out or a restore, wait for the next renewal. Otherwise the program doesn't ask for one; see docs/ride-out.md."},
+		{x.Unanchored, "no node is the lease's anchor", "After a new `ride_out` or a restore, wait for the next renewal. Otherwise the program doesn't ask for one; see docs/ride-out.md."},
 	} {
 		if part.seats > 0 {
 			f.add(part.next, "%d of %s in use would not survive a cut of the holder's site: %s", part.seats, noun.Count(x.Safe+x.NoRideOut+x.Away+x.Unanchored, "seat"), part.why)
