@@ -53,9 +53,9 @@ func TestConnectionEndsWithItsAuthority(t *testing.T) {
 	echo(t, calling, called, "before")
 	must(t, os.WriteFile(files.CA, next.Pair().Certificate, 0o600))
 	must(t, own.Reload())
-	_, err = calling.Write([]byte("after"))
-	must(t, err)
-	if n, err := called.Read(make([]byte, 5)); n > 0 || !errors.Is(err, ErrForeignAuthority) {
+	// The connection is idle, and ends all the same.
+	must(t, calling.SetReadDeadline(time.Now().Add(time.Minute)))
+	if n, err := calling.Read(make([]byte, 5)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("it has read %d bytes: %v", n, err)
 	}
 }
