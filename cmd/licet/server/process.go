@@ -81,8 +81,7 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 		return err
 	}
 	all := []reload{{"certificate of the node", certificates}, {"certificate of the API", served}}
-	backups := newBackups(c, log.Named("backup"))
-	shared := &secrets{config: c, certificates: certificates, log: log}
+	backups, shared := newBackups(c, log.Named("backup")), &secrets{config: c, certificates: certificates, log: log}
 	running, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Metrics, o.Tracer, o.Safeguards, o.Files = measured, traces.tracer(), backups.safeguards, shared
 		o.CertificateEnds = func() time.Time { return firstEnd(all) }
@@ -105,7 +104,8 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	shared.serve(handler)
 	go boundMemory(ctx)
 	go checkVendorKeys(ctx, serving, c.Cluster.VendorKeys, log)
-	defer backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))()
+	stopBackups := backups.start(ctx, running, cmp.Or(p.BackupTick, backupTick))
+	defer stopBackups()
 	changes := &reconfiguration{read: p.Read, current: c, levels: loggers, node: running, handler: handler, copier: backups.copier, log: log}
 	stopReloads := keepReloading(log, watchedFiles(c), append([]reload{{"tokens", shared}}, all...), reload{"configuration", changes})
 	go watchExpiry(ctx, log, all...)
