@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -40,22 +41,42 @@ var workbookParts = []struct{ name, text string }{
 		`<Relationship Id="rId1" Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" Target="worksheets/sheet1.xml"/></Relationships>`},
 }
 
-// Workbook is a workbook of Excel with one sheet. Its cells are texts or numbers, and never formulas.
-func Workbook(rows [][]string) ([]byte, error) {
-	var sheet, file bytes.Buffer
-	sheet.WriteString(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>`)
-	for _, row := range rows {
+// nameHeads are the heads of the columns that hold names or free text, in lower case. Such a cell may look like a number,
+// but the cost centres 4100.1 and 4100.10 are two.
+var nameHeads = []string{
+	"account", "actor", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "feature", "for", "from node",
+	"group", "host", "id", "instance", "job", "leader", "limit", "machine", "member", "name", "node", "note", "of", "person",
+	"pool", "pools", "product", "products", "program", "project", "reason", "reservation", "seat", "server", "site", "subject",
+	"taken by", "to", "user", "vendor", "version", "webhook", "who waits",
+}
+
+// writeTable writes rows, the first of which has the heads.
+func writeTable(sheet *bytes.Buffer, rows [][]string) {
+	names := map[int]bool{}
+	for n, row := range rows {
 		sheet.WriteString("<row>")
-		for _, cell := range row {
-			if countable.MatchString(cell) {
-				fmt.Fprintf(&sheet, "<c><v>%s</v></c>", cell)
+		for i, cell := range row {
+			if n == 0 {
+				names[i] = slices.Contains(nameHeads, strings.ToLower(cell))
+			} else if !names[i] && countable.MatchString(cell) {
+				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
 				continue
 			}
 			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
-			_ = xml.EscapeText(&sheet, []byte(cell)) // a Buffer takes everything
+			_ = xml.EscapeText(sheet, []byte(cell)) // a Buffer takes everything
 			sheet.WriteString("</t></is></c>")
 		}
 		sheet.WriteString("</row>")
+	}
+}
+
+// Workbook is a workbook of Excel with one sheet, which has the tables below each other. Each begins with its heads.
+// Cells are texts or numbers, and never formulas.
+func Workbook(tables ...[][]string) ([]byte, error) {
+	var sheet, file bytes.Buffer
+	sheet.WriteString(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>`)
+	for _, rows := range tables {
+		writeTable(&sheet, rows)
 	}
 	sheet.WriteString("</sheetData></worksheet>")
 	archive := zip.NewWriter(&file)

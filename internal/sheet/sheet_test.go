@@ -1,6 +1,13 @@
 package sheet
 
-import "testing"
+import (
+	"archive/zip"
+	"bytes"
+	"io/fs"
+	"regexp"
+	"strings"
+	"testing"
+)
 
 // What spreadsheets would compute is a text in CSV, also where they take semicolons for separators. Numbers stay numbers.
 func TestHarmless(t *testing.T) {
@@ -11,5 +18,24 @@ func TestHarmless(t *testing.T) {
 		if got := Harmless(cell); got != want {
 			t.Errorf("%q became %q instead of %q", cell, got, want)
 		}
+	}
+}
+
+func TestNamesStayTextInEachTable(t *testing.T) {
+	book, err := Workbook(
+		[][]string{{"COST CENTRE", "PRODUCT", "SEAT HOURS"}, {"4100.10", "360", "1.5"}},
+		[][]string{{"Users", "Cost centre", "Person"}, {"2", "4100.1", "1007"}},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(book), int64(len(book)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cells, err := fs.ReadFile(archive, "xl/worksheets/sheet1.xml")
+	numbers := strings.Join(regexp.MustCompile(`<v>[^<]*`).FindAllString(string(cells), -1), "")
+	if err != nil || numbers != "<v>1.5<v>2" || !bytes.Contains(cells, []byte(">4100.10</t>")) {
+		t.Errorf("%s, %v", cells, err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -23,9 +24,9 @@ const (
 // Page collects what a verb prints, so that it is written at once or not at all.
 type Page struct {
 	bytes.Buffer
-	// Sheet says that the page is for a spreadsheet or a program. It then keeps only its tables, in rows.
-	Sheet bool
-	rows  [][]string
+	// Sheet says that the page is for a spreadsheet or a program. It then keeps only its tables.
+	Sheet  bool
+	tables [][][]string
 	// coloured: what needs somebody's eye stands out.
 	coloured bool
 }
@@ -33,7 +34,7 @@ type Page struct {
 // Table adds a table, its columns aligned.
 func (p *Page) Table(header []string, rows [][]string) {
 	if p.Sheet {
-		p.rows = append(append(p.rows, header), rows...)
+		p.tables = append(p.tables, append([][]string{header}, rows...))
 		return
 	}
 	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
@@ -55,19 +56,20 @@ func (p *Page) Table(header []string, rows [][]string) {
 
 // print writes the page to the output, or into the workbook that --output names.
 func (s *Session) print(p *Page) error {
-	for _, row := range p.rows {
+	rows := slices.Concat(p.tables...)
+	for _, row := range rows {
 		for i, cell := range row {
 			row[i] = Clean(cell)
 		}
 	}
 	if file := s.String("output"); p.Sheet && IsWorkbook(file) {
-		packed, err := sheet.Workbook(p.rows)
+		packed, err := sheet.Workbook(p.tables...)
 		if err != nil {
 			return err
 		}
 		return s.Save(file, packed, PublicMode)
 	}
-	for _, row := range p.rows {
+	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
 			cells[i] = sheet.Harmless(cell)
@@ -179,10 +181,10 @@ func wantsJSON(args []string, streams Streams) bool {
 // Caveats prints notes on what the numbers of a page lack. A spreadsheet gets them as its last rows, because people pass it on alone.
 func (s *Session) Caveats(p *Page, notes ...string) {
 	for _, note := range notes {
-		if s.Note("%s", note); p.Sheet && len(p.rows) > 0 {
-			row := make([]string, len(p.rows[0]))
+		if s.Note("%s", note); p.Sheet && len(p.tables) > 0 {
+			row := make([]string, len(p.tables[0][0]))
 			row[0] = "note: " + note
-			p.rows = append(p.rows, row)
+			p.tables = append(p.tables, [][]string{row})
 		}
 	}
 }
