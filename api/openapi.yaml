@@ -7731,6 +7731,15 @@ components:
         actor: {type: string}
         node: {type: string}
       example: {time: "2026-09-01T08:00:00Z", actor: token-3, node: lyon}
+    KeptMachine:
+      type: object
+      additionalProperties: false
+      required: [machine, kind, name]
+      properties:
+        machine: {type: string, description: As the list spells it.}
+        kind: {type: string, description: "What lists it: `group`, or `pool` for a restriction, limit or reservation."}
+        name: {type: string, description: The name of the group or pool.}
+      example: {machine: ws-5, kind: group, name: lab}
     PersonForgotten:
       type: object
       additionalProperties: false
@@ -7740,7 +7749,7 @@ components:
         backups:
           type: array
           items: {$ref: "#/components/schemas/TakenBackup"}
-          description: Those that were taken before, and may hold the name.
+          description: Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
         other_names:
           type: array
           items: {type: string}
@@ -7750,6 +7759,11 @@ components:
           type: array
           items: {type: string}
           description: The person's former names, machines and tokens, which are erased too.
+          x-go-type-skip-optional-pointer: true
+        kept_machines:
+          type: array
+          items: {$ref: "#/components/schemas/KeptMachine"}
+          description: The person's machines that stay in groups and pools, because they may decide who gets a seat.
           x-go-type-skip-optional-pointer: true
         not_erased:
           type: array

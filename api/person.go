@@ -76,6 +76,10 @@ func (s *service) forgetting(c *call, v *fsm.View, spellings []string, out *apiv
 		out.AlsoErased, out.NotErased = sortedOnce(t.former), sortedOnce(things)
 	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
+	v.ListedMachines(t.ownMachines(), func(entry, kind, name string) {
+		out.KeptMachines = append(out.KeptMachines, apiv1.KeptMachine{Machine: entry, Kind: kind, Name: name})
+		out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return x == strings.TrimSuffix(entry, "*") || strings.HasPrefix(entry, x+".") })
+	})
 	out.OtherNames = slices.DeleteFunc(sortedOnce(slices.Concat(out.OtherNames, t.reused)), t.is)
 	return cmd, nil
 }

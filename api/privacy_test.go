@@ -116,3 +116,24 @@ func TestPersonWithTwoNames(t *testing.T) {
 		t.Errorf("%+v", forgotten)
 	}
 }
+
+// R4: forgetting says where a machine stays, and lets nobody in by it.
+func TestForgettingTellsWhereMachinesStay(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	f.send("PUT", "/v1/groups/lab", map[string][]string{"machines": {"Quist-PC.acme.example", "other"}}).want(200)
+	for name, rest := range map[string]string{
+		"barred":   `"products":{"cad":{}},"restriction":{"exclude_machines":["quist-pc"]}`,
+		"limited":  `"products":{"cad":{}},"limits":[{"name":"l","seats":1,"machines":["quist-pc"]}]`,
+		"only":     `"products":{"cad":{"restriction":{"include_machines":["quist-pc","q*"]}}}`,
+		"reserved": `"products":{"cad":{"reservations":[{"name":"r","seats":1,"machines":["quist-pc"]}]}}`,
+	} {
+		f.pool(`{"name":"` + name + `","contract":"acme","size":2,"shared":true,` + rest + `}`)
+	}
+	f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "barred", Product: "cad", User: "quist", Client: "quist-pc"}).refused(apiv1.CodeUserBarred)
+	x := into[apiv1.PersonForgotten](f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: "quist"}).want(200))
+	const want = "[{group quist-pc.acme.example lab} {pool quist-pc barred} {pool quist-pc limited} {pool quist-pc only} {pool quist-pc reserved}]"
+	if fmt.Sprint(x.KeptMachines) != want || len(x.AlsoErased) > 0 {
+		t.Errorf("%+v", x)
+	}
+	f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "barred", Product: "cad", User: "next", Client: "quist-pc"}).refused(apiv1.CodeUserBarred)
+}

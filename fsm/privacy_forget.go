@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -348,4 +349,42 @@ func (v *View) HasAccount(name string) bool {
 // TokensEver returns the tokens in force and the revoked ones that the state still knows.
 func (v *View) TokensEver() []*Token {
 	return slices.Concat(v.tokens.rows.Values(), v.revoked.rows.Values())
+}
+
+// ListedMachines visits the entries of groups and pools that name one of the machines, with or
+// without a domain. Forgetting leaves them: without its entry, a machine would escape an exclusion
+// or a limit, whoever uses it next.
+func (v *View) ListedMachines(machines []string, visit func(entry, kind, name string)) {
+	search := func(kind, name string, entries []string) {
+		for _, entry := range entries {
+			if bare := strings.TrimSuffix(entry, "*"); slices.Contains(machines, bare) || slices.Contains(machines, host(bare)) {
+				visit(entry, kind, name)
+			}
+		}
+	}
+	for _, g := range v.groups.rows.Values() {
+		search("group", g.Name, g.who().machines)
+	}
+	for _, p := range v.pools.rows.Values() {
+		search("pool", p.Name, machinesOf(p.Pool))
+	}
+}
+
+// machinesOf returns the machines in a pool's restrictions, limits and reservations, each once.
+func machinesOf(p *fsmpb.Pool) (list []string) {
+	restrictions := []*fsmpb.Restriction{p.Restriction}
+	for _, x := range p.Limits {
+		list = append(list, x.Machines...)
+	}
+	for _, x := range p.Products {
+		restrictions = append(restrictions, x.Restriction, x.BorrowRestriction)
+		for _, r := range x.Reservations {
+			list = append(list, r.Machines...)
+		}
+	}
+	for _, r := range restrictions {
+		list = append(append(list, r.GetIncludeMachines()...), r.GetExcludeMachines()...)
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }

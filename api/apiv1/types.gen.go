@@ -2136,6 +2136,18 @@ type JoinTokenRequest struct {
 	TTLSeconds *uint64 `json:"ttl_seconds,omitempty"`
 }
 
+// KeptMachine Example: {"kind":"group","machine":"ws-5","name":"lab"}
+type KeptMachine struct {
+	// Kind What lists it: `group`, or `pool` for a restriction, limit or reservation.
+	Kind string `json:"kind"`
+
+	// Machine As the list spells it.
+	Machine string `json:"machine"`
+
+	// Name The name of the group or pool.
+	Name string `json:"name"`
+}
+
 // KeyID The first digits of a public key's hash.
 type KeyID = string
 
@@ -2944,8 +2956,11 @@ type PersonForgotten struct {
 	// AlsoErased The person's former names, machines and tokens, which are erased too.
 	AlsoErased []string `json:"also_erased,omitempty"`
 
-	// Backups Those that were taken before, and may hold the name.
+	// Backups Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
 	Backups []TakenBackup `json:"backups"`
+
+	// KeptMachines The person's machines that stay in groups and pools, because they may decide who gets a seat.
+	KeptMachines []KeptMachine `json:"kept_machines,omitempty"`
 
 	// NotErased Machines and tokens that stay in free text, because the cluster has not adopted this version's rules.
 	NotErased []string `json:"not_erased,omitempty"`

@@ -226,13 +226,22 @@ schemas:
       node: {type: string}
     example: {time: "2026-09-01T08:00:00Z", actor: token-3, node: lyon}
 
+  KeptMachine:
+    required: [machine, kind, name]
+    properties:
+      machine: {type: string, description: As the list spells it.}
+      kind: {type: string, description: "What lists it: `group`, or `pool` for a restriction, limit or reservation."}
+      name: {type: string, description: The name of the group or pool.}
+    example: {machine: ws-5, kind: group, name: lab}
+
   PersonForgotten:
     required: [records, backups]
     properties:
       records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
-      backups: {type: array, items: TakenBackup, description: "Those that were taken before, and may hold the name."}
+      backups: {type: array, items: TakenBackup, description: "Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed."}
       other_names: {type: array, items: {type: string}, description: "Further logins and addresses in the person's accounts, and former names that an account has today. They are not forgotten."}
       also_erased: {type: array, items: {type: string}, description: "The person's former names, machines and tokens, which are erased too."}
+      kept_machines: {type: array, items: KeptMachine, description: "The person's machines that stay in groups and pools, because they may decide who gets a seat."}
       not_erased: {type: array, items: {type: string}, description: "Machines and tokens that stay in free text, because the cluster has not adopted this version's rules."}
       unsearched_from: {type: integer, format: uint64, minimum: 1, description: "If the time ran out, the first row that was not searched for former names and machines. The name itself goes from all rows."}
     example: {records: 2, backups: []}

@@ -49,7 +49,10 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 	if len(x.OtherNames) > 0 {
 		words = append(words, "Their accounts have further names, which stay until you forget them, too: "+strings.Join(x.OtherNames, ", ")+".")
 	}
-	return words
+	for _, kept := range x.KeptMachines {
+		words = append(words, noun.KeptMachine(kept))
+	}
+	return append(words, noun.ScheduledBackups)
 }
 
 // forgottenPage says what is left to do.
@@ -64,10 +67,15 @@ func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
 	for _, name := range x.NotErased {
 		p.note("warn", also(name), "%s stays in notes and reasons, because the upgrade is not final yet.", name)
 	}
+	for _, kept := range x.KeptMachines {
+		to := either(kept.Kind == "group", address("groups", kept.Name), address("pools", kept.Name, "access"))
+		p.note("warn", []link{{Text: "See the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}}, "%s", noun.KeptMachine(kept))
+	}
+	p.note("warn", nil, "%s", noun.ScheduledBackups)
 	if x.UnsearchedFrom > 0 {
 		p.note("warn", nil, "The time ran out before the whole history was searched. The name is gone, but recent machines and former names may stay.")
 	}
-	s := p.table("Backups that may still hold the name", "The cluster knows of no backup.", "Taken", "By", "From server")
+	s := p.table("Backups that may still hold the name", "The cluster knows of no other backup.", "Taken", "By", "From server")
 	for _, b := range x.Backups {
 		s.add(v.moment(b.Time), b.Actor, b.Node)
 	}

@@ -60,3 +60,9 @@ func TestTheSearchLeadsToWhatARoleMayOpen(t *testing.T) {
 		wantPage(t, send("GET", "/search?q=a", ""), 200, links...)
 	}
 }
+
+func TestForgettingSaysWhatStays(t *testing.T) {
+	send := scripted(t, map[string]http.HandlerFunc{"/v1/people/forget": answers(200, `{"kept_machines":[{"machine":"ann-pc","kind":"group","name":"lab"}]}`)})
+	wantPage(t, send("GET", "/people/ann/forget", ""), 200, "ann-pc stays in group lab", "Scheduled backups keep the name")
+	wantPage(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"), 200, "is forgotten", `"/groups/lab"`, "Scheduled backups keep the name")
+}

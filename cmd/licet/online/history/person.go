@@ -31,7 +31,8 @@ func Person() *cli.Command {
 			Name: "forget", Usage: "erase a person's name on all nodes", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: personForget,
 			About: "This deletes the person's accounts, and takes their name, former names, machines and tokens out of lists, notices\n" +
 				"and the audit trail. You can't undo it; try --dry-run first. Run it for each further name that it lists.\n" +
-				"The command waits for the nodes in --endpoints, and lists the backups that may still hold the name.",
+				"The command waits for the nodes in --endpoints, and lists the backups that may still hold the name.\n" +
+				"Machines stay in groups and pools; it says where.",
 		}.Command(),
 	)
 }
@@ -81,6 +82,9 @@ func personForget(s *command.Session) error {
 		if len(x.NotErased) > 0 {
 			p.Line("\nThe upgrade is not final yet, so these stay in free text. Forget each like a name: %s", command.Clean(strings.Join(x.NotErased, ", ")))
 		}
+		for _, kept := range x.KeptMachines {
+			p.Line("\n%s", command.Clean(noun.KeptMachine(kept)))
+		}
 		if x.UnsearchedFrom > 0 {
 			p.Line("\nThe time ran out before row %d. Former names and machines that only later rows know stay; forget each like a name.", x.UnsearchedFrom)
 		}
@@ -88,12 +92,13 @@ func personForget(s *command.Session) error {
 			p.Line("\nNo account, list or token had this name. If you expected one, check the spelling.")
 		}
 		p.Line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
+		p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackups)
 		var rows [][]string
 		for _, b := range x.Backups {
 			rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
 		}
 		if len(rows) == 0 {
-			p.Line("The cluster knows of no backup.")
+			p.Line("The cluster knows of no other backup.")
 			return
 		}
 		p.Line("These backups may still hold it. Take a new one, and delete them:\n")
