@@ -21,9 +21,9 @@ func renewal(t *testing.T, w *week) {
 	w.dana().must(w.http.PutContract(t.Context(), revision(1, 21, 2)))
 
 	b := w.dana().sees("on "+term).click("Contracts", "delta").sees("from 1 Jan 2026 until "+term).click("Create a pool").sees("keep working for 4 hours", "stay taken that long")
-	b.fill("Name", "cad-lyon", "Seats", "22", "People who may wait", "many", "Site", "Le Havre").click("Create the pool")
-	b.complains("Name", "cad-lyon").complains("Seats", "21").complains("People who may wait", "whole number").complains("Site", "Le Havre")
-	b.fill("Name", "flow-lyon", "Seats", "10", "People who may wait", "9", "Site", "lyon", "Requests of one person that may wait", "2", "Seats of flow that nobody may borrow", "3")
+	b.fill("Name", "cad-lyon", "Seats", "22", "Requests that may wait", "many", "Site", "Le Havre").click("Create the pool")
+	b.complains("Name", "cad-lyon").complains("Seats", "21").complains("Requests that may wait", "whole number").complains("Site", "Le Havre")
+	b.fill("Name", "flow-lyon", "Seats", "10", "Requests that may wait", "9", "Site", "lyon", "Requests of one person that may wait", "2", "Seats of flow that nobody may borrow", "3")
 	b.startPool().sees("until "+term, "ride out a cut for 4 hours")
 	b.click("Contracts", "delta", "Create a pool").fill("Name", "flow-spare", "Seats", "15", "Use only seats that other pools leave free", "on").startPool()
 	w.takes(apiv1.Checkout{Pool: "flow-spare", Product: "flow", User: "ann@acme.example", Count: 11}, "")

@@ -93,7 +93,7 @@ func TestBrowserNitroLM(t *testing.T) {
 	b.click("Create a pool").fill("Name", "ab", "Seats", "11").click("Create the pool").complains("Lend a", "at least one product")
 	b.fill("Lend a", "on", "Lend b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").click("Create the pool").complains("Days for which a may be borrowed", "3650")
 	b.fill("Days for which a may be borrowed", "7").click("Create the pool").complains("Seats", "10")
-	b.fill("Seats", "10", "People who may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").startPool().sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
+	b.fill("Seats", "10", "Requests that may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").startPool().sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
 	b.click("Who may use it", "Change: the whole pool").fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
 	b.fill("Allowed domains", "acme.example", "Allowed addresses", "guest@other.example").click("Save")
 	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {

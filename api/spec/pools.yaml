@@ -255,7 +255,7 @@ schemas:
       login_domain: {type: string, minLength: 1, maxLength: 254, kind: Line, description: "The login ann is the person ann@ this domain; absent: it matches ann@ any domain in the pool's lists (rule W1).",
         flag: "the login ann is the person ann@`DOMAIN`; an empty DOMAIN removes it"}
       queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.",
-        flag: "at most `N` may wait in the queue", heading: Queue, label: People who may wait, hint: "Empty: there is no queue."}
+        flag: "at most `N` may wait in the queue", heading: Queue, label: Requests that may wait, hint: "Empty: there is no queue."}
       queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).",
         flag: "at most `N` requests of one user may wait", label: Requests of one person that may wait, hint: "Empty: as many as the queue has room for."}
       pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).",

@@ -85,7 +85,9 @@ func (v *visit) input(f *form, of *noun.Field, into any) (x *field) {
 	}
 	switch value := of.In(into).Addr().Interface().(type) {
 	case *string:
-		x = f.line(of.Name, of.Label, value)
+		if x = f.line(of.Name, of.Label, value); of.Kind == noun.KindName {
+			x.proposing()
+		}
 	case *[]string:
 		if accountlist.HoldsPeople(of.Name) {
 			x = v.people(f, of.Name, of.Label, value)

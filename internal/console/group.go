@@ -59,7 +59,7 @@ func groupPage(v *visit) (*page, error) {
 
 func createGroup(v *visit) (*form, error) {
 	name, f := "", &form{Title: "Create a group", Verb: "Create the group", Back: "/groups", revision: client.AbsentRevision}
-	f.line("group", "Name", &name).required().hint(nameHint)
+	f.name("group", "Name", &name)
 	return v.groupForm(f, &name, new(apiv1.GroupMembers)), nil
 }
 

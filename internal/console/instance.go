@@ -133,7 +133,7 @@ func createInstance(v *visit) (*form, error) {
 	}
 	x := apiv1.InstanceCreation{Contract: c.ID, Site: v.who.Site}
 	f := &form{Title: "Create an instance", Lead: "It gets its users from contract " + c.ID + ".", Verb: "Create the instance", Back: "/instances"}
-	f.line("name", "Name", &x.Name).required().about(apiv1.CodeInstanceExists).hint(nameHint)
+	f.name("name", "Name", &x.Name).about(apiv1.CodeInstanceExists)
 	allocation := f.allocation(c, nil)
 	v.inputs(f, noun.InstanceCreationFields, &x)
 	f.do = func(ctx context.Context) (string, error) {

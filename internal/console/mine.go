@@ -22,7 +22,7 @@ func freePage(v *visit) (*page, error) {
 		return nil, errNoPerson
 	}
 	p := &page{Title: "What is free", Lead: "Start a program to take its seat.", Live: true}
-	s := p.table("Programs that you may use", "No pool lends seats to you.", "Program", "Pool", "For you", "In use", "Waiting")
+	s := p.table("Programs that you may use", "No pool lends seats to you.", "Program", "Pool", "For you", "In use", "Requests waiting")
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.MyPools(v.ctx, after, limit, local)
 		if err != nil {

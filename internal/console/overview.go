@@ -52,6 +52,7 @@ func overview(v *visit) (*page, error) {
 	default:
 		p.Title, p.Lead = "Nothing needs you", "No pool refuses people, and nobody waits for a seat."
 	}
+	v.firstSeat(p)
 	return p, nil
 }
 
@@ -160,9 +161,6 @@ func (v *visit) noteContracts(p *page) error {
 		return err
 	}
 	var found page
-	if len(a.Value.Contracts) == 0 && !v.hasPools() {
-		found.note("warn", v.loadLink(), "No contract is loaded yet. Begin with the file that your vendor sent.")
-	}
 	for _, x := range a.Value.Contracts {
 		if v.now.Sub(x.Ends) < endsSoon {
 			v.noteContract(&found, x)
@@ -170,12 +168,6 @@ func (v *visit) noteContracts(p *page) error {
 	}
 	p.few(&found, a.Value.Next != "", "contracts", "/contracts")
 	return nil
-}
-
-// hasPools reports whether there is any pool. Own seats and watched servers need no contract.
-func (v *visit) hasPools() bool {
-	a, err := v.api.Pools(v.ctx, client.PoolPage{Limit: 1}, local)
-	return err == nil && len(a.Value.Pools) > 0
 }
 
 func (v *visit) noteDeliveries(p *page) error {

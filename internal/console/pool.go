@@ -165,7 +165,7 @@ func poolPage(v *visit) (*page, error) {
 	if v.may(fsm.MayReadUse) {
 		p.Filter = v.finder("Find a person or machine")
 		v.holderTable(p, d.Name)
-		v.queueTable(p, d)
+		v.queueTable(p, *x)
 		v.projectTable(p, d.Name)
 		v.ownSeatTable(p, *x)
 	}

@@ -123,7 +123,7 @@ func reserve(v *visit) (*form, error) {
 	} else {
 		f.choice("product", "Product", &name, sorted(d.Products)...)
 	}
-	f.line("name", "Name of the reservation", &r.Name).required().hint(nameHint)
+	f.name("name", "Name of the reservation", &r.Name)
 	number(f, "seats", either(x.Units == "", "Seats", "Units"), &r.Seats).required().hint(either(i >= 0, "0 ends the reservation.", ""))
 	v.inputs(f, noun.ReservationFields, &r)
 	return v.replacing(f, x, func() error {

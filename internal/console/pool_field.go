@@ -67,7 +67,7 @@ func (in *poolInputs) field(of *noun.Field, into any) *field {
 	case of.Name == "seat":
 		x.Kind, x.Hint, x.Options = "select", "A pool can only be stricter than its contract.", []string{"", "session", "person_machine", "person", "machine"}
 		x.Words = map[string]string{"": "as the contract says", "session": "each session", "person_machine": "a person on a machine", "person": "a person", "machine": "a machine"}
-	case x.Kind == "text" && of.Kind != noun.KindNumber:
+	case x.Kind == "text" && of.Kind != noun.KindNumber && of.Kind != noun.KindName:
 		x.checked(of)
 	}
 	return x
@@ -109,7 +109,7 @@ func (in *poolInputs) chooseProducts() {
 		}
 	}
 	if in.c.Revision == 0 {
-		in.f.list("others", "Products to add", &in.others).about(apiv1.CodeProductNotGranted).hint("One on each line, as the contract names them.")
+		in.f.list("others", "Products to add", &in.others).proposing().about(apiv1.CodeProductNotGranted).hint("One on each line, as the contract names them.")
 	}
 }
 

@@ -12,8 +12,6 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-const nameHint = "Letters from A to Z, digits, dots and dashes; no spaces."
-
 func createPool(v *visit) (*form, error) {
 	c, err := v.chosenContract()
 	if c == nil {
@@ -23,7 +21,7 @@ func createPool(v *visit) (*form, error) {
 	d := &apiv1.PoolDefinition{Contract: c.ID, Site: v.who.Site, RideOut: ride}
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
 	f.Lead = noun.Joined(" ", "It gets its seats from contract "+c.ID+", and gives none out until you start it.", price)
-	f.line("name", "Name", &d.Name).checked(noun.PoolDefinitionFields.Named("name")).required().about(apiv1.CodePoolExists).hint(nameHint)
+	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists)
 	in := v.poolFields(f, c, d)
 	var losses []string
 	f.check = func() error {

@@ -31,7 +31,7 @@ func changeLimit(v *visit) (*form, error) {
 	}
 	product, each := either(limit.Product == "", allProducts, limit.Product), either(limit.Each == "", together, limit.Each)
 	f := &form{Title: "Limit seats of pool " + d.Name, Lead: "A limit that names nobody is for everybody.", Back: address("pools", d.Name, "access")}
-	f.line("name", "Name of the limit", &limit.Name).required().hint(nameHint)
+	f.name("name", "Name of the limit", &limit.Name)
 	number(f, "seats", "Most "+noun.Measure(*x)+"s", &limit.Seats).required().hint(either(i >= 0, "0 ends the limit.", ""))
 	f.choice("product", "Product", &product, append([]string{allProducts}, sorted(d.Products)...)...)
 	f.choice("each", "Counted for each", &each, fsm.EachPerson, fsm.EachMachine, fsm.EachGroup, together)

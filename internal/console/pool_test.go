@@ -88,7 +88,7 @@ func TestNewPoolShowsAllMistakes(t *testing.T) {
 		t.Errorf("the form asks for more or less than three things: %s", asked)
 	}
 	w := send("POST", path, "name=old&size=6&products.cad=on&site=Le+Havre&queue_limit=many&mail_offers=on&idle_always=on")
-	wantPage(t, w, 400, "Pool old exists.", "Only 5 are free.", "is not a valid name", "whole number", "at least 10 minutes", "after how long a seat is idle", `value="Le Havre"`)
+	wantPage(t, w, 400, "Pool old exists.", "Only 5 are free.", "be a name in commands", "whole number", "at least 10 minutes", "after how long a seat is idle", `value="le-havre"`)
 	if n := strings.Count(w.Body.String(), `aria-invalid="true"`); n != 6 || created.Name != "" {
 		t.Errorf("%d fields are marked, and pool %q was created", n, created.Name)
 	}
@@ -136,4 +136,14 @@ func TestFullAreaGetsSpareUsers(t *testing.T) {
 	if want := `{"allocation":{"primary":5}}{"accounts":[{"area":"primary","name":"zoe"},{"area":"primary","name":"bob"}]}`; sent != want {
 		t.Errorf("the form sent %s", sent)
 	}
+}
+
+// Q5: three tickets of one user are one person waiting.
+func TestAQueueCountsPeople(t *testing.T) {
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/pools/a": answers(200, `{"definition":{"name":"a","queue_limit":9,"login_domain":"acme.example"},"state":"active","use":{"waiting":3}}`),
+		"/v1/pools/a/tickets": answers(200, `{"tickets":[{"user":"bob","state":"offered"},{"user":"ann","state":"waiting"},
+			{"user":"Ann","state":"waiting"},{"user":"ann@acme.example","state":"waiting"}]}`),
+	})
+	wantPage(t, send("GET", "/pools/a", ""), 200, "1 person waits with 3 requests.")
 }

@@ -79,7 +79,7 @@ func giveRole(v *visit) (*form, error) {
 	for _, r := range colleagueRoles {
 		choice.Options, choice.Words[r.key] = append(choice.Options, r.key), r.name
 	}
-	f.line("site", "Only at this site", &x.Site).hint("A site operator needs one. A help desk or a reader of reports can have one.")
+	f.line("site", "Only at this site", &x.Site).proposing().hint("A site operator needs one. A help desk or a reader of reports can have one.")
 	f.lastDay("expires", "Until", v.zone, &x.Expires).about(apiv1.CodeTokenExpired).hint("Empty: until you take it away.")
 	f.check = func() error { return chooseRole(&x) }
 	f.try = func(ctx context.Context) ([]string, error) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -60,8 +61,12 @@ func (v *visit) endLink(x apiv1.Lease) []link {
 	return v.offer(fsm.MayEndSeats, link{Text: "End", To: address("seats", x.ID, "end"), Of: x.User + " on " + x.Client})
 }
 
-func (v *visit) queueTable(p *page, d apiv1.PoolDefinition) {
+func (v *visit) queueTable(p *page, pool apiv1.Pool) {
+	d := pool.Definition
 	s := p.table("Who waits", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody waits."), noun.Tickets.Titles()...)
+	if n, err := v.peopleWaiting("", pool); err == nil && n > 0 {
+		s.Lead = fmt.Sprint(n, either(n == 1, " person waits", " people wait"), " with ", noun.Count(pool.Use.Waiting, "request"), ".")
+	}
 	list(v, s, "queue", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Tickets(v.ctx, d.Name, after, limit, local)
 		if err != nil {
@@ -73,6 +78,27 @@ func (v *visit) queueTable(p *page, d apiv1.PoolDefinition) {
 		}
 		return a.Value.Next, nil
 	})
+}
+
+// peopleWaiting counts those who wait in some pools for a product, or for any if it is empty. One person may have
+// several tickets (rule Q5).
+func (v *visit) peopleWaiting(product string, pools ...apiv1.Pool) (int, error) {
+	people := map[string]bool{}
+	for _, pool := range pools {
+		for after, more := uint64(0), pool.Use.Waiting > 0; more; more = after != 0 {
+			a, err := v.api.Tickets(v.ctx, pool.Definition.Name, after, mostListed, local)
+			if err != nil {
+				return 0, err
+			}
+			for _, t := range a.Value.Tickets {
+				if t.State == apiv1.TicketStateWaiting && (product == "" || t.Product == product) {
+					people[strings.TrimSuffix(strings.ToLower(t.User), "@"+pool.Definition.LoginDomain)] = true
+				}
+			}
+			after = a.Value.Next
+		}
+	}
+	return len(people), nil
 }
 
 func (v *visit) projectTable(p *page, pool string) {

@@ -41,6 +41,10 @@ func secretPage(v *visit) (*page, error) {
 		}, nil
 	}
 	p := &page{Title: x.Title, Lead: "Copy it now. It is shown only this once.", Actions: []link{{Text: "Back to the list", To: x.Back}}, Copy: &field{Label: x.Label, Value: x.Value}}
+	if x.Back == "/" {
+		p.Lead, p.Actions = "Download the connection file now. It is offered only this once.", nil
+		p.table("Then run a job", "The overview has the command.").Actions = []link{{Text: "Go on to the next step", To: x.Back}}
+	}
 	if x.Connects {
 		p.Download = v.connectionFile(v.ctx, x.Value)
 	}

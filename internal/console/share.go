@@ -81,7 +81,7 @@ func changeShare(v *visit) (*form, error) {
 	f.Lead = "Say how much of contract " + c.ID + " the site's instances and pools may have together. They get nothing of what you leave empty."
 	if x.Site == "" {
 		f.Title = "Give a site a share"
-		site := f.line("site", "Site", &x.Site).required()
+		site := f.line("site", "Site", &x.Site).proposing().required()
 		site.Options, site.Hint = v.sitesOf(c.ID), "As its instances and pools name it."
 	}
 	areas, products := f.shareFields(c, x)

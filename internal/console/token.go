@@ -46,7 +46,11 @@ var tokenKinds = map[string]string{
 func createToken(v *visit) (*form, error) {
 	var x apiv1.TokenCreation
 	f := &form{Title: "Create a token", Verb: "Create the token", Back: "/cluster/tokens"}
-	f.line("name", "Name", &x.Name).required().hint(nameHint)
+	if v.guided() {
+		x.Name, x.Pools, f.Back = "jobs", v.query["pool"], "/"
+		f.Lead = "All is filled in for jobs that take seats from your pool. The next page has the connection file."
+	}
+	f.name("name", "Name", &x.Name)
 	f.choice("role", "Role", (*string)(&x.Role), "client", "instance", fsm.OnlyHelpDesk, "site-operator", fsm.OnlyReports, "auditor", "operator", "vendor", fsm.OnlyObserve).Words = tokenKinds
 	f.lastDay("expires", "Valid until", v.zone, &x.Expires).hint("Empty: it does not end.")
 	f.fold("For a client")
@@ -57,7 +61,7 @@ func createToken(v *visit) (*form, error) {
 	number(f, "instance", "Number of the instance", &x.Instance).about(apiv1.CodeInstanceNotFound)
 	f.tick("read_only", "It may only read", &x.ReadOnly)
 	f.fold("For a site operator, a help desk or a reader of reports")
-	f.line("site", "Site", &x.Site)
+	f.line("site", "Site", &x.Site).proposing()
 	f.line("customer", "Customer", &x.Customer).hint("As the contracts name it.")
 	f.tick("names", "It may see people in reports", &x.Names)
 	f.fold("For a vendor")

@@ -93,7 +93,7 @@ func admitVendor(v *visit) (*form, error) {
 	var keys []byte
 	name, pasted := v.query.Get("name"), ""
 	f := &form{Title: "Admit a vendor", Lead: "From then on only the vendor changes its keys.", Verb: "Admit the vendor", Back: vendorsPath}
-	f.line("name", "Name", &name).required().about(apiv1.CodeVendorExists).hint(nameHint)
+	f.name("name", "Name", &name).about(apiv1.CodeVendorExists)
 	f.upload("File with its public keys", &keys).about(apiv1.CodeVendorKeyTaken).hint("The vendor sends it; usually it is called vendor.pub.")
 	f.line("keys", "Or paste its text", &pasted).Kind = "lines"
 	f.check = func() error {
@@ -126,7 +126,7 @@ func renameVendor(v *visit) (*form, error) {
 	}
 	name := either(x.Name == fsm.FirstVendor, "", x.Name)
 	f := &form{Title: "Give the vendor a name", Verb: "Save", Back: vendorsPath, revision: x.Revision}
-	f.line("name", "Name", &name).required().about(apiv1.CodeVendorExists).hint(nameHint)
+	f.name("name", "Name", &name).about(apiv1.CodeVendorExists)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.RenameVendor(ctx, v.r.PathValue("vendor"), name)
 		return "The vendor is called " + name + ".", err
@@ -160,13 +160,16 @@ func createOwnPool(v *visit) (*form, error) {
 		name  string
 		seats uint64
 	)
-	f := &form{Title: "Share your own seats", Lead: "For test rigs, or a tool's licenses that jobs share. You need no contract.", Verb: "Create the pool", Back: "/pools"}
-	f.line("name", "Name", &name).required().about(apiv1.CodePoolExists).hint(nameHint)
+	f := &form{Title: "Share your own seats", Lead: "For test rigs, or a tool's licenses that jobs share. You need no contract.", Verb: "Create the pool", Back: either(v.guided(), "/", "/pools")}
+	f.name("name", "Name", &name).about(apiv1.CodePoolExists)
 	number(f, "size", "Seats", &seats).required()
 	f.do = func(ctx context.Context) (string, error) {
 		d := client.OwnPool(name, seats)
 		d.Site = v.who.Site
 		a, err := v.api.CreatePool(ctx, d)
+		if v.guided() {
+			return "Pool " + name + " is created.", err
+		}
 		f.next = address("pools", name)
 		return "Pool " + name + " is created, and gives out seats." + withoutClient(a), err
 	}

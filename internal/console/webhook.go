@@ -82,7 +82,7 @@ func (v *visit) webhook() (apiv1.Webhook, error) {
 func addWebhook(v *visit) (*form, error) {
 	x := &apiv1.Webhook{Revision: client.AbsentRevision}
 	f := &form{Title: "Add a webhook", Verb: "Add the webhook"}
-	f.line("webhook", "Name", &x.Name).required().hint(nameHint)
+	f.name("webhook", "Name", &x.Name)
 	return v.webhookForm(f, x, "It begins with https://. Your chat gives it to you when you add an incoming webhook there."), nil
 }
 

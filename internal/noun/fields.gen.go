@@ -111,7 +111,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "limits", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: SeatLimitFields}},
 	{Name: "trust_caller_groups", Kind: KindBool, Flag: "believe the groups that a request names; a new pool doesn't"},
 	{Name: "login_domain", Kind: KindLine, Min: 1, Max: 254, Flag: "the login ann is the person ann@`DOMAIN`; an empty DOMAIN removes it"},
-	{Name: "queue_limit", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` may wait in the queue", Label: "People who may wait", Hint: "Empty: there is no queue.", Heading: "Queue"},
+	{Name: "queue_limit", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` may wait in the queue", Label: "Requests that may wait", Hint: "Empty: there is no queue.", Heading: "Queue"},
 	{Name: "queue_limit_each", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` requests of one user may wait", Label: "Requests of one person that may wait", Hint: "Empty: as many as the queue has room for."},
 	{Name: "pass_for", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "smaller requests may pass a ticket until it has waited for `SECONDS`", Label: "Small requests may pass a big one for", Hint: "Such as 10 minutes. Empty: strictly in order."},
 	{Name: "max_head_start", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "an urgent request may stand in the queue as if it had come up to `SECONDS` earlier", Label: "Longest head start for urgent requests", Hint: "Such as 30 minutes. Empty: only for tokens that allow one."},

@@ -27,7 +27,7 @@ var Pools = Table[pool]{
 	{"used", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
 	{"", inConsole, "Free", func(x pool) any { return FreeOf(x) }},
 	{"offered", inList, "", func(x pool) any { return x.Use.Offered }},
-	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
+	{"waiting", inList, "Requests waiting", func(x pool) any { return x.Use.Waiting }},
 	{"products", inList, "Products", func(x pool) any { return productsAndCosts(x) }},
 	{"shared", inDetails, "", func(x pool) any { return only(x.Definition.Shared, true) }},
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
@@ -123,7 +123,7 @@ var PoolProducts = Table[PoolProduct]{
 	{"used", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
 	{"", inConsole, "Free", func(x PoolProduct) any { return freeInWords(freeSeats(x.Free, x.Cost != 0), WhyNoneFree(x.ProductUse)) }},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
-	{"waiting", inList, "Waiting", func(x PoolProduct) any { return x.Waiting }},
+	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
 	{"borrowed", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
 	{"borrow days", inList, "May be borrowed", func(x PoolProduct) any {
 		return Code{fmt.Sprint(x.MaxCheckoutDays), either(x.MaxCheckoutDays == 0, "no", "for "+Count(x.MaxCheckoutDays, "day"))}

@@ -1,0 +1,97 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/connection"
+)
+
+// firstSeatNews is for how long the overview tells of the first seat, if it is held that long.
+const firstSeatNews = 5 * time.Minute
+
+// guided reports whether a form was opened from the steps to a first seat, to which it leads back.
+func (v *visit) guided() bool { return v.query.Has("guide") }
+
+// firstSeat has the overview of a cluster without contracts lead to its first seat. Leases are numbered from 1, and the
+// API tells one that has ended from one that never was, so a cluster in use pays one look-up.
+func (v *visit) firstSeat(p *page) {
+	if v.cutOff || !v.may(fsm.MayRead) {
+		return
+	}
+	first, err := v.api.Lease(v.ctx, 1, local)
+	held := err == nil && !first.Value.Outside && v.now.Sub(first.Value.Since) < firstSeatNews
+	if !held && client.CodeOf(err) != apiv1.CodeLeaseNotFound {
+		return
+	}
+	if a, err := v.api.Contracts(v.ctx, client.ContractPage{Limit: 1}, local); err != nil || len(a.Value.Contracts) > 0 {
+		return
+	}
+	if !held {
+		v.firstSteps(p)
+		return
+	}
+	x := first.Value
+	p.Verdict = &verdict{
+		Level: "ok", Title: "Your first seat is in use.", Text: fmt.Sprintf("%s has it on %s. It goes back when the job ends.", x.User, x.Client),
+		Actions: []link{{Text: "See it in its pool", To: address("pools", x.Pool)}},
+	}
+}
+
+// firstSteps lists the steps, unless the cluster only has pools of another kind.
+func (v *visit) firstSteps(p *page) {
+	a, err := v.api.Pools(v.ctx, client.PoolPage{Limit: fewPools}, local)
+	if err != nil {
+		return
+	}
+	pool := cell{Text: "For test rigs, or anything else that jobs share."}
+	file, job := cell{Text: "It tells a machine where licet is, and lets it in."}, cell{Text: "One command takes a seat, runs a program and gives the seat back."}
+	create, connect := v.offer(fsm.MayManagePools, link{Text: "Share your own seats", To: "/new/own-pool?guide=1", Main: true}), []link(nil)
+	if i := slices.IndexFunc(a.Value.Pools, lendsOwnSeats); i >= 0 {
+		d := a.Value.Pools[i].Definition
+		pool, create = cell{Text: "Done: ", Parts: []link{{Text: "pool " + d.Name, To: address("pools", d.Name)}}}, nil
+		get := link{Text: "Get the connection file", To: "/new/token" + asking("guide", "1", "pool", d.Name), Main: true}
+		if v.hasClient(d.Name) {
+			file.Text, get.Text, get.Main = "Done. Open a terminal in the directory that has the file, on Linux or macOS with licet installed.", "Get another file", false
+			command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60", connection.Variable, connection.DefaultName, d.Name, sorted(d.Products)[0])
+			job = cell{Parts: []link{{Text: command, Command: true}}}
+		}
+		connect = v.offer(fsm.MayMakeTokens, get)
+	} else if len(a.Value.Pools) > 0 {
+		return
+	}
+	var guide page
+	s := guide.table("With seats of your own", "", "Step", "How", "")
+	s.Ordered = true
+	s.add("1. Make a pool", pool, create)
+	s.add("2. Get the connection file", file, connect)
+	s.add("3. Run a job", job, []link(nil))
+	s.add("4. See it appear", "This page shows the seat as soon as the job has it.", []link(nil))
+	guide.table("Or with a vendor's seats", "No contract is loaded yet. Begin with the file that your vendor sent.").Actions = v.loadLink()
+	// Above the steps, warnings would read as the first of them.
+	if len(p.Notes) > 0 && !slices.ContainsFunc(p.Notes, func(x note) bool { return x.Level == "fail" }) {
+		later := guide.table("Before people rely on it", "", "What to do", "")
+		for _, x := range p.Notes {
+			later.add(cell{Text: x.Text, Parts: x.Parts}, x.Actions)
+		}
+		later.Ordered, p.Notes = true, nil
+	}
+	p.Title, p.Lead = "Take your first seat", "It takes four steps, and you need no vendor."
+	p.Sections = slices.Concat(guide.Sections, p.Sections)
+}
+
+func lendsOwnSeats(x apiv1.Pool) bool {
+	return x.Watch == nil && x.State == apiv1.PoolStateActive && len(x.Definition.Products) > 0
+}
+
+// hasClient reports whether there is a token with which anybody's job can use a pool.
+func (v *visit) hasClient(pool string) bool {
+	a, err := v.api.Tokens(v.ctx, client.NumberPage{Limit: mostListed}, local)
+	return err == nil && slices.ContainsFunc(a.Value.Tokens, func(x apiv1.Token) bool {
+		return x.Role == "client" && x.User == "" && slices.ContainsFunc(x.Pools, func(entry string) bool { return entry == pool || entry == "*" || entry == "own:*" })
+	})
+}
