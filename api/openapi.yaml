@@ -5995,6 +5995,99 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/prices:
+    get:
+      operationId: listPrices
+      tags: [settings]
+      summary: Lists what a seat of each product costs for a year.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The prices that were noted.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PriceList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/prices/{product}:
+    put:
+      operationId: putPrice
+      tags: [settings]
+      summary: Notes what a seat of a product costs for a year, for the amounts in reports.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [no_pool]
+        "409": [product_ambiguous]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - name: product
+          in: path
+          required: true
+          description: The product. If it takes units, name the one that grants them.
+          schema: {$ref: "#/components/schemas/Name"}
+          example: cad
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PriceChange"}
+      responses:
+        "200":
+          description: The price.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Price"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/sites/{site}/dark:
     post:
       operationId: declareDark
@@ -10241,6 +10334,36 @@ components:
           type: array
           items: {$ref: "#/components/schemas/LicenseRequest"}
         next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+    Price:
+      type: object
+      additionalProperties: false
+      required: [product, vendor, cents, currency]
+      properties:
+        product: {type: string, description: The product.}
+        vendor: {type: string, description: Its vendor.}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
+        currency: {type: string, description: The setting of that name.}
+      example: {product: cad, vendor: first, cents: 420000, currency: EUR}
+    PriceChange:
+      type: object
+      additionalProperties: false
+      required: [cents]
+      properties:
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Needed if several vendors have a product of this name., x-go-type-skip-optional-pointer: true}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
+      example: {cents: 420000}
+    PriceList:
+      type: object
+      additionalProperties: false
+      required: [prices]
+      properties:
+        prices:
+          type: array
+          items: {$ref: "#/components/schemas/Price"}
+          description: At most 1,000.
+      example:
+        prices:
+          - {product: cad, vendor: first, cents: 420000, currency: EUR}
     Settings:
       type: object
       additionalProperties: false
@@ -10253,6 +10376,9 @@ components:
         usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
         retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3)., x-go-type-skip-optional-pointer: true}
         pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-go-type-skip-optional-pointer: true}
+        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.", x-go-type-skip-optional-pointer: true}
+        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target of verdicts: how long jobs may wait on average.", x-go-type-skip-optional-pointer: true}
+        currency: {type: string, description: The currency of the prices., x-go-type-skip-optional-pointer: true}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}
@@ -10271,6 +10397,9 @@ components:
         usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.}
         retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: After how many days history is deleted; 36500 is never (rule R3).}
         pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: After how many days reports show pseudonyms; 0 is always (rule R5)., x-omitempty: true}
+        missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.", x-omitempty: true}
+        job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target of verdicts: how long jobs may wait on average.", x-omitempty: true}
+        currency: {type: string, description: The currency of the prices., minLength: 1, maxLength: 8}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).}

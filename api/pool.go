@@ -21,7 +21,7 @@ func (s *service) listPools(c *call) (*answer, error) {
 	found := visible(after, limit, func(after string, n int) []fsm.PoolStatus { return v.Pools(contract, after, n) },
 		func(x fsm.PoolStatus) string { return x.Name },
 		func(x fsm.PoolStatus) bool {
-			return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.Full())
+			return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!full || x.Strained())
 		})
 	var page apiv1.PoolList
 	page.Pools, page.Next = pageOf(found, limit, poolStatusOf, func(x apiv1.Pool) string { return x.Definition.Name })

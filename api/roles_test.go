@@ -56,7 +56,7 @@ var access = map[string]string{
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
-	"listGroups": "oa", "getGroup": "oa", "putGroup": "o", "editGroup": "o", "deleteGroup": "o", "declareDark": "o", "getExposure": "oa", "observeServer": "ow",
+	"listGroups": "oa", "getGroup": "oa", "putGroup": "o", "editGroup": "o", "deleteGroup": "o", "declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"limitToken": "o", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "o", "getReport": "osuar",
 	"listTokens": "oa", "getToken": "oa", "createToken": "o", "bootstrapTokens": "o", "revokeToken": "o",
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav", "getResponsible": "ouav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",

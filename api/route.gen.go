@@ -137,6 +137,8 @@ var routes = []route{
 	{method: "POST", path: "/v1/requests/{request}/close", kind: write, right: fsm.MayCloseRequests, body: requiredBody, params: []string{"dry_run"}, handle: (*service).closeRequest},
 	{method: "GET", path: "/v1/settings", kind: read, right: fsm.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getSettings},
 	{method: "PATCH", path: "/v1/settings", kind: write, right: fsm.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).updateSettings},
+	{method: "GET", path: "/v1/prices", kind: read, right: fsm.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).listPrices},
+	{method: "PUT", path: "/v1/prices/{product}", kind: write, right: fsm.MayAdminister, body: requiredBody, params: []string{"dry_run"}, handle: (*service).putPrice},
 	{method: "POST", path: "/v1/sites/{site}/dark", kind: write, right: fsm.MayAdminister, params: []string{"dry_run"}, handle: (*service).declareDark},
 	{method: "GET", path: "/v1/cluster/exposure", kind: read, right: fsm.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getExposure},
 	{method: "GET", path: "/v1/tokens", kind: read, right: fsm.MayRead, params: []string{"after", "limit", "revoked", "consistency", "min_index"}, handle: (*service).listTokens},

@@ -98,6 +98,8 @@ var samples = map[string]request{
 	"leaveMyTicket": {method: "DELETE", path: "/v1/me/tickets/2"},
 
 	"getExposure": {method: "GET", path: "/v1/cluster/exposure"},
+	"listPrices":  {method: "GET", path: "/v1/prices"},
+	"putPrice":    {method: "PUT", path: "/v1/prices/cad", body: `{"cents":420000}`},
 	"declareDark": {method: "POST", path: "/v1/sites/lyon/dark"},
 	"listGroups":  {method: "GET", path: "/v1/groups?after=a&limit=10"},
 	"getGroup":    {method: "GET", path: "/v1/groups/staff"},

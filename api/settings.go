@@ -21,6 +21,7 @@ func settingsOf(x fsm.Settings) apiv1.Settings {
 		UsageHours: x.UsageHours, UsageLimit: x.UsageLimit,
 		WarnPercent: x.WarnPercent, AlarmPercent: x.AlarmPercent, OperatorAddress: x.OperatorAddress, OfflineHours: x.OfflineHours,
 		RetentionDays: x.RetentionDays, PseudonymDays: x.PseudonymDays,
+		MissedPerThousand: x.MissedPerThousand, JobWaitMinutes: x.JobWaitMinutes, Currency: x.Currency,
 	}
 }
 

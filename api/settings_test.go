@@ -24,21 +24,23 @@ func TestEverySetting(t *testing.T) {
 		"offline_hours":       {fsm.MinOfflineHours, fsm.MaxOfflineHours},
 		"retention_days":      {1, fsm.ForEver},
 		"pseudonym_days":      {0, fsm.ForEver},
+		"missed_per_thousand": {0, 500},
+		"job_wait_minutes":    {0, 7 * 24 * 60},
 	}
 	set := func(name string, n uint64) request {
 		return request{method: "PATCH", path: "/v1/settings", body: fmt.Sprintf(`{"%s":%d}`, name, n)}
 	}
-	want := into[map[string]uint64](f.get("/v1/settings").want(200))
-	if described := slices.Sorted(maps.Keys(want)); !slices.Equal(described, slices.Sorted(maps.Keys(bounds))) {
+	want := into[map[string]any](f.get("/v1/settings").want(200))
+	if described := slices.Sorted(maps.Keys(want)); !slices.Equal(described, slices.Sorted(slices.Values(slices.AppendSeq([]string{"currency"}, maps.Keys(bounds))))) {
 		t.Fatalf("the settings are %v", described)
 	}
 	for name, bound := range bounds {
 		f.do(set(name, bound[0]-1).bad()).refused(apiv1.CodeBadRequest)
 		f.do(set(name, bound[1]+1).bad()).refused(apiv1.CodeBadRequest)
 		for _, n := range bound {
-			want[name] = n
-			answered := into[map[string]uint64](f.do(set(name, n)).want(200))
-			read := into[map[string]uint64](f.get("/v1/settings").want(200))
+			want[name] = float64(n)
+			answered := into[map[string]any](f.do(set(name, n)).want(200))
+			read := into[map[string]any](f.get("/v1/settings").want(200))
 			if !maps.Equal(answered, want) || !maps.Equal(read, want) {
 				t.Errorf("%s=%d: answered %v, then read %v; want %v", name, n, answered, read, want)
 			}

@@ -133,6 +133,8 @@ func TestEveryRoute(t *testing.T) {
 		second(c.SigningKeys(ctx)), second(c.RotateSigningKey(ctx)), second(c.RetireSigningKey(ctx, "6a3803d5f059902a")), second(c.VendorKeys(ctx, read...)), second(c.ChangeVendorKeys(dry, "doc")),
 		second(c.Backup(ctx, io.Discard, client.WithSigningKey())), second(c.GossipKeys(ctx)), second(c.RotateGossipKey(ctx)),
 		second(c.Exposure(ctx)),
+		second(c.Prices(ctx)),
+		second(c.PutPrice(ctx, "cad", apiv1.PriceChange{Cents: 100})),
 		second(c.DeclareDark(ctx, "lyon")),
 		second(c.SetClusterTime(ctx, apiv1.ClockChange{})), second(c.SetClusterTime(dry, apiv1.ClockChange{Forward: true})),
 		second(c.Backup(ctx, io.Discard, read...)), second(c.Restore(ctx, client.RestoreOf{Into: "new", From: "old", Backup: strings.NewReader("x"), Bytes: 1})),

@@ -19,10 +19,15 @@ func (t *tables) version(body *fsmpb.Body, done bool) *fsmpb.Version {
 	return nil
 }
 
-func settingsVersion(t *tables, _ *fsmpb.PutSettings, _ bool) *fsmpb.Version {
+func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 	x := t.meta.Settings
 	p := x.proto()
 	p.WarnPercent, p.AlarmPercent, p.OfflineHours = x.WarnPercent, x.AlarmPercent, x.OfflineHours
+	// What stays the same is not recorded, so earlier builds write the same rows.
+	p.MissedPerThousand, p.JobWaitMinutes, p.Currency = &x.MissedPerThousand, &x.JobWaitMinutes, &x.Currency
+	for _, price := range cmd.GetSettings().GetPrices() {
+		p.Prices = append(p.Prices, &fsmpb.Quantity{Name: price.GetName(), N: t.meta.Prices.Get(price.GetName())})
+	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: p}}
 }
 

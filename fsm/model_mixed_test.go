@@ -210,7 +210,9 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 
 // administer draws one of the rarer commands that touch many rows at once.
 func (m *mixedRun) administer(t *rapid.T) {
-	switch pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group") {
+	switch pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price") {
+	case "price":
+		m.step(priceBody(pick(t, "product", "cad", "solver"), pick[uint64](t, "cents", 0, 420001)))
 	case "move":
 		pools := rapid.Permutation([]string{"p0", "p1"}).Draw(t, "from and to")
 		move := &fsmpb.MoveSeats{Product: pick(t, "product", "cad", "solver"), Moves: []*fsmpb.SeatMove{{From: pools[0], To: pools[1], Seats: 1}}}

@@ -122,8 +122,7 @@ func (t *tables) poolAt(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
 	return p, refusal
 }
 
-// definition returns the pool with its new number of seats of a product. What the pool promises of
-// its other products stays as it is.
+// definition returns the pool with its new number of seats of a product.
 func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	units, has := x.Stock.GetUnits(), x.Size
 	switch line := x.product(product); {
@@ -138,8 +137,14 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	if has+x.gains <= x.loses {
 		return nil, invalid(fmt.Errorf("seats: pool %s has %d of %s and must keep one, so it can't give %d", x.Name, has, product, x.loses-x.gains))
 	}
-	spec, next := clone(x.Pool.Pool), has+x.gains-x.loses
-	alone := units != "" || len(spec.Products) == 1
+	return Resized(x.Pool.Pool, product, has, has+x.gains-x.loses, units != ""), nil
+}
+
+// Resized returns a copy of a pool in which a product has another number of seats, or the pool another number of
+// units. What the pool promises of its other products stays as it is.
+func Resized(x *fsmpb.Pool, product string, has, next uint64, units bool) *fsmpb.Pool {
+	spec := clone(x)
+	alone := units || len(spec.Products) == 1
 	if alone {
 		spec.Size = next
 	} else if next > has {
@@ -153,7 +158,7 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 			line.Cap = min(x.Size, cmp.Or(line.Cap, x.Size))
 		}
 	}
-	return spec, nil
+	return spec
 }
 
 // judgeMoves lets a principal move seats only between pools that it may change.

@@ -42,9 +42,13 @@ func (t *tables) poolStatus(p *Pool) PoolStatus {
 	return x
 }
 
-// Full reports whether somebody waits in the pool, or it should give out a product and has no free
+// Full is what that word means in reports, pages and metrics: all seats are in use, offered or lingering. A wait or
+// a refusal alone doesn't make a pool full.
+func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
+
+// Strained reports whether the pool is full, somebody waits in it, or it should give out a product and has no free
 // seat of it (rule P9).
-func (x PoolStatus) Full() bool {
+func (x PoolStatus) Strained() bool {
 	refuses := func(free Free) bool { return free.Why != "" && free.Why != noneNotStarted && free.Why != noneStale }
 	return x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 || x.Active && !x.Over && slices.ContainsFunc(x.Free, refuses)
 }
@@ -128,4 +132,20 @@ func (v *View) Products(c *Contract) []ProductStatus {
 		}
 	}
 	return list
+}
+
+// SeatsOf is how many seats of a product can be in use at once, or of all if product is empty. Own seats that are
+// out of service don't count (rule V7).
+func SeatsOf(p *fsmpb.Pool, product string) uint64 {
+	size := p.Size
+	for _, x := range p.Seats {
+		if x.GetOutOfService() != "" && size > 0 {
+			size--
+		}
+	}
+	i := slices.IndexFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product && x.Cap != 0 })
+	if i < 0 {
+		return size
+	}
+	return min(p.Products[i].Cap, size)
 }

@@ -164,7 +164,7 @@ func (s *State) Succeed(present *View, r Restoration) error {
 // takeIdentity gives the restored state the present cluster's id and keys.
 func (s *State) takeIdentity(present *View, signing ed25519.PublicKey) error {
 	m := edit(present.meta)
-	m.Settings = s.meta.Settings
+	m.Settings, m.Prices = s.meta.Settings, s.meta.Prices
 	if m.ClusterID == s.meta.ClusterID {
 		// The present audit trail continues, so its privacy settings stay too.
 		m.Settings.RetentionDays, m.Settings.PseudonymDays = present.meta.Settings.RetentionDays, present.meta.Settings.PseudonymDays

@@ -130,6 +130,8 @@ const (
 	queuesAreServedLast RuleChange = RulesOfCounts
 	// conversionsTellUnits records the conversion of a project in units, if its tokens take some (R2).
 	conversionsTellUnits RuleChange = RulesOfCounts
+	// ticketsSayWhy records what a new ticket waits for (R2).
+	ticketsSayWhy RuleChange = RulesOfCounts
 	// TicketsHaveHeadStarts orders the queue by arrival less head start (Q8).
 	TicketsHaveHeadStarts RuleChange = RulesOfCounts
 	// CheckoutsReplaceLeases lets a checkout take the place of a lease of its user (K9).
@@ -172,7 +174,11 @@ func RulesFor(body *fsmpb.Body) uint32 {
 }
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
-	if x := cmd.GetSettings(); x != nil && (x.RetentionDays != nil || x.PseudonymDays != nil) {
+	switch x := cmd.GetSettings(); {
+	case x == nil:
+	case x.MissedPerThousand != nil || x.JobWaitMinutes != nil || x.Currency != nil || len(x.Prices) > 0:
+		return RulesOfCounts
+	case x.RetentionDays != nil || x.PseudonymDays != nil:
 		return RulesOfPrivacy
 	}
 	return 0

@@ -48,6 +48,8 @@ type story struct {
 	bytes int
 	// bodyLost is true if the command is too long for its row.
 	bodyLost bool
+	// lacks is why the request that is about to get a ticket found no seat.
+	lacks string
 }
 
 func (x *story) turnTo(item *fsmpb.Outcome) {
@@ -158,7 +160,7 @@ func (s *State) tellTicketChange(old, next *Ticket, taken int64) {
 	case s.story.out == nil:
 	case old == nil:
 		// The result has its names.
-		s.story.add().Event = ticketBegan
+		*s.story.add() = fsmpb.SeatChange{Event: ticketBegan, Lacks: s.story.lacks}
 	case next.Offered && !old.Offered:
 		s.tellTicket(offerMade, noCause, next, taken)
 	case old.Offered && !next.Offered:
@@ -215,7 +217,7 @@ func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 			continue
 		}
 		// To keep the row small, a change leaves out what the result says.
-		full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket}
+		full := &fsmpb.SeatChange{Event: c.Event, Seats: c.Seats, Ticket: c.Ticket, Lacks: c.Lacks}
 		if l := o.GetLease().GetLease(); l != nil {
 			full.Lease, full.Pool, full.Product, full.User, full.Client = l.Id, l.Pool, l.Product, l.User, l.Client
 			full.Project, full.CostCentre, full.SinceMs = l.Project, l.CostCentre, l.SinceMs

@@ -109,6 +109,9 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	case r.mayWait(refusal):
 		// A ticket replaces nothing, so the lease that the request has named stays.
 		r.stale, ask.Replaces = t, nil
+		if s.follows(ticketsSayWhy) {
+			s.story.lacks = refusal.Code
+		}
 		if refusal = s.enqueue(o, r); refusal == nil {
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -32,11 +33,18 @@ type Settings struct {
 	// RetentionDays is the age at which history is deleted (rule R3). PseudonymDays is the age at
 	// which reports hide names (rule R5).
 	RetentionDays, PseudonymDays uint64
+	// MissedPerThousand and JobWaitMinutes are the target of verdicts: how many needs may be missed, and how
+	// long jobs may wait on average. Currency is that of the prices.
+	MissedPerThousand, JobWaitMinutes uint64
+	Currency                          string
 }
 
 // DefaultSettings apply until an operator changes them. With these limits, the remembered requests
 // take about 150 MB on each node, and never more than RequestBytes.
-var DefaultSettings = Settings{RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95, OfflineHours: 7 * 24, RetentionDays: ForEver, PseudonymDays: ForEver}
+var DefaultSettings = Settings{
+	RequestTTL: 3600, RequestLimit: 250_000, RequestBytes: 256 << 20, UsageHours: 31 * 24, UsageLimit: 250_000, WarnPercent: 80, AlarmPercent: 95, OfflineHours: 7 * 24,
+	RetentionDays: ForEver, PseudonymDays: ForEver, MissedPerThousand: 10, JobWaitMinutes: 60, Currency: "EUR",
+}
 
 // The allowed ranges of the settings.
 const (
@@ -48,7 +56,8 @@ const (
 	MinPercent, MaxPercent           = 20, 100
 	MinOfflineHours, MaxOfflineHours = 1, 366 * 24
 	// ForEver is the highest value for RetentionDays and PseudonymDays. It turns the setting off.
-	ForEver = 36_500
+	ForEver     = 36_500
+	maxCurrency = 8
 )
 
 // setting describes one numeric setting and its allowed range.
@@ -69,6 +78,8 @@ var settingsTable = []setting{
 	{"offline_hours", MinOfflineHours, MaxOfflineHours, func(x *Settings) *uint64 { return &x.OfflineHours }},
 	{"retention_days", 1, ForEver, func(x *Settings) *uint64 { return &x.RetentionDays }},
 	{"pseudonym_days", 0, ForEver, func(x *Settings) *uint64 { return &x.PseudonymDays }},
+	{"missed_per_thousand", 0, 500, func(x *Settings) *uint64 { return &x.MissedPerThousand }},
+	{"job_wait_minutes", 0, 7 * 24 * 60, func(x *Settings) *uint64 { return &x.JobWaitMinutes }},
 }
 
 // Validate returns an error for the first setting that is out of range.
@@ -78,7 +89,10 @@ func (x Settings) Validate() error {
 			return fmt.Errorf("%s: %d is not between %d and %d", s.name, n, s.min, s.max)
 		}
 	}
-	return nil
+	if n := len(x.Currency); n == 0 || n > maxCurrency {
+		return fmt.Errorf("currency: it needs 1 to %d bytes, such as EUR", maxCurrency)
+	}
+	return plain.CheckNote("currency", x.Currency)
 }
 
 // proto converts the settings. It omits newer fields while they have their default, so that older
@@ -97,61 +111,48 @@ func (x Settings) proto() *fsmpb.Settings {
 	if x.OfflineHours != DefaultSettings.OfflineHours {
 		p.OfflineHours = x.OfflineHours
 	}
-	if x.RetentionDays != ForEver {
-		p.RetentionDays = &x.RetentionDays
-	}
-	if x.PseudonymDays != ForEver {
-		p.PseudonymDays = &x.PseudonymDays
-	}
-	if x.OperatorAddress != "" {
-		p.OperatorAddress = &x.OperatorAddress
-	}
+	usual := DefaultSettings
+	p.RetentionDays, p.PseudonymDays = unless(x.RetentionDays, usual.RetentionDays), unless(x.PseudonymDays, usual.PseudonymDays)
+	p.MissedPerThousand, p.JobWaitMinutes = unless(x.MissedPerThousand, usual.MissedPerThousand), unless(x.JobWaitMinutes, usual.JobWaitMinutes)
+	p.OperatorAddress, p.Currency = unless(x.OperatorAddress, ""), unless(x.Currency, usual.Currency)
 	return p
 }
 
 // SettingsFromProto converts the settings of an outcome or snapshot, and fills in defaults for
 // omitted fields.
 func SettingsFromProto(p *fsmpb.Settings) Settings {
-	p = cmp.Or(p, new(fsmpb.Settings))
+	x := DefaultSettings
+	// Every build has written these.
+	x.RequestTTL, x.RequestLimit, x.RequestBytes, x.UsageHours, x.UsageLimit = 0, 0, 0, 0, 0
+	return x.with(cmp.Or(p, new(fsmpb.Settings)))
+}
+
+// with changes the settings that p has. A number that can't be absent keeps its value if it is zero.
+func (x Settings) with(p *fsmpb.Settings) Settings {
 	return Settings{
-		RetentionDays: valueOr(p.RetentionDays, ForEver), PseudonymDays: valueOr(p.PseudonymDays, ForEver),
-		RequestTTL: p.GetRequestTtlSeconds(), RequestLimit: p.GetRequestLimit(), RequestBytes: p.GetRequestBytes(),
-		UsageHours: p.GetUsageHours(), UsageLimit: p.GetUsageLimit(),
-		WarnPercent:     cmp.Or(p.GetWarnPercent(), DefaultSettings.WarnPercent),
-		AlarmPercent:    cmp.Or(p.GetAlarmPercent(), DefaultSettings.AlarmPercent),
-		OperatorAddress: p.GetOperatorAddress(),
-		OfflineHours:    cmp.Or(p.GetOfflineHours(), DefaultSettings.OfflineHours),
+		RequestTTL: cmp.Or(p.RequestTtlSeconds, x.RequestTTL), RequestLimit: cmp.Or(p.RequestLimit, x.RequestLimit), RequestBytes: cmp.Or(p.RequestBytes, x.RequestBytes),
+		UsageHours: cmp.Or(p.UsageHours, x.UsageHours), UsageLimit: cmp.Or(p.UsageLimit, x.UsageLimit), OfflineHours: cmp.Or(p.OfflineHours, x.OfflineHours),
+		WarnPercent: cmp.Or(p.WarnPercent, x.WarnPercent), AlarmPercent: cmp.Or(p.AlarmPercent, x.AlarmPercent),
+		RetentionDays: valueOr(p.RetentionDays, x.RetentionDays), PseudonymDays: valueOr(p.PseudonymDays, x.PseudonymDays),
+		MissedPerThousand: valueOr(p.MissedPerThousand, x.MissedPerThousand), JobWaitMinutes: valueOr(p.JobWaitMinutes, x.JobWaitMinutes),
+		OperatorAddress: valueOr(p.OperatorAddress, x.OperatorAddress), Currency: valueOr(p.Currency, x.Currency),
 	}
 }
 
-// putSettings changes the settings that the command sets. A zero or absent field keeps its value.
+// putSettings changes the settings and prices that the command has.
 func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
-	next, named := s.meta.Settings, SettingsFromProto(cmd.GetSettings())
-	// SettingsFromProto has filled in defaults for omitted fields. Undo that.
-	named.WarnPercent, named.AlarmPercent = cmd.GetSettings().GetWarnPercent(), cmd.GetSettings().GetAlarmPercent()
-	named.OfflineHours = cmd.GetSettings().GetOfflineHours()
-	for _, x := range settingsTable {
-		if n := *x.value(&named); n != 0 {
-			*x.value(&next) = n
-		}
-	}
 	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
-	next.RetentionDays, next.PseudonymDays = valueOr(given.RetentionDays, s.meta.Settings.RetentionDays), valueOr(given.PseudonymDays, s.meta.Settings.PseudonymDays)
-	if cmd.GetSettings().GetOperatorAddress() != "" {
-		if err := signed.CheckEmail("operator_address", named.OperatorAddress); err != nil {
-			o.Refusal = invalid(err)
-			return
-		}
+	next := s.meta.Settings.with(given)
+	prices, err := s.pricesWith(given.Prices)
+	if given.GetOperatorAddress() != "" {
+		err = cmp.Or(signed.CheckEmail("operator_address", next.OperatorAddress), err)
 	}
-	if cmd.GetSettings() != nil && cmd.Settings.OperatorAddress != nil {
-		next.OperatorAddress = named.OperatorAddress
-	}
-	if err := next.Validate(); err != nil {
+	if err := cmp.Or(err, next.Validate()); err != nil {
 		o.Refusal = invalid(err)
 		return
 	}
 	m := edit(s.meta)
-	m.Settings = next
+	m.Settings, m.Prices = next, prices
 	s.setMeta(m)
 	if given.RetentionDays != nil {
 		s.beginErasure(s.meta.Erasure.GetSearched())
@@ -160,3 +161,11 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 }
 
 func valueOr[T any](given *T, otherwise T) T { return *cmp.Or(given, &otherwise) }
+
+// unless is the reverse of valueOr.
+func unless[T comparable](value, usual T) *T {
+	if value == usual {
+		return nil
+	}
+	return new(value)
+}

@@ -222,6 +222,7 @@ type meta struct {
 	// Successors links each former signing key to the next. A key has at most one successor.
 	Successors []successor
 	Settings   Settings
+	Prices     Quantities
 	// Rules is the revision of the rules that the cluster has adopted.
 	Rules uint32
 	// Setback is the last report that the cluster went back to an older state, or nil.
@@ -239,6 +240,7 @@ type meta struct {
 
 func (m *meta) message(*encoder) (recordKind, message) {
 	r := &fsmpb.MetaRecord{ClusterId: m.ClusterID, Settings: m.Settings.proto(), Rules: m.Rules, Setback: m.Setback, MeteredMs: m.MeteredMs, Erasure: m.Erasure}
+	r.Settings.Prices = m.Prices.proto()
 	r.ClockSetbacks, r.DetailedMs = m.ClockSetbacks, m.DetailedMs
 	m.VendorKeys.describe(r)
 	for _, key := range m.SigningKeys {
@@ -258,7 +260,7 @@ func metaFromRecord(r *fsmpb.MetaRecord) (*meta, error) {
 		return nil, fmt.Errorf("rules %d: %w", r.Rules, ErrUnknown)
 	}
 	m := &meta{ClusterID: r.ClusterId, Settings: SettingsFromProto(r.Settings), Rules: r.Rules, Setback: r.Setback, MeteredMs: r.MeteredMs, Erasure: r.Erasure}
-	m.ClockSetbacks, m.DetailedMs = r.ClockSetbacks, r.DetailedMs
+	m.ClockSetbacks, m.DetailedMs, m.Prices = r.ClockSetbacks, r.DetailedMs, QuantitiesFromProto(r.Settings.GetPrices())
 	var err error
 	if m.VendorKeys, err = vendorKeysFromRecord(r); err != nil {
 		return nil, fmt.Errorf("vendor keys: %w", err)

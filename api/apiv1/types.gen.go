@@ -3328,6 +3328,36 @@ type PoolUse struct {
 	Waiting  uint64                `json:"waiting"`
 }
 
+// Price Example: {"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}
+type Price struct {
+	// Cents The price of a seat or unit for a year, in hundredths of the currency; 0 is none.
+	Cents uint64 `json:"cents"`
+
+	// Currency The setting of that name.
+	Currency string `json:"currency"`
+
+	// Product The product.
+	Product string `json:"product"`
+
+	// Vendor Its vendor.
+	Vendor string `json:"vendor"`
+}
+
+// PriceChange Example: {"cents":420000}
+type PriceChange struct {
+	// Cents The price of a seat or unit for a year, in hundredths of the currency; 0 is none.
+	Cents uint64 `json:"cents"`
+
+	// Vendor Needed if several vendors have a product of this name.
+	Vendor string `json:"vendor,omitempty"`
+}
+
+// PriceList Example: {"prices":[{"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}]}
+type PriceList struct {
+	// Prices At most 1,000.
+	Prices []Price `json:"prices"`
+}
+
 // Principal Example: {"actor":"token-7","kind":"token","pools":["design"],"role":"client"}
 type Principal struct {
 	// Actor Your name in the audit trail.
@@ -3915,6 +3945,15 @@ type Settings struct {
 	// AlarmPercent The percentage at which it gets a second warning.
 	AlarmPercent uint64 `json:"alarm_percent"`
 
+	// Currency The currency of the prices.
+	Currency string `json:"currency,omitempty"`
+
+	// JobWaitMinutes The target of verdicts: how long jobs may wait on average.
+	JobWaitMinutes uint64 `json:"job_wait_minutes"`
+
+	// MissedPerThousand The target of verdicts: how many needs in a thousand may get no seat within ten minutes.
+	MissedPerThousand uint64 `json:"missed_per_thousand"`
+
 	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
 	OfflineHours uint64 `json:"offline_hours,omitempty"`
 
@@ -3952,6 +3991,15 @@ type Settings struct {
 type SettingsChange struct {
 	// AlarmPercent The percentage at which it gets a second warning.
 	AlarmPercent *uint64 `json:"alarm_percent,omitempty"`
+
+	// Currency The currency of the prices.
+	Currency *string `json:"currency,omitempty"`
+
+	// JobWaitMinutes The target of verdicts: how long jobs may wait on average.
+	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
+
+	// MissedPerThousand The target of verdicts: how many needs in a thousand may get no seat within ten minutes.
+	MissedPerThousand *uint64 `json:"missed_per_thousand,omitempty"`
 
 	// OfflineHours For how many hours an application with accounts works without the cluster (rule I7).
 	OfflineHours *uint64 `json:"offline_hours,omitempty"`
@@ -6575,6 +6623,30 @@ type GetUsageParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ListPricesParams defines parameters for ListPrices.
+type ListPricesParams struct {
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// PutPriceParams defines parameters for PutPrice.
+type PutPriceParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetReportParams defines parameters for GetReport.
 type GetReportParams struct {
 	// Pool Only this pool; required for what-if, and not allowed for verdict.
@@ -7159,6 +7231,9 @@ type ReplacePoolJSONRequestBody = PoolDefinition
 
 // ConvertProjectJSONRequestBody defines body for ConvertProject for application/json ContentType.
 type ConvertProjectJSONRequestBody = Conversion
+
+// PutPriceJSONRequestBody defines body for PutPrice for application/json ContentType.
+type PutPriceJSONRequestBody = PriceChange
 
 // OpenRequestJSONRequestBody defines body for OpenRequest for application/json ContentType.
 type OpenRequestJSONRequestBody = LicenseRequestOpening

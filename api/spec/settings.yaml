@@ -15,7 +15,47 @@ routes:
     responses:
       200: {description: The settings., schema: Settings}
 
+  - route: GET /v1/prices
+    operationId: listPrices
+    kinds: [read, MayRead]
+    summary: Lists what a seat of each product costs for a year.
+    responses:
+      200: {description: The prices that were noted., schema: PriceList}
+
+  - route: PUT /v1/prices/{product}
+    operationId: putPrice
+    kinds: [write, MayAdminister]
+    summary: Notes what a seat of a product costs for a year, for the amounts in reports.
+    parameters:
+      - {name: product, in: path, required: true, description: "The product. If it takes units, name the one that grants them.", schema: Name, example: cad}
+    body: {schema: PriceChange}
+    responses:
+      200: {description: The price., schema: Price}
+    problems: [no_pool, product_ambiguous, unsupported]
+
 schemas:
+  Price:
+    required: [product, vendor, cents, currency]
+    properties:
+      product: {type: string, description: The product.}
+      vendor: {type: string, description: Its vendor.}
+      cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
+      currency: {type: string, description: The setting of that name.}
+    example: {product: cad, vendor: first, cents: 420000, currency: EUR}
+
+  PriceChange:
+    required: [cents]
+    properties:
+      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Needed if several vendors have a product of this name.}
+      cents: {like: Price}
+    example: {cents: 420000}
+
+  PriceList:
+    required: [prices]
+    properties:
+      prices: {type: array, items: Price, description: "At most 1,000."}
+    example: {prices: [{product: cad, vendor: first, cents: 420000, currency: EUR}]}
+
   Settings:
     required: [request_ttl_seconds, request_limit, request_bytes, usage_hours, usage_limit, warn_percent, alarm_percent]
     properties:
@@ -33,6 +73,11 @@ schemas:
         flag: all nodes delete history after so many days; 36500 is never, label: History is deleted after, hint: "Such as 90 days, 2 years or never. What is older is deleted at once, for good."}
       pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "After how many days reports show pseudonyms; 0 is always (rule R5).",
         flag: "reports show pseudonyms after so many days; 0 is always, 36500 is never", label: Reports show pseudonyms after, hint: "Such as 90 days or never. With 0 days they always do."}
+      missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.",
+        flag: verdicts advise enough seats that at most so many needs in a thousand are missed, label: "Target: needs in a thousand that may be missed", hint: "A need is missed if it gets no seat within ten minutes. With 0, verdicts advise seats for everybody."}
+      job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target of verdicts: how long jobs may wait on average.",
+        flag: verdicts advise enough seats that jobs wait at most so long on average, label: "Target: minutes that jobs may wait on average"}
+      currency: {type: string, description: The currency of the prices., flag: "the currency of the prices, such as EUR", label: Currency of the prices}
       usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change.",
         flag: the most rows of usage that the cluster keeps, label: Most rows of usage}
       request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).,
@@ -55,6 +100,9 @@ schemas:
       usage_hours: {like: Settings, pointer: true}
       retention_days: {like: Settings, pointer: true}
       pseudonym_days: {like: Settings, x-omitempty: true, pointer: true}
+      missed_per_thousand: {like: Settings, x-omitempty: true, pointer: true}
+      job_wait_minutes: {like: Settings, x-omitempty: true, pointer: true}
+      currency: {like: Settings, minLength: 1, maxLength: 8, pointer: true}
       usage_limit: {like: Settings, pointer: true}
       request_ttl_seconds: {like: Settings, pointer: true}
       request_limit: {like: Settings, pointer: true}

@@ -2258,6 +2258,13 @@ type Settings struct {
 	// default applies.
 	RetentionDays *uint64 `protobuf:"varint,10,opt,name=retention_days,json=retentionDays,proto3,oneof" json:"retention_days,omitempty"`
 	PseudonymDays *uint64 `protobuf:"varint,11,opt,name=pseudonym_days,json=pseudonymDays,proto3,oneof" json:"pseudonym_days,omitempty"`
+	// The target of verdicts, and the currency of prices. If absent, the default applies.
+	MissedPerThousand *uint64 `protobuf:"varint,12,opt,name=missed_per_thousand,json=missedPerThousand,proto3,oneof" json:"missed_per_thousand,omitempty"`
+	JobWaitMinutes    *uint64 `protobuf:"varint,13,opt,name=job_wait_minutes,json=jobWaitMinutes,proto3,oneof" json:"job_wait_minutes,omitempty"`
+	Currency          *string `protobuf:"bytes,14,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// What a seat costs for a year, in cents, by the product's key. A command has those that change, and
+	// 0 removes one.
+	Prices        []*Quantity `protobuf:"bytes,15,rep,name=prices,proto3" json:"prices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2367,6 +2374,34 @@ func (x *Settings) GetPseudonymDays() uint64 {
 		return *x.PseudonymDays
 	}
 	return 0
+}
+
+func (x *Settings) GetMissedPerThousand() uint64 {
+	if x != nil && x.MissedPerThousand != nil {
+		return *x.MissedPerThousand
+	}
+	return 0
+}
+
+func (x *Settings) GetJobWaitMinutes() uint64 {
+	if x != nil && x.JobWaitMinutes != nil {
+		return *x.JobWaitMinutes
+	}
+	return 0
+}
+
+func (x *Settings) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
+func (x *Settings) GetPrices() []*Quantity {
+	if x != nil {
+		return x.Prices
+	}
+	return nil
 }
 
 // Outcome is the result of a command. Recorded outcomes hold codes and numbers but no sentences,
@@ -5473,7 +5508,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
 	"\fForgetReport\x12\x16\n" +
-	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xf6\x03\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xe5\x05\n" +
 	"\bSettings\x12.\n" +
 	"\x13request_ttl_seconds\x18\x01 \x01(\x04R\x11requestTtlSeconds\x12#\n" +
 	"\rrequest_limit\x18\x02 \x01(\x04R\frequestLimit\x12#\n" +
@@ -5488,10 +5523,17 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\roffline_hours\x18\t \x01(\x04R\fofflineHours\x12*\n" +
 	"\x0eretention_days\x18\n" +
 	" \x01(\x04H\x01R\rretentionDays\x88\x01\x01\x12*\n" +
-	"\x0epseudonym_days\x18\v \x01(\x04H\x02R\rpseudonymDays\x88\x01\x01B\x13\n" +
+	"\x0epseudonym_days\x18\v \x01(\x04H\x02R\rpseudonymDays\x88\x01\x01\x123\n" +
+	"\x13missed_per_thousand\x18\f \x01(\x04H\x03R\x11missedPerThousand\x88\x01\x01\x12-\n" +
+	"\x10job_wait_minutes\x18\r \x01(\x04H\x04R\x0ejobWaitMinutes\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x0e \x01(\tH\x05R\bcurrency\x88\x01\x01\x12.\n" +
+	"\x06prices\x18\x0f \x03(\v2\x16.licet.fsm.v1.QuantityR\x06pricesB\x13\n" +
 	"\x11_operator_addressB\x11\n" +
 	"\x0f_retention_daysB\x11\n" +
-	"\x0f_pseudonym_days\"\x8e\x11\n" +
+	"\x0f_pseudonym_daysB\x16\n" +
+	"\x14_missed_per_thousandB\x13\n" +
+	"\x11_job_wait_minutesB\v\n" +
+	"\t_currency\"\x8e\x11\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -5983,107 +6025,108 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	93,  // 75: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
 	93,  // 76: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
 	93,  // 77: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	22,  // 78: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	94,  // 79: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	53,  // 80: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	19,  // 81: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	19,  // 82: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	95,  // 83: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	24,  // 84: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	25,  // 85: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	17,  // 86: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	26,  // 87: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	21,  // 88: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	96,  // 89: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	97,  // 90: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	98,  // 91: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	99,  // 92: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	100, // 93: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	101, // 94: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	102, // 95: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	103, // 96: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	104, // 97: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	105, // 98: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	106, // 99: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	107, // 100: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	108, // 101: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	109, // 102: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	110, // 103: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	111, // 104: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	112, // 105: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	113, // 106: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	114, // 107: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	115, // 108: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	116, // 109: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	117, // 110: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	118, // 111: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	119, // 112: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	120, // 113: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	95,  // 114: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	32,  // 115: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	121, // 116: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	17,  // 117: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	20,  // 118: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	101, // 119: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	116, // 120: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	110, // 121: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	114, // 122: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	93,  // 123: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	93,  // 124: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	18,  // 125: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	23,  // 126: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	93,  // 127: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	32,  // 128: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	93,  // 129: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	119, // 130: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	28,  // 131: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	31,  // 132: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	32,  // 133: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	33,  // 134: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	30,  // 135: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	121, // 136: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	122, // 137: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	100, // 138: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	123, // 139: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	124, // 140: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	115, // 141: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	95,  // 142: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	125, // 143: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	126, // 144: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	127, // 145: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	128, // 146: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	129, // 147: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	130, // 148: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	131, // 149: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	132, // 150: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	110, // 151: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	113, // 152: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	114, // 153: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	133, // 154: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	134, // 155: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	116, // 156: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	110, // 157: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	135, // 158: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	136, // 159: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	137, // 160: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	138, // 161: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 162: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	17,  // 163: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	139, // 164: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 165: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	140, // 166: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	141, // 167: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 168: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	142, // 169: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	31,  // 170: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	93,  // 171: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	93,  // 172: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	93,  // 173: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	174, // [174:174] is the sub-list for method output_type
-	174, // [174:174] is the sub-list for method input_type
-	174, // [174:174] is the sub-list for extension type_name
-	174, // [174:174] is the sub-list for extension extendee
-	0,   // [0:174] is the sub-list for field type_name
+	93,  // 78: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	22,  // 79: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	94,  // 80: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	53,  // 81: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	19,  // 82: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	19,  // 83: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	95,  // 84: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	24,  // 85: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	25,  // 86: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	17,  // 87: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	26,  // 88: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	21,  // 89: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	96,  // 90: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	97,  // 91: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	98,  // 92: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	99,  // 93: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	100, // 94: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	101, // 95: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	102, // 96: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	103, // 97: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	104, // 98: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	105, // 99: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	106, // 100: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	107, // 101: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	108, // 102: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	109, // 103: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	110, // 104: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	111, // 105: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	112, // 106: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	113, // 107: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	114, // 108: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	115, // 109: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	116, // 110: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	117, // 111: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	118, // 112: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	119, // 113: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	120, // 114: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	95,  // 115: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	32,  // 116: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	121, // 117: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	17,  // 118: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	20,  // 119: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	101, // 120: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	116, // 121: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	110, // 122: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	114, // 123: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	93,  // 124: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	93,  // 125: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	18,  // 126: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	23,  // 127: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	93,  // 128: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	32,  // 129: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	93,  // 130: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	119, // 131: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	28,  // 132: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	31,  // 133: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	32,  // 134: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	33,  // 135: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	30,  // 136: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	121, // 137: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	122, // 138: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	100, // 139: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	123, // 140: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	124, // 141: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	115, // 142: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	95,  // 143: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	125, // 144: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	126, // 145: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	127, // 146: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	128, // 147: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	129, // 148: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	130, // 149: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	131, // 150: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	132, // 151: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	110, // 152: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	113, // 153: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	114, // 154: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	133, // 155: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	134, // 156: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	116, // 157: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	110, // 158: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	135, // 159: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	136, // 160: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	137, // 161: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	138, // 162: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 163: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	17,  // 164: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	139, // 165: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 166: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	140, // 167: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	141, // 168: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 169: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	142, // 170: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	31,  // 171: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	93,  // 172: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	93,  // 173: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	93,  // 174: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	175, // [175:175] is the sub-list for method output_type
+	175, // [175:175] is the sub-list for method input_type
+	175, // [175:175] is the sub-list for extension type_name
+	175, // [175:175] is the sub-list for extension extendee
+	0,   // [0:175] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }

@@ -209,7 +209,9 @@ type SeatChange struct {
 	// When the lease or ticket began, in milliseconds since 1970-01-01 UTC.
 	SinceMs int64 `protobuf:"varint,12,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// When the holder was last heard. Only a lease that ends or begins to linger has it.
-	HeardMs       int64 `protobuf:"varint,13,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
+	HeardMs int64 `protobuf:"varint,13,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
+	// For a new ticket: the code with which its request would have been refused.
+	Lacks         string `protobuf:"bytes,14,opt,name=lacks,proto3" json:"lacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -335,11 +337,18 @@ func (x *SeatChange) GetHeardMs() int64 {
 	return 0
 }
 
+func (x *SeatChange) GetLacks() string {
+	if x != nil {
+		return x.Lacks
+	}
+	return ""
+}
+
 var File_fsm_fsmpb_seat_change_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\xf9\x02\n" +
+	"\x1bfsm/fsmpb/seat_change.proto\x12\flicet.fsm.v1\"\x8f\x03\n" +
 	"\n" +
 	"SeatChange\x12-\n" +
 	"\x05event\x18\x01 \x01(\x0e2\x17.licet.fsm.v1.SeatEventR\x05event\x12-\n" +
@@ -356,7 +365,8 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\vcost_centre\x18\v \x01(\tR\n" +
 	"costCentre\x12\x19\n" +
 	"\bsince_ms\x18\f \x01(\x03R\asinceMs\x12\x19\n" +
-	"\bheard_ms\x18\r \x01(\x03R\aheardMs*\x89\x03\n" +
+	"\bheard_ms\x18\r \x01(\x03R\aheardMs\x12\x14\n" +
+	"\x05lacks\x18\x0e \x01(\tR\x05lacks*\x89\x03\n" +
 	"\tSeatEvent\x12\x1a\n" +
 	"\x16SEAT_EVENT_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SEAT_EVENT_LEASE_BEGAN\x10\x01\x12\x1c\n" +

@@ -48,6 +48,13 @@ func (m *SeatChange) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.Lacks) > 0 {
+		i -= len(m.Lacks)
+		copy(dAtA[i:], m.Lacks)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Lacks)))
+		i--
+		dAtA[i] = 0x72
+	}
 	if m.HeardMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.HeardMs))
 		i--
@@ -178,6 +185,10 @@ func (m *SeatChange) SizeVT() (n int) {
 	}
 	if m.HeardMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.HeardMs))
+	}
+	l = len(m.Lacks)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -537,6 +548,38 @@ func (m *SeatChange) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 14:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Lacks", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Lacks = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -18,7 +18,7 @@ var fieldWords = map[string]string{
 	"size": "size", "shared": "shared with other pools", "active": "started", "valid_until": "end", "order": "place among the pools",
 	"ttl_min": "shortest time between renewals", "ttl_max": "longest time between renewals", "ttl_default": "usual time between renewals",
 	"linger": "time that a seat is kept ready", "idle_after": "time after which a seat is idle", "idle_always": "taking idle seats back while nobody waits",
-	"queue_limit": "people who may wait", "queue_limit_each": "places in the queue for one person", "offer_ttl": "time to take an offered seat",
+	"queue_limit": "requests that may wait", "queue_limit_each": "places in the queue for one person", "offer_ttl": "time to take an offered seat",
 	"ticket_ttl": "time that a silent program keeps its place", "mail_offers": "mail about offers", "pass_for": "time that small requests may pass",
 	"max_head_start": "longest head start in the queue", "observed": "status at the server", "server": "server",
 	"ride_out": "time that seats outlast a cut", "trust_caller_groups": "believing the groups that programs name", "login_domain": "domain of logins",
@@ -36,6 +36,7 @@ var fieldWords = map[string]string{
 	"usage_hours": "time that usage is kept", "usage_limit": "most rows of usage", "warn_percent": "first warning", "alarm_percent": "second warning",
 	"operator_address": "address of the operators", "offline_hours": "time that applications work offline",
 	"retention_days": "time after which history is deleted", "pseudonym_days": "time after which reports show pseudonyms",
+	"missed_per_thousand": "needs in a thousand that may be missed", "job_wait_minutes": "minutes that jobs may wait", "currency": "currency", "prices": "price in cents",
 	"pool": "pool", "user": "person", "client": "machine", "count": "seats", "project": "project", "cost_centre": "cost centre",
 	"borrow_days": "borrowing for", "queue": "willing to wait", "ttl": "time between renewals", "reason": "reason", "lease": "number of the seat",
 	"number": "number", "values": "values", "value": "value", "out_of_service": "reason to be out of service", "job": "job", "force": "by force",
@@ -64,6 +65,7 @@ var fieldPaths = []struct {
 	{regexp.MustCompile(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
 	{regexp.MustCompile(`^restriction\.(?P<field>\w+)$`), ""},
 	{regexp.MustCompile(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},
+	{regexp.MustCompile(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
 }
 
 // fieldName returns the words for a path, and its field. With amounts, a product in the path has

@@ -18,7 +18,7 @@ func TestSettingsHaveUnits(t *testing.T) {
 	}})
 	page := send("GET", "/cluster/settings", "")
 	wantPage(t, page, 200, `"36 hours"`, `"400 days"`, `"never"`, `"0 days"`, `"10 minutes"`, `"256 MB"`)
-	rest := "warn_percent=80&alarm_percent=90&usage_limit=1000&request_limit=1000&usage_hours=400+days&"
+	rest := "currency=EUR&warn_percent=80&alarm_percent=90&usage_limit=1000&request_limit=1000&usage_hours=400+days&"
 	w := send("POST", "/cluster/settings", rest+"offline_hours=90+min&retention_days=2&pseudonym_days=&request_ttl_seconds=never&request_bytes=17+GB")
 	wantPage(t, w, 400, "from 1 hour to 366 days.", "from 1 day to 99 years, or never.", "from 0 days to", "from 1 minute to 7 days.", "from 1 MB to 16 GB.")
 	send("POST", "/cluster/settings", rest+"offline_hours=2d&retention_days=2+years&pseudonym_days=Never&request_ttl_seconds=1+h&request_bytes=1gb")

@@ -20,6 +20,7 @@ var seatFamilies = []Family{
 	{"licet_notice_deliveries", gauge, []string{"state"}, "", "Deliveries of notices that wait for the next attempt (waiting) or were given up (dead)."},
 	{"licet_projects_open", gauge, nil, "", "Projects that hold a token."},
 	{"licet_pool_active", gauge, []string{"pool"}, "", "1 if the pool serves, 0 if it is inactive or has ended."},
+	{"licet_pool_full", gauge, []string{"pool"}, "", "1 while all its seats are in use. Reports count a day with such a moment as full."},
 	{"licet_pool_stale", gauge, []string{"pool", "server"}, "", "For a watched pool: 1 while nobody knows what its server has free."},
 	{"licet_pool_observed_timestamp_seconds", gauge, []string{"pool", "server"}, "seconds since 1970", "Time at which a watched pool was last observed."},
 	{"licet_pool_seats_used", gauge, []string{"pool", "product"}, "seats", "Seats in use by leases, projects, lingering leases and offers. If the pool counts units, so do this and the reserved, offered and borrowed seats, but not the free ones."},
@@ -151,6 +152,7 @@ func (e emitter) product(x productSeats) {
 // pool tells what a pool has as a whole.
 func (e emitter) pool(v *fsm.View, p fsm.PoolStatus) {
 	e.gauge("licet_pool_active", whether(p.Active && !p.Over), p.Name)
+	e.gauge("licet_pool_full", whether(fsm.Full(p.Use.GetUsed()+p.Watch.GetReserved(), fsm.SeatsOf(p.Pool.Pool, ""))), p.Name)
 	if w := p.Watch; w != nil {
 		e.gauge("licet_pool_stale", whether(w.Stale), p.Name, w.Server)
 		e.gauge("licet_pool_observed_timestamp_seconds", number(p.Seen.Unix()), p.Name, w.Server)

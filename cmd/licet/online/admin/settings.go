@@ -86,6 +86,9 @@ func showSettings(p *command.Page, x apiv1.Settings) {
 		// An older node knows neither.
 		x.RetentionDays, x.PseudonymDays = fsm.ForEver, fsm.ForEver
 	}
+	if usual := fsm.DefaultSettings; x.Currency == "" {
+		x.MissedPerThousand, x.JobWaitMinutes, x.Currency = usual.MissedPerThousand, usual.JobWaitMinutes, usual.Currency
+	}
 	var rows [][]string
 	for _, field := range noun.SettingsChangeFields {
 		rows = append(rows, []string{field.Name, noun.Text(field.Get(&x))})

@@ -1,0 +1,99 @@
+package api
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+func (s *service) listPrices(c *call) (*answer, error) {
+	v, err := s.view(c)
+	if err != nil {
+		return nil, err
+	}
+	list := apiv1.PriceList{Prices: []apiv1.Price{}}
+	for _, x := range v.Prices() {
+		list.Prices = append(list.Prices, priceOf(v, x.Name, x.N))
+	}
+	return ok(list), nil
+}
+
+func priceOf(v *fsm.View, key string, cents uint64) apiv1.Price {
+	return apiv1.Price{Product: fsm.ContractID(key), Vendor: cmp.Or(v.VendorName(fsm.VendorOf(key)), fsm.FirstVendor), Cents: cents, Currency: v.Settings().Currency}
+}
+
+func (s *service) putPrice(c *call) (*answer, error) {
+	if !c.form.has("cents") {
+		c.form.fault("cents", "cents: the value is missing")
+	}
+	product, vendor, cents := c.PathValue("product"), "", c.form.number("cents", 0, fsm.MaxPrice)
+	if c.form.has("vendor") {
+		vendor = c.form.checked("vendor", signed.CheckName)
+	}
+	if err := signed.CheckName("product", product); err != nil {
+		c.form.fault("product", "%v", err)
+	}
+	if err := c.form.done(); err != nil {
+		return nil, err
+	}
+	v := s.Node.View()
+	if len(productKeys(v, product)) == 0 {
+		// This node may not have heard of a new contract yet.
+		newest, err := s.view(c)
+		if err != nil {
+			return nil, err
+		}
+		v = newest
+	}
+	var keys, vendors []string
+	for _, key := range productKeys(v, product) {
+		if name := priceOf(v, key, 0).Vendor; vendor == "" || vendor == name || vendor == fsm.FirstVendor && key == product {
+			keys, vendors = append(keys, key), append(vendors, name)
+		}
+	}
+	switch {
+	case len(keys) == 0:
+		p := problemf(apiv1.CodeNoPool, "No contract or pool has seats of a product %s.", noun.Joined(" from ", product, vendor))
+		p.next = "Check the name. If the product takes units, give the price to the one that grants them."
+		return nil, p
+	case len(keys) > 1:
+		p := problemf(apiv1.CodeProductAmbiguous, "Several vendors have a product %s: %s.", product, strings.Join(vendors, ", "))
+		p.next = "Name the vendor."
+		return nil, p
+	}
+	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: keys[0], N: cents}}}
+	if _, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}); err != nil {
+		return nil, err
+	}
+	return ok(priceOf(v, keys[0], cents)), nil
+}
+
+// productKeys returns the products of a name that have a price, or can have one.
+func productKeys(v *fsm.View, product string) (keys []string) {
+	add := func(of string, has bool) {
+		if key := fsm.ProductKey(fsm.VendorOf(of), product); has && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	for _, x := range v.Prices() {
+		add(x.Name, fsm.ContractID(x.Name) == product)
+	}
+	for _, x := range v.Contracts("", math.MaxInt) {
+		for _, line := range v.Products(x.Contract) {
+			add(x.Key(), line.Name == product && line.Quantity > 0)
+		}
+	}
+	for _, x := range v.Pools("", "", math.MaxInt) {
+		for _, line := range x.Pool.Products {
+			add(x.Contract, cmp.Or(x.Stock.GetUnits(), line.Name) == product)
+		}
+	}
+	return keys
+}
