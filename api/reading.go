@@ -12,7 +12,7 @@ import (
 
 const (
 	// maxReadings limits how many reports and searches for a person a node runs at the same time.
-	maxReadings = 4
+	maxReadings = 8
 	// readingPulse is the interval between keep-alive writes during a report or search.
 	readingPulse = 200 * time.Millisecond
 )

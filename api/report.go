@@ -36,6 +36,9 @@ func (s *service) getReport(c *call) (*answer, error) {
 	} else {
 		source.Unpooled = unpooledSeats(v)
 	}
+	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {
+		source.Prices = v.Prices()
+	}
 	if source.Name, err = s.namer(c, v, q); err != nil {
 		return nil, err
 	}

@@ -31,3 +31,24 @@ func TestReportsOfARenewal(t *testing.T) {
 		f.get("/v1/reports/" + path).want(400)
 	}
 }
+
+// A price shows in the reports of the company, but not in those of a customer.
+func TestPrices(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	put := func(product, body string) *reply {
+		return f.do(request{method: "PUT", path: "/v1/prices/" + product, body: body})
+	}
+	put("cda", `{"cents":1}`).refused(apiv1.CodeNoPool)
+	put("cad", `{"cents":1,"vendor":"nobody"}`).refused(apiv1.CodeNoPool)
+	put("cad", `{"cents":420050}`).want(200)
+	customer := into[apiv1.ContractList](f.get("/v1/contracts")).Contracts[0].Customer
+	for who, sees := range map[string]bool{`"role":"auditor","only":"reports"`: true, `"role":"site-operator","customer":"` + customer + `"`: false} {
+		text := string(f.getAs(f.token(`"name":"r",`+who).Token, "/v1/reports/verdict").want(200).body)
+		if strings.Contains(text, `"price":4200.5`) != sees || !strings.Contains(text, `"product":"cad"`) {
+			t.Errorf("%s: %s", who, text)
+		}
+	}
+	if put("cad", `{"cents":0}`).want(200); len(into[apiv1.PriceList](f.get("/v1/prices")).Prices) != 0 {
+		t.Error("the price has stayed")
+	}
+}

@@ -23,6 +23,7 @@ const (
 // The places for columns that other packages define.
 const (
 	InConsole = inConsole
+	IfUsed    = ifUsed
 	InList    = inList
 )
 

@@ -29,11 +29,16 @@ type Source struct {
 	Covers func(pool *fsmpb.Pool, at time.Time) bool
 	// Unpooled returns how many of a contract's seats of a product are in no pool. Only a node knows.
 	Unpooled func(contract, product string) uint64
+	// Prices are those that the reader may know.
+	Prices fsm.Quantities
 	// Name is what a person, or a machine, is called in what happened at a time.
 	Name func(what, name string, at time.Time) string
 	// Yield is called between small steps, with how much is read. Its error ends the report.
 	Yield func(percent int) error
 }
+
+// YearBefore is where advice begins to look, unless somebody chooses.
+func YearBefore(end time.Time) time.Time { return end.UTC().AddDate(-1, 0, 0).Truncate(day) }
 
 // Answer makes a report. Its errors are a *Fault, or those of Yield.
 func (s Source) Answer(q Question) (*Answer, error) {
@@ -45,6 +50,9 @@ func (s Source) Answer(q Question) (*Answer, error) {
 		return hide(what, name, at)
 	}
 	q.Within, q.Idle = cmp.Or(q.Within, UsualWithin), cmp.Or(q.Idle, UsualIdle)
+	if end := cmp.Or(q.To, s.Now); q.From.IsZero() && !end.IsZero() && slices.Contains([]string{"verdict", "what-if", "forecast"}, q.Kind) {
+		q.From = YearBefore(end)
+	}
 	r := &reading{source: s, q: q, covered: map[string]bool{}, unitPools: unitPoolsOf(s.State), scoped: s.Covers != nil, sights: new(sights)}
 	r.narrow()
 	fill := map[string]func() error{
@@ -99,10 +107,7 @@ func (r *reading) usage() (err error) {
 }
 
 func (r *reading) denials() error {
-	if err := r.begin(r.q.From); err != nil {
-		return err
-	}
-	d := &Denials{Span: r.q.Span, Within: r.q.Within, By: map[string]func(*Event) string{
+	counts := &Denials{By: map[string]func(*Event) string{
 		"user":    func(e *Event) string { return r.source.Name("person", e.User, e.At) },
 		"pool":    func(e *Event) string { return e.Pool },
 		"product": func(e *Event) string { return e.Product },
@@ -110,12 +115,13 @@ func (r *reading) denials() error {
 		"hour":    func(e *Event) string { return moment(e.At.Truncate(time.Hour)) },
 		"day":     func(e *Event) string { return e.At.Format(time.DateOnly) },
 	}[r.q.By]}
-	err := r.run(d.Within, func(e *Event) {
-		if e.Kind == Granted || !r.unknown.touch(e.At, e.At) {
-			d.Take(e)
-		}
+	err := r.withBook(requests, func(b *book) error {
+		return b.eachPool(true, func(pool string) error {
+			d, err := b.demand(pool, r.q.Product, true)
+			return cmp.Or(err, counts.Add(d, r.Until))
+		})
 	})
-	r.Denials = d.Counts(r.Until)
+	r.Denials = counts.Counts()
 	return err
 }
 
@@ -125,7 +131,7 @@ func (r *reading) holders() error {
 		return err
 	}
 	h := &Holders{Span: r.q.Span, Idle: r.q.Idle}
-	if err := r.run(0, h.Take); err != nil {
+	if err := r.read(r.onlyCovered(h.Take)); err != nil {
 		return err
 	}
 	r.hearHolders()
@@ -142,15 +148,14 @@ func (r *reading) holders() error {
 }
 
 func (r *reading) whatIf() error {
-	if err := r.begin(r.q.start()); err != nil {
+	var d *Demand
+	if err := r.withBook(requests, func(b *book) (err error) {
+		d, err = b.demand(r.q.Pool, r.q.Product, false)
+		return err
+	}); err != nil {
 		return err
 	}
-	d := &Demand{Span: r.q.Span, Within: r.q.Within, Yield: r.yield}
-	if err := r.run(0, d.Take); err != nil {
-		return err
-	}
-	more := withZero(d.withWholeSeats(r.q.More))
-	for _, n := range more {
+	for _, n := range withZero(d.withWholeSeats(r.q.More)) {
 		switch x, err := d.WhatIf(n, r.Until); {
 		case errors.Is(err, ErrNoPool):
 			return faultf(NoPool, "the trail has no pool %s", r.q.Pool)
@@ -160,9 +165,6 @@ func (r *reading) whatIf() error {
 			r.Scenarios = append(r.Scenarios, x)
 		}
 	}
-	as := r.Scenarios[slices.Index(more, 0)]
-	for i := range r.Scenarios {
-		r.Scenarios[i].Vanished = int64(as.Denials) - int64(r.Scenarios[i].Denials) //nolint:gosec // G115: a count is far below 2^63
-	}
+	compared(r.Scenarios)
 	return nil
 }

@@ -90,7 +90,7 @@ func TestSheetsSpareTheRowsOfWholeDays(t *testing.T) {
 	if got, a := charged(t, r.source(), "user", days); got != "ann=144 cho=72" || a.Rows != 0 || !a.Until.Equal(days.To) {
 		t.Errorf("%s; %+v", got, a)
 	}
-	if err := os.Truncate(filepath.Join(r.files.Dir, "seat-hours", "2026-03-04.0.gz"), 100); err != nil {
+	if err := os.Truncate(filepath.Join(r.files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
 		t.Fatal(err)
 	}
 	if got, a := charged(t, r.source(), "user", days); got != "ann=144 cho=72" || a.Rows == 0 {

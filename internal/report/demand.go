@@ -2,278 +2,255 @@ package report
 
 import (
 	"cmp"
-	"errors"
-	"maps"
 	"slices"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/names"
 )
 
-// MaxNeeds bounds how many requests a replay has.
+// MaxNeeds bounds the requests that a report keeps for one pool.
 const MaxNeeds = 1_000_000
 
-// maxRepeats bounds the folded requests that a replay makes for one row: 100 a second.
-const maxRepeats = 90_000
+// maxRepeats bounds the requests that one row stands for.
+const maxRepeats = 1 << 32
 
-// ErrNoPool says that the trail does not say how the pool is set up.
-var ErrNoPool = errors.New("the trail does not say how the pool is set up")
+// maxReplaced bounds the leases of one moment among which a replaced one is looked for.
+const maxReplaced = 100
 
-// Demand collects who wanted seats of a pool, when and for how long, to replay it with another number of seats.
+// Demand collects who wanted seats of a pool, when and for how long. Denials, what-if and verdicts are made of it.
 type Demand struct {
 	Span
-	// Within is how soon a user who was denied asks again for the same need.
+	// Within is how soon a need must get a seat, and how soon a user asks again for the same one.
 	Within time.Duration
 	// Yield, if it is set, is called between the steps of a replay. Its error ends the replay.
 	Yield func() error
 
-	// onMet, if it is set, hears of each need that a replay meets.
-	onMet func(n *need, at time.Time)
-	// begun: the events have come to the start of the replay.
-	begun       bool
-	needs       []*need
-	open        map[needOf]*need
-	leases      map[uint64]*need
-	definitions []*Event
+	// start is where the events begin. Earlier ones only tell of the leases and tickets that were out then.
+	start int64
+	// onlyDenied leaves out the needs that got a seat at once.
+	onlyDenied bool
+	unknown    gaps
+
+	// pool is the last definition.
+	pool            *fsmpb.PoolRecord
+	needs           []*need
+	requests        int
+	open            map[needOf]*need
+	leases, tickets map[uint64]*need
 	// returned has the leases that ended at the last moment, which another may have replaced.
-	returned   map[uint64]*need
-	returnedAt time.Time
-	// costs has the units that a seat took when the rows last told, by product.
-	costs map[string]uint64
-	// mono are products whose tokens proved to be for one connection.
-	tokens, mono map[string]bool
-	// terms say what counted as one seat in the last lease of each product.
-	terms map[string]signed.Terms
+	returned []endedLease
+	queuers  map[string]*queuer
+	lines    map[string]*line
+	// bare is true if the contract had no seats left for a request.
+	bare bool
+	// particular is true if a request has named a seat or a head start.
+	particular bool
+	settled    bool
 }
 
-// needOf tells the needs that somebody can have at a time.
-type needOf struct{ product, user, client, project, seat, job string }
-
-// need is one wish for seats: asked for once or several times, until there were some.
-type need struct {
-	ask *fsmpb.Checkout
-	// asked are the moments at which it was asked for.
-	asked []time.Time
-	// began is when it was met, held for how long; both are zero if it never was, and held is if it still is.
-	began time.Time
-	held  time.Duration
-	// patience is how long it waited in the queue before it gave up, zero if it did not.
-	queued   time.Time
-	patience time.Duration
-	ticket   uint64
-	// older needs began before the replay, which has only the rest of them.
-	older bool
-	// numbers are the own seats that met it.
-	numbers []uint32
-	// sooner lets an outside lease end before those that the same observation began.
-	sooner time.Duration
+type endedLease struct {
+	id uint64
+	*need
 }
 
-// Take goes on by an event.
+// line is what the use of a product has shown of its contract.
+type line struct {
+	model signed.Model
+	terms signed.Terms
+	// cost is the units that a seat took when the rows last told.
+	cost uint64
+}
+
+// queuer has the machines from which a user has asked for the queue on a day.
+type queuer struct {
+	day      int64
+	machines []string
+}
+
+func (q *queuer) isFarm() bool { return q != nil && len(q.machines) >= farmMachines }
+
+// Take goes on by an event. It ignores a lease or a ticket that it knows.
 func (d *Demand) Take(e *Event) {
 	if d.open == nil {
-		d.open, d.leases, d.tokens, d.mono = map[needOf]*need{}, map[uint64]*need{}, map[string]bool{}, map[string]bool{}
-		d.terms, d.returned = map[string]signed.Terms{}, map[uint64]*need{}
+		d.open, d.leases, d.tickets, d.queuers, d.lines = map[needOf]*need{}, map[uint64]*need{}, map[uint64]*need{}, map[string]*queuer{}, map[string]*line{}
 	}
-	if !d.begun && !e.At.Before(d.start()) {
-		d.begin()
+	if e.Pool != d.Pool || d.requests > MaxNeeds {
+		return
 	}
-	if !d.returnedAt.Equal(e.At) {
-		clear(d.returned)
-		d.returnedAt = e.At
-	}
-	if e.Pool == d.Pool && len(d.needs) <= MaxNeeds {
-		d.take(e)
-	}
-}
-
-// start is a day before the report: with other numbers of seats, other people would have had them when it begins.
-func (s Span) start() time.Time { return s.From.Add(-day) }
-
-// begin keeps of the earlier events only what a save of seats tells too, so that a replay is the same wherever the
-// reading began: the pool, who has seats and who waits.
-func (d *Demand) begin() {
-	at, waiting := d.start(), slices.DeleteFunc(slices.Collect(maps.Values(d.open)), func(n *need) bool { return n.queued.IsZero() })
-	slices.SortFunc(waiting, func(a, b *need) int { return cmp.Compare(a.ticket, b.ticket) })
-	maps.DeleteFunc(d.open, func(_ needOf, n *need) bool { return n.queued.IsZero() })
-	d.costs = map[string]uint64{}
-	d.begun, d.needs, d.tokens, d.mono = true, nil, map[string]bool{}, map[string]bool{}
-	keep := func(n *need, with need) {
-		x := n.ask
-		with.ask = &fsmpb.Checkout{Pool: x.Pool, Product: x.Product, User: x.User, Client: x.Client, Machine: x.Machine, Project: x.Project, Queue: !with.queued.IsZero()}
-		if with.ask.Queue {
-			with.ask.HeadStart = x.HeadStart
-		}
-		if x.Project == "" {
-			with.ask.Count = x.Count
-		}
-		if with.numbers = n.numbers; with.began.IsZero() {
-			with.ask.Seat = x.Seat
-		}
-		with.asked, with.older, with.sooner = []time.Time{at}, true, n.sooner
-		*n, d.needs, d.tokens[x.Product] = with, append(d.needs, n), x.Project != ""
-	}
-	for _, lease := range slices.Sorted(maps.Keys(d.leases)) {
-		keep(d.leases[lease], need{began: at})
-	}
-	for _, n := range waiting {
-		keep(n, need{queued: at})
-	}
-	if n := len(d.definitions); n > 0 {
-		d.definitions = []*Event{{At: at, definition: d.definitions[n-1].definition}}
-	}
-}
-
-func (d *Demand) take(e *Event) {
-	if e.cost != 0 && d.begun {
-		d.costs[e.Product] = e.cost
-	}
-	switch e.Kind {
+	switch d.settled = false; e.Kind {
 	case Defined:
-		d.definitions = append(d.definitions, e)
+		d.pool = e.definition
 	case Granted:
-		if n := d.returned[e.ask.GetReplaces().GetLease()]; n != nil {
-			// The new lease kept the seat, so the need goes on.
-			n.held, n.ask = 0, proto.CloneOf(n.ask)
-			n.ask.BorrowDays, d.leases[e.Lease] = 0, n
-			return
-		}
-		n := d.need(e)
-		n.began, n.numbers = e.At, e.lease.GetSeatNumbers()
-		d.noteTerms(e.lease)
-		if e.lease.GetOutside() {
-			n.sooner = time.Millisecond
-		}
-		d.leases[e.Lease] = n
-		delete(d.open, of(e))
-	case Queued:
-		n := d.need(e)
-		n.queued, n.ticket = e.At, e.Ticket
-	case Moved:
-		d.takeMoved(e)
-	case Dropped:
-		if n := d.open[of(e)]; n != nil && !n.queued.IsZero() {
-			n.patience = max(e.At.Sub(n.queued), time.Second)
-			delete(d.open, of(e))
-		}
+		d.grant(e)
 	case Returned:
-		if n := d.leases[e.Lease]; n != nil {
-			n.held = max(e.At.Sub(n.began)-n.sooner, time.Millisecond)
-			delete(d.leases, e.Lease)
-			d.returned[e.Lease] = n
+		d.end(e)
+	case Queued, Moved:
+		d.queue(e.asQueued())
+	case Dequeued:
+		if n := d.tickets[e.Ticket]; n != nil {
+			n.left, n.moved = e.At.UnixMilli(), e.Code == movedOn
 		}
 	case Denied:
-		d.takeDenied(e)
+		d.ask(e)
+	default:
 	}
 }
 
-// noteTerms learns from a lease what counts as one seat (rule H1). Borrows and machines without a name
-// share nothing under any terms.
-func (d *Demand) noteTerms(r *fsmpb.LeaseRecord) {
-	switch {
-	case r.GetSeat() != "":
-		d.terms[r.Product] = signed.Terms{Seat: signed.SeatKind(r.Seat), Sessions: r.Sessions}
-	case r != nil && !r.Borrow && names.Machine(r.Client) != "localhost":
-		delete(d.terms, r.Product)
+func (d *Demand) queue(e *Event) {
+	if known := d.tickets[e.Ticket]; known == nil || known.left != 0 {
+		n := d.ask(e)
+		n.queued, d.tickets[e.Ticket] = n.last().at, n
 	}
+}
+
+func (d *Demand) grant(e *Event) {
+	if d.leases[e.Lease] != nil || e.carried && d.onlyDenied {
+		return
+	}
+	// Borrows share no seat under any terms (rule H1).
+	if !e.lease.GetBorrow() {
+		d.line(e).terms = signed.Terms{Seat: signed.SeatKind(e.lease.GetSeat()), Sessions: e.lease.GetSessions()}
+	}
+	for _, x := range d.returned {
+		if x.id == e.ask.GetReplaces().GetLease() {
+			// The new lease kept the seat, so the need goes on.
+			x.ended, d.leases[e.Lease] = 0, x.need
+			return
+		}
+	}
+	n := d.tickets[e.Ticket]
+	if n == nil {
+		if n = d.ask(e); n == nil {
+			return
+		}
+	}
+	n.began, n.numbers, d.leases[e.Lease] = max(e.At.UnixMilli(), d.start), e.lease.GetSeatNumbers(), n
+	if first := cmp.Or(n.first, n); first.met == 0 {
+		if first.met = n.began; first.code != "" && d.open[of(e)] == first {
+			delete(d.open, of(e))
+		}
+	}
+}
+
+func (d *Demand) end(e *Event) {
+	n := d.leases[e.Lease]
+	if n == nil {
+		return
+	}
+	if n.ended = e.At.UnixMilli(); len(d.returned) > 0 && d.returned[0].ended != n.ended || len(d.returned) > maxReplaced {
+		d.returned = d.returned[:0]
+	}
+	d.returned = append(d.returned, endedLease{e.Lease, n})
+	delete(d.leases, e.Lease)
 }
 
 func of(e *Event) needOf {
-	return needOf{e.Product, e.User, e.Client, e.ask.GetProject(), e.ask.GetSeat(), e.ask.GetJob()}
+	return needOf{e.Product, e.User, e.ask.Project, e.ask.Seat, e.ask.Job}
 }
 
-// need finds the need that somebody asks for again, or notes a new one.
-func (d *Demand) need(e *Event) *need {
-	d.tokens[e.Product] = d.tokens[e.Product] || e.ask.Project != ""
+// ask adds a request to the need that somebody still has, or to a new one. It returns nil for one that is left out.
+func (d *Demand) ask(e *Event) *need {
+	a := attempt{ask: e.ask, at: e.At.UnixMilli(), repeats: int64(min(e.Repeats, maxRepeats)), code: e.Code, ticket: e.Kind == Queued}
+	if d.line(e); a.at < d.start {
+		return d.add(&need{attempt: attempt{ask: asSaved(e), at: d.start, ticket: a.ticket}, older: true})
+	}
+	d.noteQueuer(e)
 	n := d.open[of(e)]
-	if n == nil || n.queued.IsZero() && e.interval(n.asked[len(n.asked)-1]) > d.Within {
-		n = &need{ask: e.ask}
+	if n != nil && (n.moved || !n.goesOn(e, d.Within)) {
+		delete(d.open, of(e))
+		n = nil
+	}
+	if n != nil && n.queued == 0 {
+		a.step = max(0, a.at-n.last().at) / (1 + a.repeats)
+		n.again, d.requests = append(n.again, a), d.requests+1
+		return n
+	}
+	if d.onlyDenied && a.code == "" && n == nil {
+		return nil
+	}
+	if n = (&need{attempt: a, first: n, site: e.Site}); n.first == nil && a.code != "" {
 		d.open[of(e)] = n
-		if d.begun {
-			d.needs = append(d.needs, n)
-		}
 	}
-	if e.Repeats > 0 && e.Ticket == 0 {
-		last := e.At
-		if len(n.asked) > 0 {
-			last = n.asked[len(n.asked)-1]
-		}
-		for step, i := e.interval(last), uint64(0); i < min(e.Repeats, maxRepeats); i++ {
-			last = last.Add(step)
-			n.asked = append(n.asked, last)
-		}
-	}
-	// To claim an offer is not to ask again.
-	if e.Ticket == 0 || e.Kind == Queued || len(n.asked) == 0 {
-		n.asked = append(n.asked, e.At)
-	}
-	if e.ask.Queue {
-		n.ask = e.ask
+	return d.add(n)
+}
+
+func (d *Demand) add(n *need) *need {
+	if n.code != "" || !d.onlyDenied {
+		d.needs, d.requests = append(d.needs, n), d.requests+1
 	}
 	return n
 }
 
-// usual is how long seats of each product are held: the median of those that were returned.
-func (d *Demand) usual() map[string]time.Duration {
-	held := map[string][]time.Duration{}
-	for _, n := range d.needs {
-		if n.held > 0 && !n.older {
-			held[n.ask.Product] = append(held[n.ask.Product], n.held)
+// asSaved keeps of a request what a save of seats tells too, so that a replay is the same wherever the reading began.
+func asSaved(e *Event) *fsmpb.Checkout {
+	x := e.ask
+	if e.Kind == Queued {
+		return x
+	}
+	return &fsmpb.Checkout{Product: x.Product, User: e.User, Client: x.Client, Machine: x.Machine, Project: x.Project, Count: max(x.Count, 1)}
+}
+
+// line learns from an event about its product.
+func (d *Demand) line(e *Event) *line {
+	x := d.lines[e.Product]
+	if x == nil {
+		x = &line{model: signed.Floating}
+		d.lines[e.Product] = x
+	}
+	d.particular = d.particular || e.ask.Seat != "" || e.ask.HeadStart > 0
+	switch x.cost, d.bare = cmp.Or(e.cost, x.cost), d.bare || e.Code == fsm.QuantityReached; {
+	case e.Code == fsm.ProjectBusy:
+		x.model = signed.Mono
+	case e.ask.Project != "" && x.model == signed.Floating && replayable(e.Code):
+		x.model = signed.Team
+	}
+	return x
+}
+
+func (d *Demand) noteQueuer(e *Event) {
+	if !e.ask.Queue || e.ask.Job != "" || d.queuers[e.ask.User].isFarm() {
+		return
+	}
+	q, today := d.queuers[e.ask.User], e.At.UnixMilli()/day.Milliseconds()
+	if q == nil || q.day != today {
+		q = &queuer{day: today}
+		d.queuers[e.ask.User] = q
+	}
+	if !slices.Contains(q.machines, e.Client) {
+		q.machines = append(q.machines, e.Client)
+	}
+}
+
+// about reports whether a request is in the report's time, and for its product.
+func (d *Demand) about(a *attempt) bool {
+	at := timeOf(a.at)
+	return d.covers(at) && !d.unknown.touch(at, at) && d.isFor(a.ask.Product)
+}
+
+// settle works out what is only known after the last event.
+func (d *Demand) settle() error {
+	if d.requests > MaxNeeds {
+		return faultf(TooLong, "pool %s has more than %d requests in this time", d.Pool, MaxNeeds)
+	}
+	if !d.settled {
+		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.moved })
+		slices.SortStableFunc(d.needs, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
+		d.markJobs()
+		if !d.onlyDenied {
+			d.assume()
 		}
+		d.settled = true
 	}
-	usual := map[string]time.Duration{}
-	for product, list := range held {
-		slices.Sort(list)
-		usual[product] = list[len(list)/2]
-	}
-	return usual
+	return nil
 }
 
-// contract grants what the pool's products need, in the models that their use showed.
-func (d *Demand) contract(begin, end time.Time) *signed.Contract {
-	c := &signed.Contract{
-		ID: replayed, Revision: 1, Customer: replayed, Email: "replay@localhost.invalid",
-		Start: begin.AddDate(0, 0, -1).Truncate(time.Second), Expiry: end.AddDate(100, 0, 0).Truncate(time.Second), Products: map[string]signed.Product{},
+// demand reads the needs of a pool.
+func (b *book) demand(pool, product string, onlyDenied bool) (*Demand, error) {
+	d := &Demand{
+		Span: Span{Pool: pool, Product: product, From: b.From, To: b.q.To}, Within: b.q.Within, Yield: b.yield,
+		start: b.start.UnixMilli(), onlyDenied: onlyDenied, unknown: b.unknown,
 	}
-	for _, e := range d.definitions {
-		for _, x := range e.definition.Pool.Products {
-			model := signed.Floating
-			switch {
-			case d.mono[x.Name]:
-				model = signed.Mono
-			case d.tokens[x.Name]:
-				model = signed.Team
-			}
-			c.Products[x.Name] = signed.Product{Model: model, Quantity: signed.MaxQuantity}
-			if terms, some := d.terms[x.Name]; some {
-				if c.Terms == nil {
-					c.Terms = map[string]signed.Terms{}
-				}
-				c.Terms[x.Name] = terms
-			}
-		}
-	}
-	d.addUnits(c)
-	return c
-}
-
-// takeMoved counts a ticket as if it had stood in its new pool's queue since it arrived.
-func (d *Demand) takeMoved(e *Event) {
-	queued := *e
-	if queued.Kind, queued.At = Queued, e.since; d.begun && e.since.Before(d.start()) {
-		queued.At = d.start()
-	}
-	d.take(&queued)
-}
-
-func (d *Demand) takeDenied(e *Event) {
-	d.mono[e.Product] = d.mono[e.Product] || e.Code == fsm.ProjectBusy
-	if (scarce(e.Code) || e.Code == fsm.SeatInUse || e.Code == fsm.SeatOutOfService) && e.Ticket == 0 {
-		d.need(e)
-	}
+	return d, b.events(pool, d.Take)
 }

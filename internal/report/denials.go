@@ -12,126 +12,90 @@ import (
 // Queueing is the reason of a request that was not refused, but had to wait in the queue.
 const Queueing fsm.Code = "queued"
 
-// scarce reports whether more seats would do away with a reason.
-func scarce(reason fsm.Code) bool { return reason == Queueing || reason.Is(fsm.Scarce) }
-
 // DenialCount counts requests that got no seat at once, of one group and for one reason.
 type DenialCount struct {
 	// Of is the group: a user, a pool, a product, a site, an hour or a day; empty if all are one group.
 	Of     string   `json:"of,omitempty"`
 	Reason fsm.Code `json:"reason"`
-	// Scarce tells whether more seats would have helped.
+	// Scarce tells whether seats were lacking. Setting is that of the pool, if one was the cause.
 	Scarce   bool   `json:"scarce"`
+	Setting  string `json:"setting,omitempty"`
 	Requests uint64 `json:"requests"`
-	// True are the needs that were not met: whoever asks again in time asks for the same need, which belongs to its first request. Later
-	// are those that were met in time, Open those of which it is too early to tell.
+	// True are people's missed needs, each under its first request. Later are those that were met in time, and Open
+	// those of which it is too early to tell. Jobs are the needs that wait by design.
 	True  uint64 `json:"true"`
 	Later uint64 `json:"later"`
 	Open  uint64 `json:"open"`
+	Jobs  uint64 `json:"jobs"`
 	// Users is how many different ones asked.
 	Users int `json:"users"`
 	users map[string]struct{}
 }
 
-// Denials finds out who got no seat, and who got one soon after.
+// Denials counts who got no seat at once, and what became of their needs.
 type Denials struct {
-	Span
-	// Within is how soon a user must have got the product in the pool, or have asked again, for the need not to be unmet.
-	Within time.Duration
-	// By says which group an event belongs to; nil puts all into one.
+	// By says which group a request belongs to; nil puts all into one.
 	By func(*Event) string
 
 	counts map[denialOf]*DenialCount
-	open   map[userKey]*denial
 }
 
 type denialOf struct {
-	of     string
-	reason fsm.Code
+	of, setting string
+	reason      fsm.Code
+	scarce      bool
 }
 
-// denial is a need that is not met yet. It was asked for last at that time.
-type denial struct {
-	last  time.Time
-	count *DenialCount
-}
-
-// Take goes on by an event.
-func (d *Denials) Take(e *Event) {
-	if d.counts == nil {
-		d.counts, d.open = map[denialOf]*DenialCount{}, map[userKey]*denial{}
+// Add counts the needs of a pool up to a moment.
+func (x *Denials) Add(d *Demand, until time.Time) error {
+	if err := d.settle(); err != nil {
+		return err
 	}
-	if !d.has(e) {
-		return
-	}
-	switch e.Kind {
-	case Granted:
-		key := userKey{e.Pool, e.Product, e.User}
-		if need := d.open[key]; need != nil && !d.late(need, e.At) {
-			need.count.Later++
-			delete(d.open, key)
+	for _, n := range d.needs {
+		for i := range len(n.again) + 1 {
+			a := n.nth(i)
+			if a.code == "" || !d.about(a) {
+				continue
+			}
+			switch c := x.count(d, n, a); {
+			case i > 0 || !d.counts(n):
+			case n.job:
+				c.Jobs++
+			default:
+				*[...]*uint64{served: &c.Later, missed: &c.True, undecided: &c.Open}[d.fateOf(n, n.met, until.UnixMilli())]++
+			}
 		}
-	case Moved:
-		// The need stays counted where it began, and the new pool meets it.
-		if was := (userKey{e.from, e.Product, e.User}); d.open[was] != nil && d.open[userKey{e.Pool, e.Product, e.User}] == nil {
-			d.open[userKey{e.Pool, e.Product, e.User}] = d.open[was]
-			delete(d.open, was)
-		}
-	case Denied:
-		d.note(e, e.Code)
-	case Queued:
-		d.note(e, Queueing)
 	}
+	return nil
 }
 
-// late reports whether a need is over at a moment, unmet.
-func (d *Denials) late(need *denial, now time.Time) bool { return now.Sub(need.last) > d.Within }
-
-func (d *Denials) note(e *Event, reason fsm.Code) {
-	if !d.covers(e.At) {
-		return
+func (x *Denials) count(d *Demand, n *need, a *attempt) *DenialCount {
+	of, user := denialOf{reason: a.code, setting: settings[a.code], scarce: scarce(a.code)}, lower(a.ask.User)
+	if a.ticket {
+		of.reason = Queueing
 	}
-	of := denialOf{reason: reason}
-	if d.By != nil {
-		of.of = d.By(e)
+	if x.By != nil {
+		of.of = x.By(&Event{At: timeOf(a.at), Pool: d.Pool, Product: a.ask.Product, Site: n.site, User: user})
 	}
-	c := d.counts[of]
+	if x.counts == nil {
+		x.counts = map[denialOf]*DenialCount{}
+	}
+	c := x.counts[of]
 	if c == nil {
-		c = &DenialCount{Of: of.of, Reason: reason, Scarce: scarce(reason), users: map[string]struct{}{}}
-		d.counts[of] = c
+		c = &DenialCount{Of: of.of, Reason: of.reason, Scarce: of.scarce, Setting: of.setting, users: map[string]struct{}{}}
+		x.counts[of] = c
 	}
-	c.Requests += 1 + e.Repeats
-	c.users[e.User] = struct{}{}
-	key := userKey{e.Pool, e.Product, e.User}
-	need := d.open[key]
-	switch {
-	case need == nil:
-		need = &denial{count: c}
-		d.open[key] = need
-	// Folded repeats lie between the last request and this one.
-	case d.late(need, need.last.Add(e.interval(need.last))):
-		need.count.True++
-		need.count = c
-	}
-	need.last = e.At
+	c.users[user] = struct{}{}
+	c.Requests, c.Users = c.Requests+1+uint64(max(a.repeats, 0)), len(c.users)
+	return c
 }
 
-// Counts are what was found out up to a moment: by group, the most frequent reason first.
-func (d *Denials) Counts(until time.Time) []*DenialCount {
-	for _, need := range d.open {
-		if d.late(need, until) {
-			need.count.True++
-		} else {
-			need.count.Open++
-		}
-	}
-	clear(d.open)
-	list := slices.AppendSeq([]*DenialCount{}, maps.Values(d.counts))
-	for _, c := range list {
-		c.Users = len(c.users)
-	}
+// Counts are by group, the most frequent reason first.
+func (x *Denials) Counts() []*DenialCount {
+	list := slices.AppendSeq([]*DenialCount{}, maps.Values(x.counts))
+	lacking := map[bool]int{true: 1}
 	slices.SortFunc(list, func(a, b *DenialCount) int {
-		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Reason, b.Reason))
+		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Setting, b.Setting), lacking[b.Scarce]-lacking[a.Scarce])
 	})
 	return list
 }

@@ -4,7 +4,10 @@
 // say about seats. A tally sums the events up to hours without names. Figures keeps those hours on
 // a node for five years, so that reports of usage outlive the rows and need not read them.
 //
+// A timekeeper sorts the events into a sheet for each day. From those a Demand collects a pool's
+// needs, which denials count, and what-if and verdicts replay. need.go defines the words.
+//
 // The package asks no cluster and reads no clock: time is that of the rows. Its memory grows with
-// the seats that are out and with the length of the answer, not with the trail. Only Figures is
-// safe for concurrent use.
+// the seats that are out, the needs of one pool, the days without a stored sheet and the length of
+// the answer. Only Figures is safe for concurrent use.
 package report

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -146,14 +147,14 @@ func (n *inference) forgetLingering(x *Lease) {
 func (l *Ledger) inferTicket(x *fsmpb.TicketStatus) {
 	r := x.Ticket
 	if x.Gone || r.Ask == nil {
-		l.give(r.Id)
+		l.drop(r.Id)
 		return
 	}
 	if l.tickets[r.Id] == nil {
 		// By the first rules, a user's ticket for a product that was over has made way.
 		for _, t := range slices.Clone(l.pool(r.Ask.Pool).tickets) {
 			if t.ask.User == r.Ask.User && t.ask.Product == r.Ask.Product && !t.ends.After(l.End) {
-				l.give(t.id)
+				l.drop(t.id)
 			}
 		}
 	}
@@ -184,7 +185,7 @@ func (l *Ledger) inferExpiry(x *fsmpb.Expired) {
 	slices.SortFunc(ends, func(a, b end) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.lease+a.ticket, b.lease+b.ticket)) })
 	for _, e := range ends {
 		l.end(e.lease)
-		l.give(e.ticket)
+		l.drop(e.ticket)
 		l.offer()
 	}
 }
@@ -195,7 +196,7 @@ func (l *Ledger) inferPool(body *fsmpb.Body, x *fsmpb.PoolChanged) {
 		l.end(id)
 	}
 	for _, id := range x.Tickets {
-		l.give(id)
+		l.drop(id)
 	}
 	if body.GetActivatePool() != nil && !x.Pool.Active {
 		for _, t := range l.pool(x.Pool.Pool.Name).tickets {
@@ -231,7 +232,7 @@ func (l *Ledger) offerFirst(p *poolState) bool {
 		case t.offered() || slices.Contains(held, t.ask.Product):
 		case uint64(max(p.used+n, 0)) > p.Pool.Size || l.over(t.ends):
 			return false
-		case uint64(max(p.products[t.ask.Product]+n, 0)) > limit(p.Pool, t.ask.Product):
+		case uint64(max(p.products[t.ask.Product]+n, 0)) > fsm.SeatsOf(p.Pool, t.ask.Product):
 			held = append(held, t.ask.Product)
 		default:
 			l.setOffer(t, n)

@@ -21,12 +21,11 @@ type Event struct {
 	Repeats uint64
 	// Seats is by how many the seats in use changed, for Taken.
 	Seats int64
-	// Code is why, for Denied.
+	// Code is why, for Denied, Queued and Moved.
 	Code fsm.Code
 	// Lease and Ticket are the numbers of what it is about, 0 if there is none.
 	Lease, Ticket uint64
-	// from and since are the former pool and the ticket's arrival, for Moved.
-	from  string
+	// since is the ticket's arrival, for Moved.
 	since time.Time
 	// cost is the units that a seat takes, for Granted and Denied. It is 0 if the row tells of none.
 	cost uint64
@@ -37,12 +36,14 @@ type Event struct {
 	// definition is a pool as it is from now on; a deleted one goes with its last lease.
 	definition *fsmpb.PoolRecord
 	deleted    bool
+	// carried is true for what a sheet repeats of earlier days.
+	carried bool
 }
 
 // Kind says what happened.
 type Kind int
 
-// The kinds of events.
+// The kinds of events. Sheets store their numbers.
 const (
 	// Taken: the number of seats in use changed.
 	Taken Kind = iota
@@ -52,8 +53,6 @@ const (
 	Denied
 	// Queued: a checkout waits for a seat.
 	Queued
-	// Dropped: a ticket came to nothing.
-	Dropped
 	// Returned: a lease ended, or lingers from now on.
 	Returned
 	// Defined: a pool was created, changed, switched on or off.
@@ -62,7 +61,21 @@ const (
 	Dequeued
 	// Moved: a ticket that named no pool has come from another pool's queue.
 	Moved
+	// used: somebody had seats for as many milliseconds as Seats says. Only sheets have it.
+	used
 )
+
+// movedOn is the code of a ticket that leaves for another pool's queue, and takes its need along.
+const movedOn fsm.Code = "moved"
+
+// asQueued has a ticket that moves stand in its new pool's queue since it arrived.
+func (e *Event) asQueued() *Event {
+	if e.Kind == Moved {
+		e = new(*e)
+		e.Kind, e.At = Queued, e.since
+	}
+	return e
+}
 
 // interval is the time between a user's requests since the last one that has a row. It takes folded
 // repeats to be evenly spread.

@@ -54,3 +54,12 @@ func WriteBusyYear(trail string, from time.Time, pools int) error {
 	}
 	return nil
 }
+
+// BothDesks replays a demand with the plain desk and with the state machine.
+func (d *Demand) BothDesks(more int64, until time.Time) (plain, state Scenario, isPlain bool, err error) {
+	plain, err = d.replay(more, until, true)
+	if err == nil {
+		state, err = d.replay(more, until, false)
+	}
+	return plain, state, d.isPlain(), err
+}

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/audit"
 )
@@ -32,6 +34,8 @@ type Figures struct {
 	trail string
 	// row is the last row that was counted. needed is the row for which a save is missing.
 	row, needed atomic.Uint64
+	sheets      atomic.Pointer[latestSheets]
+	levels      *lru.Cache[levelOf, *storedDay]
 
 	mu sync.Mutex
 	// rows is nil before the first update and after an error.
@@ -44,7 +48,10 @@ type Figures struct {
 }
 
 // NewFigures returns the figures of a trail's directory.
-func NewFigures(trail string) *Figures { return &Figures{trail: trail} }
+func NewFigures(trail string) *Figures {
+	levels, _ := lru.New[levelOf, *storedDay](keptLevels) // it fails only for sizes below one
+	return &Figures{trail: trail, levels: levels}
+}
 
 // NeedsSave returns a row if the figures can't go on until the seats are saved at or after it.
 func (f *Figures) NeedsSave() uint64 { return f.needed.Load() }
@@ -130,7 +137,7 @@ func (f *Figures) load(setbacks fsm.ClockSetbacks) error {
 		}
 	}
 	for _, date := range slices.Backward(storedDays(f.trail)) {
-		d, err := readDay(f.trail, date, allLevels, func(*Label) bool { return true })
+		d, err := f.readDay(f.trail, date, allLevels, func(*Label) bool { return true })
 		if err != nil {
 			continue // the day is counted again if its rows are still there
 		}

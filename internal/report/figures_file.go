@@ -27,6 +27,8 @@ const (
 	dayFormat        = 1
 	// maxMember bounds what a damaged file can make a reader allocate.
 	maxMember = 256 << 20
+	// A node keeps two levels of a year unpacked, unless they have more runs than this. That is 100 MB at most.
+	keptLevels, maxKeptRuns = 2 * 370, 400
 )
 
 var errDamaged = errors.New("the file is damaged")
@@ -71,6 +73,11 @@ type fields [14]uint64
 type run struct {
 	Label
 	data []byte
+}
+
+// openRun is a run that is being written.
+type openRun struct {
+	run
 	last fields
 	// next is the hour of the day after the last one.
 	next int64
@@ -79,10 +86,10 @@ type run struct {
 // dayWriter collects the hours of a day.
 type dayWriter struct {
 	dayHeader
-	runs []*run
+	runs []*openRun
 	// current has the newest run of each series. A pool that moves gets a new run, which keeps its
 	// hours in order.
-	current map[Label]*run
+	current map[Label]*openRun
 }
 
 func (d *dayWriter) add(h *Hour) {
@@ -94,9 +101,9 @@ func (d *dayWriter) add(h *Hour) {
 	r, hour := d.current[series], int64(start.Hour())
 	if r == nil || r.Label != h.Label || hour < r.next {
 		if d.current == nil {
-			d.current = map[Label]*run{}
+			d.current = map[Label]*openRun{}
 		}
-		r = &run{Label: h.Label}
+		r = &openRun{run: run{Label: h.Label}}
 		d.current[series], d.runs = r, append(d.runs, r)
 	}
 	now := fields{
@@ -161,9 +168,53 @@ type storedDay struct {
 	runs []run
 }
 
-// readDay unpacks the levels and keeps the runs that pass a filter.
-func readDay(trail string, date time.Time, levels Level, keep func(*Label) bool) (*storedDay, error) {
-	archive, err := zip.OpenReader(dayPath(trail, date))
+// readDay returns the runs of some levels that pass a filter. f may be nil.
+func (f *Figures) readDay(trail string, date time.Time, levels Level, keep func(*Label) bool) (*storedDay, error) {
+	info, err := os.Stat(dayPath(trail, date))
+	if err != nil {
+		return nil, err
+	}
+	d := new(storedDay)
+	for l := range levels.each {
+		x, err := f.unpacked(levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l})
+		if err != nil {
+			return nil, err
+		}
+		d.dayHeader = x.dayHeader
+		for i := range x.runs {
+			if keep(&x.runs[i].Label) {
+				d.runs = append(d.runs, x.runs[i])
+			}
+		}
+	}
+	return d, nil
+}
+
+// levelOf names a level in one version of a day's file.
+type levelOf struct {
+	trail               string
+	date, written, size int64
+	level               Level
+}
+
+// unpacked keeps the levels that were read last, because a product's page reads each day four times.
+func (f *Figures) unpacked(of levelOf) (*storedDay, error) {
+	if f == nil {
+		return of.read()
+	}
+	if d, kept := f.levels.Get(of); kept {
+		return d, nil
+	}
+	d, err := of.read()
+	if err == nil && len(d.runs) <= maxKeptRuns {
+		f.levels.Add(of, d)
+	}
+	return d, err
+}
+
+func (of levelOf) read() (*storedDay, error) {
+	date := time.Unix(of.date, 0)
+	archive, err := zip.OpenReader(dayPath(of.trail, date))
 	if err != nil {
 		return nil, err
 	}
@@ -181,23 +232,15 @@ func readDay(trail string, date time.Time, levels Level, keep func(*Label) bool)
 	case !d.From.Truncate(day).Equal(date) || !d.From.Before(d.To) || d.To.After(date.Add(day)):
 		return nil, errDamaged
 	}
-	for l := range levels.each {
-		data, err := member(archive, levelMember(l))
-		if err != nil {
-			return nil, err
-		}
-		in := varints{data: data}
-		for len(in.data) > 0 {
-			label := Label{l, string(in.bytes()), string(in.bytes()), string(in.bytes()), string(in.bytes()), in.small()}
-			if hours := in.bytes(); keep(&label) {
-				d.runs = append(d.runs, run{Label: label, data: hours})
-			}
-		}
-		if in.damaged {
-			return nil, errDamaged
-		}
+	data, err := member(archive, levelMember(of.level))
+	in := varints{data: data}
+	for len(in.data) > 0 && err == nil {
+		d.runs = append(d.runs, run{Label{of.level, string(in.bytes()), string(in.bytes()), string(in.bytes()), string(in.bytes()), in.small()}, in.bytes()})
 	}
-	return d, nil
+	if in.damaged {
+		return nil, errDamaged
+	}
+	return d, err
 }
 
 // member unpacks a member and checks its checksum.

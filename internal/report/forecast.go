@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/licet/licet/fsm"
 )
 
 const (
@@ -38,7 +40,7 @@ type Forecast struct {
 	Size    uint64  `json:"size"`
 	Outlook Outlook `json:"outlook"`
 	// Days is how many whole days it rests on; Peak is the highest use of the last 28, and FullDays on how many of them
-	// it reached the size.
+	// it was full.
 	Days     int    `json:"days"`
 	Peak     uint64 `json:"peak"`
 	FullDays int    `json:"full_days"`
@@ -71,13 +73,10 @@ func forecast(days []Point) Forecast {
 	last := days[len(days)-1]
 	f := Forecast{Pool: last.Pool, Product: last.Product, Size: last.Size, Outlook: Unknown, Days: len(days)}
 	for _, p := range days[max(0, len(days)-recent):] {
-		f.Peak = max(f.Peak, p.Peak)
-		if f.Size > 0 && p.Peak >= f.Size {
-			f.FullDays++
-		}
+		f.Peak, f.FullDays = max(f.Peak, p.Peak), f.FullDays+p.FullDays
 	}
 	switch {
-	case f.FullDays > 0:
+	case fsm.Full(f.Peak, f.Size):
 		f.Outlook = Full
 		return f
 	case f.Days < leastDays || f.Size == 0:

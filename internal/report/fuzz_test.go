@@ -49,11 +49,10 @@ func FuzzRow(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		usage, denials, holders := report.NewCounter(24*time.Hour, report.ByProduct), &report.Denials{Within: time.Hour}, &report.Holders{Idle: time.Hour}
+		usage, denials, holders := report.NewCounter(24*time.Hour, report.ByProduct), new(report.Denials), &report.Holders{Idle: time.Hour}
 		demand := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Hour}
 		ledger := report.NewLedger(func(e *report.Event) {
 			usage.Take(e)
-			denials.Take(e)
 			holders.Take(e)
 			demand.Take(e)
 		})
@@ -62,7 +61,9 @@ func FuzzRow(f *testing.F) {
 		}
 		points, _ := usage.Points(ledger.End)
 		report.Forecasts(points)
-		denials.Counts(ledger.End)
+		if err := denials.Add(demand, ledger.End); err != nil {
+			t.Error(err)
+		}
 		holders.List(ledger, ledger.End)
 		_, _ = demand.WhatIf(1, ledger.End) // what nobody could have asked for can't be replayed
 	})

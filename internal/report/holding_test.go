@@ -43,7 +43,7 @@ func TestSecondWindowIsNoSecondSeat(t *testing.T) {
 		t.Errorf("%d leases are listed with %d seats", len(list), seats)
 	}
 	for more, unmet := range map[int64]uint64{-1: 2, 0: 1, 1: 0} {
-		if got, err := d.WhatIf(more, c.now); err != nil || got.Needs != 5 || got.Unmet != unmet {
+		if got, err := d.WhatIf(more, c.now.Add(time.Second)); err != nil || got.Needs != 5 || got.Unmet != unmet {
 			t.Errorf("%+d seats: %+v, %v; want %d unmet", more, got, err, unmet)
 		}
 	}

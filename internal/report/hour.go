@@ -55,7 +55,7 @@ type Hour struct {
 	// queue.
 	SeatMs, WaitMs uint64
 	// Denials are the refused checkouts, and Scarce those that more seats would have prevented.
-	// Queued are the checkouts that got a ticket.
+	// Queued are the checkouts that got a ticket for want of seats.
 	Denials, Scarce, Queued uint64
 	// Gone means that the pool or product no longer existed at the end.
 	Gone bool

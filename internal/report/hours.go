@@ -45,7 +45,7 @@ func (r *reading) hours(from time.Time, levels Level, visit func(*Hour)) error {
 			return err
 		}
 	}
-	if r.over(h.at, 0) {
+	if r.over(h.at) {
 		r.Until = h.at
 		return nil
 	}
@@ -71,7 +71,7 @@ func (h *hourReader) days() (list []time.Time) {
 		return nil
 	}
 	for _, date := range storedDays(h.source.Path) {
-		if date.Add(day).After(h.at) && !h.over(date, 0) {
+		if date.Add(day).After(h.at) && !h.over(date) {
 			list = append(list, date)
 		}
 	}
@@ -128,7 +128,7 @@ func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
 			h.note(widened, moment(end))
 		}
 	}
-	if !h.at.Before(d.To) || h.over(from, 0) {
+	if !h.at.Before(d.To) || h.over(from) {
 		return to, to
 	}
 	return from, to
@@ -173,7 +173,7 @@ func (h *hourReader) count(to time.Time) (err error) {
 	part := &reading{source: h.source, q: h.q, percent: h.percent, unitPools: h.unitPools}
 	part.q.From, part.q.To = h.at, to
 	t := &tally{Span: part.q.Span, levels: h.stored, covers: h.source.Covers, closed: func(time.Time) error { return h.yield() }}
-	if h.recent.has(h.at) && !part.over(h.recent.from, 0) {
+	if h.recent.has(h.at) && !part.over(h.recent.from) {
 		h.begins(later(h.at, h.recent.from))
 		h.remember(h.recent.remarks, h.at, to)
 		t.visit = h.pass
@@ -210,7 +210,7 @@ func (h *hourReader) countRows(part *reading, t *tally) error {
 		h.percent = max(h.percent, percent)
 		return cmp.Or(h.yield(), t.err)
 	}
-	err := part.read(0, t.event)
+	err := part.read(t.event)
 	h.remember(part.remarks, h.at.Truncate(h.q.Step()), time.Time{})
 	h.Rows, h.Until, h.found = h.Rows+part.Rows, part.Until, h.found || part.found
 	return err
@@ -243,7 +243,7 @@ func (h *hourReader) readDay(date time.Time) (*storedDay, error) {
 		levels |= PerPool | PerPoolProduct
 	}
 	scope := sumScope{covers, map[Label]bool{}, map[Label]bool{}}
-	d, err := readDay(h.source.Path, date, levels, func(l *Label) bool {
+	d, err := h.source.Figures.readDay(h.source.Path, date, levels, func(l *Label) bool {
 		if h.q.Pool != "" && l.Pool != h.q.Pool {
 			return false
 		}

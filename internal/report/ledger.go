@@ -221,7 +221,7 @@ func (l *Ledger) change(c *fsmpb.SeatChange, ask *fsmpb.Checkout, o *fsmpb.Outco
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED:
 		l.end(c.Lease)
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
-		l.enqueue(o.GetTicket())
+		l.enqueue(o.GetTicket(), fsm.Code(c.Lacks))
 	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
 		if c.Seats > 0 {
 			l.convert(projectKey{c.Pool, c.Project}, c.Product, c.Seats)
@@ -247,11 +247,7 @@ func (l *Ledger) changeTicket(c *fsmpb.SeatChange) {
 			l.move(t, c.Pool, l.past(c.SinceMs))
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED:
-		if c.Cause == fsmpb.SeatCause_SEAT_CAUSE_CLAIMED {
-			l.drop(c.Ticket)
-		} else {
-			l.give(c.Ticket)
-		}
+		l.drop(c.Ticket)
 	default:
 	}
 }

@@ -62,7 +62,7 @@ func (l *Ledger) seatsOf(r *fsmpb.LeaseRecord) int64 {
 // ticketIs adds or updates a ticket whose whole record is known.
 func (l *Ledger) ticketIs(x *fsmpb.TicketStatus) {
 	if l.tickets[x.Ticket.Id] == nil {
-		l.enqueue(x)
+		l.enqueue(x, "")
 	}
 	t, seats := l.ticketNumbered(x.Ticket.Id), int64(0)
 	if pool := x.Ticket.GetAsk().GetPool(); pool != "" && pool != t.ask.Pool {

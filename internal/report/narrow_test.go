@@ -65,7 +65,7 @@ func TestReportsTellVendorsApart(t *testing.T) {
 	r.do(&fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: &fsmpb.MoveSeats{Product: "cad", Moves: []*fsmpb.SeatMove{{From: "paris", To: "lyon", Seats: 3}}}}})
 	r.save()
 	r.wait(time.Second)
-	if got := verdicts()[0]; got != "cad/first enough 6 of 14 false" {
+	if got := verdicts()[0]; got != "cad/first drop 6 of 14 false" {
 		t.Errorf("after the move: %s", got)
 	}
 }

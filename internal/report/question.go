@@ -99,6 +99,8 @@ type Answer struct {
 	Until time.Time `json:"until"`
 	// Notes say what the numbers lack.
 	Notes []string `json:"notes,omitempty"`
+	// Currency is that of the amounts. It is empty if no product has a price.
+	Currency string `json:"currency,omitempty"`
 	// Rows is how many rows of the trail were read for it.
 	Rows      uint64         `json:"rows"`
 	Points    []Point        `json:"points,omitzero"`

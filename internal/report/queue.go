@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -17,6 +18,8 @@ type ticket struct {
 	held holding
 	// ends is when it, or its offer, ends.
 	ends time.Time
+	// lacks is why it had to wait.
+	lacks fsm.Code
 }
 
 func (t *ticket) offered() bool { return t.held.seats > 0 }
@@ -24,8 +27,8 @@ func (t *ticket) offered() bool { return t.held.seats > 0 }
 // seats is how many the ticket waits for.
 func (t *ticket) seats() int64 { return int64(max(t.ask.Count, 1)) } //nolint:gosec // G115: a quantity is far below 2^63
 
-// enqueue adds a ticket without an offer.
-func (l *Ledger) enqueue(x *fsmpb.TicketStatus) {
+// enqueue adds a ticket without an offer. lacks is empty if the row doesn't say why it waits.
+func (l *Ledger) enqueue(x *fsmpb.TicketStatus, lacks fsm.Code) {
 	r := x.GetTicket()
 	if r.GetAsk() == nil || l.tickets[r.Id] != nil {
 		return
@@ -35,9 +38,28 @@ func (l *Ledger) enqueue(x *fsmpb.TicketStatus) {
 		id: r.Id, ask: ask, ends: timeOf(x.EndsMs),
 		held: holding{pool: ask.Pool, product: ask.Product, user: ask.User, costCentre: ask.CostCentre, groups: ask.Groups},
 	}
+	if t.lacks = lacks; lacks == "" {
+		t.lacks = p.likelyLack(t)
+	}
 	l.tickets[r.Id], p.tickets = p, slices.Insert(p.tickets, p.place(r.Id), t)
 	l.wait(p, t, 1)
-	l.say(Queued, ask, &Event{At: l.past(r.SinceMs), Ticket: r.Id})
+	l.say(Queued, ask, &Event{At: l.past(r.SinceMs), Ticket: r.Id, Code: t.lacks})
+}
+
+// likelyLack blames a rule of the pool if a ticket waits although its seats are free.
+func (p *poolState) likelyLack(t *ticket) fsm.Code {
+	product := t.ask.Product
+	weight := max(t.ask.Count, 1) * max(fsm.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
+	switch {
+	case p.Watch.GetStale():
+		return fsm.PoolStale
+	case p.used > difference(p.Pool.Size, weight) || p.products[product] > difference(fsm.SeatsOf(p.Pool, product), weight):
+	case len(p.Pool.Limits) > 0:
+		return fsm.LimitReached
+	case slices.ContainsFunc(p.Pool.Products, func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }):
+		return fsm.SeatsReserved
+	}
+	return fsm.PoolFull
 }
 
 func (l *Ledger) ticketNumbered(id uint64) *ticket {
@@ -64,7 +86,9 @@ func (l *Ledger) setOffer(t *ticket, seats int64) {
 }
 
 // drop takes a ticket out of the queue.
-func (l *Ledger) drop(id uint64) {
+func (l *Ledger) drop(id uint64) { l.dequeue(id, "") }
+
+func (l *Ledger) dequeue(id uint64, why fsm.Code) {
 	t, p := l.ticketNumbered(id), l.tickets[id]
 	if t == nil {
 		return
@@ -73,25 +97,16 @@ func (l *Ledger) drop(id uint64) {
 	delete(l.tickets, id)
 	p.tickets = slices.Delete(p.tickets, p.place(id), p.place(id)+1)
 	l.wait(p, t, -1)
-	l.say(Dequeued, t.ask, &Event{Ticket: id})
+	l.say(Dequeued, t.ask, &Event{Ticket: id, Code: why})
 }
 
-// give drops a ticket that came to nothing.
-func (l *Ledger) give(id uint64) {
-	if t := l.ticketNumbered(id); t != nil {
-		l.drop(id)
-		l.say(Dropped, t.ask, &Event{Ticket: id})
-	}
-}
-
-// move takes a ticket that named no pool into another pool's queue (rule Q7). Its former pool did not
-// meet the need.
+// move takes a ticket that named no pool into another pool's queue (rule Q7).
 func (l *Ledger) move(t *ticket, pool string, since time.Time) {
-	from, p := t.ask.Pool, l.pool(pool)
-	l.give(t.id)
+	p := l.pool(pool)
+	l.dequeue(t.id, movedOn)
 	t.ask = proto.CloneOf(t.ask)
 	t.ask.Pool, t.held.pool = pool, pool
 	l.tickets[t.id], p.tickets = p, slices.Insert(p.tickets, p.place(t.id), t)
 	l.wait(p, t, 1)
-	l.say(Moved, t.ask, &Event{Ticket: t.id, from: from, since: since})
+	l.say(Moved, t.ask, &Event{Ticket: t.id, Code: t.lacks, since: since})
 }

@@ -33,8 +33,8 @@ func followed(t *testing.T, demands []*report.Demand, pools ...*fsmpb.Pool) *clu
 	return c
 }
 
-// K8, Q7: a request without a pool is demand on the pool that served it. The pool in which it waited
-// in vain could have served it with one more seat.
+// K8, Q7: a request without a pool is demand on the pool that served it. It counts only there, or both pools
+// would buy a seat for it.
 func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 	t.Parallel()
 	east, west := &report.Demand{Span: report.Span{Pool: "east"}}, &report.Demand{Span: report.Span{Pool: "west"}}
@@ -52,11 +52,11 @@ func TestWhatIfKnowsTheChosenPool(t *testing.T) {
 	for _, tt := range []struct {
 		of            *report.Demand
 		more          int64
-		unmet, waited uint64
+		needs, waited uint64
 		wait          float64
-	}{{east, 0, 1, 0, 0}, {east, 1, 0, 0, 0}, {west, 0, 0, 1, 600}, {west, 1, 0, 0, 0}} {
+	}{{east, 0, 1, 0, 0}, {west, 0, 2, 1, 600}, {west, 1, 2, 0, 0}} {
 		got, err := tt.of.WhatIf(tt.more, c.now)
-		if err != nil || got.Needs != 2 || got.Unmet != tt.unmet || got.Waited != tt.waited || got.Wait != tt.wait {
+		if err != nil || got.Needs != tt.needs || got.Waited != tt.waited || got.Wait != tt.wait {
 			t.Errorf("%s %+d: %+v, %v", tt.of.Pool, tt.more, got, err)
 		}
 	}

@@ -31,6 +31,8 @@ type reading struct {
 	// unitPools has the pools that count units, as far as the state or the rows tell.
 	unitPools map[string]*fsmpb.Stock
 	sights    *sights
+	// seatsBought is filled when it is first needed.
+	seatsBought map[string]uint64
 	// open is the save with which the ledger goes on when it comes to its row; nil if there is none.
 	open *audit.Save
 	// after is the row after which the reading begins.
@@ -58,14 +60,14 @@ func later(a, b time.Time) time.Time {
 
 // end is where the report ends if the rows go up to a time.
 func (r *reading) end(now time.Time) time.Time {
-	if r.over(now, 0) {
+	if r.over(now) {
 		return r.q.To
 	}
 	return now.UTC()
 }
 
-func (r *reading) over(at time.Time, longer time.Duration) bool {
-	return !r.q.To.IsZero() && !at.Before(r.q.To.Add(longer))
+func (r *reading) over(at time.Time) bool {
+	return !r.q.To.IsZero() && !at.Before(r.q.To)
 }
 
 func (r *reading) yield() error {
@@ -126,7 +128,7 @@ func (r *reading) listSaves() {
 // saveFrom is the first save at or after a row that is not too late for the report; nil if there is none.
 func (r *reading) saveFrom(row uint64) *audit.Save {
 	i := slices.IndexFunc(r.saves, func(x audit.Save) bool { return x.Row >= row })
-	if i < 0 || r.over(timeOf(r.saves[i].WallMs), 0) || r.source.Last != 0 && r.saves[i].Row > r.source.Last {
+	if i < 0 || r.over(timeOf(r.saves[i].WallMs)) || r.source.Last != 0 && r.saves[i].Row > r.source.Last {
 		return nil
 	}
 	return &r.saves[i]
@@ -145,7 +147,7 @@ func (r *reading) begin(needed time.Time) error {
 		return faultf(NoRows, "the trail has no rows")
 	}
 	first := audit.Dated(rows[0], r.source.Setbacks)
-	if r.over(timeOf(first.WallMs), 0) {
+	if r.over(timeOf(first.WallMs)) {
 		return faultf(NoRows, "the trail has no rows for this time; it begins at %s", moment(timeOf(first.WallMs)))
 	}
 	r.From, r.after = later(r.q.From, timeOf(first.WallMs)), first.First()-1
@@ -174,14 +176,13 @@ func (r *reading) beginLate(first *fsm.Write, needed time.Time) {
 	}
 }
 
-// run tells take what happened, up to some time after the report's end.
-func (r *reading) run(longer time.Duration, take func(*Event)) error {
-	return r.read(longer, r.onlyCovered(take))
-}
-
-// read is run for all pools, whether the reader may see them or not.
-func (r *reading) read(longer time.Duration, take func(*Event)) error {
-	r.ledger = NewLedger(take)
+// read tells take what happened in all pools, whether the reader may see them or not. Called again, it goes on with
+// the new rows.
+func (r *reading) read(take func(*Event)) error {
+	if r.ledger == nil {
+		r.ledger = NewLedger(take)
+	}
+	r.after = max(r.after, r.ledger.Last)
 	now, fault := r.source.Now, r.catchUp(r.after)
 	err := audit.Walk(r.source.Path, r.after, func(w *fsm.Write, _ *audit.Hash) bool {
 		if fault != nil || r.source.Last != 0 && w.Seq > r.source.Last {
@@ -191,7 +192,7 @@ func (r *reading) read(longer time.Duration, take func(*Event)) error {
 		if w.Fold != nil {
 			r.folded = timeOf(w.WallMs)
 		}
-		if now = later(now, timeOf(w.WallMs)); r.over(timeOf(w.WallMs), longer) {
+		if now = later(now, timeOf(w.WallMs)); r.over(timeOf(w.WallMs)) {
 			return false
 		}
 		fault = r.take(w)

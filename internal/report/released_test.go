@@ -23,6 +23,13 @@ func TestHistoryOfReleases(t *testing.T) {
 	if err := os.CopyFS(s.Path, os.DirFS("testdata/released/552d427")); err != nil {
 		t.Fatal(err)
 	}
+	// The sheets are made anew from the rows.
+	if err := report.KeepSheets(s); err != nil {
+		t.Fatal(err)
+	}
+	if old, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*.gz")); old != nil {
+		t.Errorf("names stay in %v", old)
+	}
 	for by, want := range map[string]string{"user": "ann=3", "group": "tails=1.5 wings=1.5", "cost-centre": "4711=3", "site": "lyon=3"} {
 		if got, a := charged(t, s, by, span); got != want || a.Rows != 0 {
 			t.Errorf("seat hours by %s: %s; %+v", by, got, a)

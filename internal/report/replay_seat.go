@@ -21,19 +21,16 @@ type singleSeats struct {
 
 // singleSeats returns nil if one seat of the pool is as good as another.
 func (d *Demand) singleSeats() *singleSeats {
-	x, listed := &singleSeats{asked: map[string]bool{}}, false
-	for _, e := range d.definitions {
-		if !fsm.IsOwn(e.definition.Pool.Contract) {
-			return nil
-		}
-		listed = listed || len(e.definition.Pool.Seats) > 0
+	if !fsm.IsOwn(d.pool.Pool.Contract) {
+		return nil
 	}
+	x := &singleSeats{asked: map[string]bool{}}
 	for _, n := range d.needs {
 		if n.ask.Seat != "" {
 			x.asked[n.ask.Seat] = true
 		}
 	}
-	if !listed && len(x.asked) == 0 {
+	if len(d.pool.Pool.Seats) == 0 && len(x.asked) == 0 {
 		return nil
 	}
 	return x

@@ -27,7 +27,7 @@ func TestWhatIfKnowsOwnSeats(t *testing.T) {
 		c.wait(time.Second)
 	}
 	for more, unmet := range map[int64]uint64{-2: 3, 0: 2, 1: 1, 2: 1} {
-		if got, err := d.WhatIf(more, c.now); err != nil || got.Needs != 4 || got.Unmet != unmet {
+		if got, err := d.WhatIf(more, c.now); err != nil || got.Needs != 4 || got.Unmet+got.Held != unmet {
 			t.Errorf("%+d: %+v, %v", more, got, err)
 		}
 	}

@@ -42,12 +42,21 @@ func (c *cluster) ask(user, product string) uint64 {
 	return c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: product, User: user})).GetLease().GetLease().GetId()
 }
 
-// A need that is met in time is no true denial, however often it was asked for.
+func denials(t *testing.T, d *report.Demand, until time.Time) []*report.DenialCount {
+	t.Helper()
+	var counts report.Denials
+	if err := counts.Add(d, until); err != nil {
+		t.Fatal(err)
+	}
+	return counts.Counts()
+}
+
+// A need counts once, however often it was asked for, and is missed unless it is met in time.
 func TestTrueDenials(t *testing.T) {
 	t.Parallel()
-	d := &report.Denials{Within: 10 * time.Minute}
-	byUser := &report.Denials{Within: 10 * time.Minute, By: func(e *report.Event) string { return e.User }, Span: report.Span{From: epoch.Add(time.Hour)}}
-	c, _ := office(t, 1, d.Take, byUser.Take)
+	d := &report.Demand{Span: report.Span{Pool: "design"}, Within: 10 * time.Minute}
+	late := &report.Demand{Span: report.Span{Pool: "design", From: epoch.Add(time.Hour)}, Within: 10 * time.Minute}
+	c, _ := office(t, 1, d.Take, late.Take)
 	lease := c.ask("ann", "cad")
 	for range 3 {
 		c.ask("Bob", "cad")
@@ -68,14 +77,15 @@ func TestTrueDenials(t *testing.T) {
 	}
 	c.ask("fay", "cad")
 	want := []*report.DenialCount{
-		{Reason: fsm.PoolFull, Scarce: true, Requests: 6, True: 1, Later: 1, Open: 2, Users: 3},
+		// Bob got his seat only after half an hour.
+		{Reason: fsm.PoolFull, Scarce: true, Requests: 6, True: 2, Open: 2, Users: 3},
 		{Reason: fsm.ProductNotInPool, Requests: 1, Open: 1, Users: 1},
 		{Reason: report.Queueing, Scarce: true, Requests: 1, Later: 1, Users: 1},
 	}
-	if diff := cmp.Diff(want, d.Counts(c.now), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
+	if diff := cmp.Diff(want, denials(t, d, c.now), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
 		t.Error(diff)
 	}
-	if counts := byUser.Counts(c.now.Add(time.Hour)); len(counts) != 0 {
+	if counts := denials(t, late, c.now.Add(time.Hour)); len(counts) != 0 {
 		t.Errorf("before the time of the report: %+v", counts[0])
 	}
 }
@@ -185,10 +195,10 @@ func TestWhatIf(t *testing.T) {
 		c.wait(19 * time.Minute)
 	}
 	for _, tt := range []report.Scenario{
-		{More: 0, Size: 2, Needs: 12, Unmet: 3, Denials: 6, Waited: 1, Wait: 2460},
+		{More: 0, Size: 2, Needs: 12, Unmet: 4, Denials: 6, Waited: 1, Wait: 2460, PeopleWait: 3360},
 		{More: 1, Size: 3, Needs: 12},
 		// Bob is denied now, too, and does not try again; cho does.
-		{More: -1, Size: 1, Needs: 12, Unmet: 7, Denials: 10, Waited: 1, Wait: 2460},
+		{More: -1, Size: 1, Needs: 12, Unmet: 8, Denials: 10, Waited: 1, Wait: 2460, PeopleWait: 3360},
 	} {
 		got, err := d.WhatIf(tt.More, c.now)
 		if diff := cmp.Diff(tt, got, cmpopts.IgnoreUnexported(report.Scenario{})); err != nil || diff != "" {

@@ -1,136 +1,127 @@
 package report
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// sheet says who used how much seat time on one day of UTC. The exported fields are stored.
-type sheet struct {
-	Day time.Time
-	// After is a row before the day's first one.
-	After uint64
-	// Unusual marks a day that a report must replay, to note what is missing or to apply the
-	// reader's scope to a pool that moved.
-	Unusual bool
-	Pools   []poolOwner
-	Payers  []payer
-	Places  []place
-	// Each line has an index into Payers, one into Places, and seat time in milliseconds. They are
-	// stored as columns, which decode much faster than structs.
-	Payer, Place []uint32
-	Ms           []int64
+// timekeeper turns the ledger's events into a sheet for each day.
+type timekeeper struct {
+	*reading
+	// day is the one that is open; it is zero before the reading's time. after is a row before its first.
+	day   time.Time
+	after uint64
+	// row is one at or before that of the last event.
+	row   uint64
+	pools map[string]*poolDay
+	full  func(*sheet) error
+	err   error
 }
 
-type (
-	poolOwner struct{ Name, Site, Contract string }
-	place     struct{ Pool, Product string }
-	// payer has its groups in one string, so that it can be the key of a map.
-	payer struct{ User, CostCentre, Groups string }
-)
+// poolDay has a pool's events of the open day, and what the next day must begin with.
+type poolDay struct {
+	defined         *Event
+	leases, tickets map[uint64]*Event
+	accounts        map[account]*balance
+	written         [pageKinds][]byte
+	// products are those that the events tell of. denied is true if a request got no seat at once.
+	products map[string]bool
+	denied   bool
+}
+
+// account has its groups in one string, so that it can be the key of a map.
+type account struct{ product, user, costCentre, groups string }
 
 const groupSeparator = "\n"
 
-// by returns who shares the payer's seat time in a report by user, group or cost centre.
-func (p payer) by(what string) []string {
-	switch what {
-	case "user":
-		return []string{p.User}
-	case "group":
-		return strings.Split(p.Groups, groupSeparator)
-	}
-	return []string{p.CostCentre}
-}
-
-// isPerson reports whether a name is the user's. Unix, for one, names a group after each user.
-func (p payer) isPerson(name string) bool {
-	local, _, _ := strings.Cut(p.User, "@")
-	return name != "" && (strings.EqualFold(name, p.User) || strings.EqualFold(name, local))
-}
-
-type account struct {
-	payer
-	place
-}
-
-// balance is an account's seats in use, and its seat time of the day up to a moment.
+// balance is an account's seats in use, and its seat time up to a moment.
 type balance struct {
 	seats, ms int64
 	at        time.Time
 }
 
-// timekeeper turns events into a sheet for each day.
-type timekeeper struct {
-	*reading
-	sheet    *sheet
-	accounts map[account]*balance
-	pools    map[string]poolOwner
-	// row is one at or before that of the last event.
-	row  uint64
-	full func(*sheet) error
-	err  error
+// newTimekeeper begins at the reading's time. It passes each day that ends to full.
+func (r *reading) newTimekeeper(full func(*sheet) error) (*timekeeper, error) {
+	err := r.begin(r.q.From)
+	return &timekeeper{reading: r, row: r.after, pools: map[string]*poolDay{}, full: full}, err
 }
 
-// sheets replays the rows of the reading's span, and passes on a sheet for each day. The first and
-// the last may cover only part of their day.
-func (r *reading) sheets(full func(*sheet) error) error {
-	if err := r.begin(r.q.From); err != nil {
-		return err
+// follow takes in the rows that it has not seen yet.
+func (k *timekeeper) follow() error {
+	err := k.read(k.take)
+	if err == nil {
+		k.advance(k.Until)
 	}
-	k := &timekeeper{reading: r, accounts: map[account]*balance{}, pools: map[string]poolOwner{}, full: full}
-	k.sheet = &sheet{Day: r.From.UTC().Truncate(day), After: r.after}
-	if err := r.run(0, k.take); err != nil {
-		return err
-	}
-	k.advance(r.Until)
-	if r.Until.After(k.sheet.Day) {
-		k.close(r.Until)
-	}
-	return k.err
+	return cmp.Or(err, k.err)
 }
 
 func (k *timekeeper) take(e *Event) {
-	switch e.Kind {
-	case Defined:
-		k.advance(e.At)
-		now := poolOwner{e.Pool, e.definition.Pool.Site, e.definition.Pool.Contract}
-		if was, known := k.pools[e.Pool]; known && was != now && !e.At.Before(k.sheet.Day) {
-			k.sheet.Unusual = true
-		}
-		k.pools[e.Pool] = now
-	case Taken:
-		k.advance(e.At)
-		groups := e.Groups
-		if len(groups) > 1 {
-			groups = slices.Compact(slices.Sorted(slices.Values(groups)))
-		}
-		key := account{payer{e.User, e.CostCentre, strings.Join(groups, groupSeparator)}, place{e.Pool, e.Product}}
-		x := k.accounts[key]
-		if x == nil {
-			x = new(balance)
-			k.accounts[key] = x
-		}
-		k.count(x, e.At)
-		x.seats += e.Seats
-	default:
+	if e.Pool == "" || cmp.Or(k.q.Pool, e.Pool) != e.Pool {
 		return
 	}
+	k.advance(k.ledger.End)
 	k.row = max(k.ledger.Last, 1) - 1
+	p := k.pools[e.Pool]
+	if p == nil {
+		p = &poolDay{leases: map[uint64]*Event{}, tickets: map[uint64]*Event{}, accounts: map[account]*balance{}, products: map[string]bool{}}
+		k.pools[e.Pool] = p
+	}
+	switch e.Kind {
+	case Taken:
+		k.book(p, e)
+		return
+	case Defined:
+		// The time so far is that of the pool's former owner.
+		p.written[seatTime], p.defined = k.seatTime(p, e.At), e
+		p.clearAccounts()
+	case Granted:
+		p.leases[e.Lease] = e
+	case Returned:
+		delete(p.leases, e.Lease)
+	case Queued, Moved:
+		e = e.asQueued()
+		p.tickets[e.Ticket] = e
+	case Dequeued:
+		delete(p.tickets, e.Ticket)
+	default:
+	}
+	if !k.day.IsZero() {
+		p.write(k.day, e)
+	}
 }
 
-// advance closes the days that end by a moment.
-func (k *timekeeper) advance(now time.Time) {
-	for end := k.sheet.Day.Add(day); !now.Before(end) && k.err == nil; end = end.Add(day) {
-		k.close(end)
+func (p *poolDay) write(date time.Time, e *Event) {
+	p.written[requests], p.products[e.Product], p.denied = appendEvent(p.written[requests], date, e), true, p.denied || e.Code != ""
+	if e.Kind == Defined {
+		p.written[seatTime], p.products[e.definition.Stock.GetUnits()] = appendEvent(p.written[seatTime], date, e), true
+		for _, x := range e.definition.Pool.Products {
+			p.products[x.Name] = true
+		}
 	}
+}
+
+func (k *timekeeper) book(p *poolDay, e *Event) {
+	groups := e.Groups
+	if len(groups) > 1 {
+		groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	}
+	key := account{e.Product, e.User, e.CostCentre, strings.Join(groups, groupSeparator)}
+	if p.accounts[key] == nil {
+		p.accounts[key] = new(balance)
+	}
+	k.count(p.accounts[key], e.At)
+	p.accounts[key].seats += e.Seats
 }
 
 // count adds an account's seat time up to a moment, without the times of which rows are missing.
 func (k *timekeeper) count(x *balance, until time.Time) {
 	from := later(x.at, k.From)
-	x.at = until
-	if x.seats <= 0 || !until.After(from) {
+	if x.at = later(x.at, until); x.seats <= 0 || !until.After(from) {
 		return
 	}
 	ms := until.UnixMilli() - from.UnixMilli()
@@ -140,39 +131,68 @@ func (k *timekeeper) count(x *balance, until time.Time) {
 	x.ms += x.seats * max(ms, 0)
 }
 
-// close ends the present sheet at a moment, and begins that of the next day.
-func (k *timekeeper) close(end time.Time) {
-	x, payers, places := k.sheet, map[payer]uint32{}, map[place]uint32{}
-	for key, b := range k.accounts {
-		if k.count(b, end); b.ms > 0 {
-			x.Payer, x.Place = append(x.Payer, indexOf(key.payer, payers, &x.Payers)), append(x.Place, indexOf(key.place, places, &x.Places))
-			x.Ms = append(x.Ms, b.ms)
-		}
-		if b.ms = 0; b.seats == 0 {
-			delete(k.accounts, key)
+// seatTime returns a pool's page of that kind, with the time of its accounts up to a moment.
+func (k *timekeeper) seatTime(p *poolDay, until time.Time) []byte {
+	page := slices.Clone(p.written[seatTime])
+	for key, x := range p.accounts {
+		if k.count(x, until); x.ms > 0 {
+			ask := &fsmpb.Checkout{Product: key.product, User: key.user, CostCentre: key.costCentre, Groups: strings.Split(key.groups, groupSeparator)}
+			page, p.products[key.product] = appendEvent(page, k.day, &Event{Kind: used, At: k.day, Seats: x.ms, ask: ask}), true
 		}
 	}
-	for _, p := range x.Places {
-		if _, known := k.pools[p.Pool]; !known {
-			x.Unusual = true
-		}
-	}
-	for _, p := range k.pools {
-		x.Pools = append(x.Pools, p)
-	}
-	x.Unusual = x.Unusual || slices.ContainsFunc(k.remarks, func(r remark) bool { return r.overlaps(x.Day, end) })
-	if k.err == nil {
-		k.err = k.full(x)
-	}
-	k.sheet = &sheet{Day: x.Day.Add(day), After: k.row}
+	return page
 }
 
-// indexOf finds a value in a list, or appends it.
-func indexOf[T comparable](value T, known map[T]uint32, list *[]T) uint32 {
-	i, ok := known[value]
-	if !ok {
-		i = uint32(len(*list)) //nolint:gosec // G115: a day has far fewer than 2^32 accounts
-		known[value], *list = i, append(*list, value)
+func (p *poolDay) clearAccounts() {
+	for key, x := range p.accounts {
+		if x.ms = 0; x.seats == 0 {
+			delete(p.accounts, key)
+		}
 	}
-	return i
+}
+
+// advance closes the days that end by a moment.
+func (k *timekeeper) advance(now time.Time) {
+	if k.day.IsZero() && !now.Before(k.From) {
+		k.open(k.From)
+	}
+	for end := k.day.Add(day); !k.day.IsZero() && !now.Before(end) && k.err == nil; end = end.Add(day) {
+		// Years can lie between two rows.
+		k.err = cmp.Or(k.full(k.sheet(end, nil)), k.yield())
+		k.open(end)
+	}
+}
+
+// open begins a day with the pools, leases and tickets that there are, so that each sheet can be read alone.
+func (k *timekeeper) open(at time.Time) {
+	k.day, k.after = at.Truncate(day), k.row
+	for name, p := range k.pools {
+		p.clearAccounts()
+		if p.written, p.products, p.denied = [pageKinds][]byte{}, map[string]bool{}, false; p.defined != nil && !p.defined.deleted {
+			p.write(k.day, &Event{Kind: Defined, At: at, definition: p.defined.definition})
+		} else if len(p.leases)+len(p.tickets)+len(p.accounts) == 0 {
+			delete(k.pools, name)
+		}
+		for _, out := range []map[uint64]*Event{p.leases, p.tickets} {
+			for _, id := range slices.Sorted(maps.Keys(out)) {
+				p.write(k.day, out[id])
+			}
+		}
+	}
+}
+
+// sheet returns the open day up to a moment. It has the pages that a book wants, or all if that is nil.
+func (k *timekeeper) sheet(until time.Time, b *book) *sheet {
+	x := &sheet{day: k.day, after: k.after, pages: map[pageOf]page{}}
+	x.unusual = slices.ContainsFunc(k.remarks, func(r remark) bool { return r.overlaps(k.day, until) })
+	for name, p := range k.pools {
+		if b != nil && b.q.Product != "" && !p.products[b.q.Product] {
+			continue
+		}
+		for kind, events := range [pageKinds][]byte{requests: p.written[requests], seatTime: k.seatTime(p, until)} {
+			products := " " + strings.Join(slices.Sorted(maps.Keys(p.products)), " ") + " "
+			x.pages[pageOf{name, kind}] = page{products: products, denied: p.denied, packed: pack(events)}
+		}
+	}
+	return x
 }

@@ -1,28 +1,20 @@
 package report
 
 import (
-	"bufio"
 	"cmp"
-	"compress/gzip"
-	"encoding/gob"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Stored sheets spare a report of seat hours the rows of whole days. They are derived from the rows
+// Stored sheets spare a report the rows of whole days. They are derived from the rows
 // and last no longer, because they have names. A missing or damaged one only costs time.
 const (
+	// sheetDir is where 552d427 keeps its own format. Each version deletes what it can't read there, so no name stays behind.
 	sheetDir = "seat-hours"
 	// maxSheets bounds the files, also when a wrong clock jumps by years.
 	maxSheets = 5 * 366
@@ -30,7 +22,7 @@ const (
 
 // sheetPath includes the number of the clock's setbacks, because each one moves rows to other days.
 func (s Source) sheetPath(date time.Time) string {
-	return filepath.Join(s.Path, sheetDir, fmt.Sprintf("%s.%d.gz", date.Format(time.DateOnly), len(s.Setbacks)))
+	return filepath.Join(s.Path, sheetDir, fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.Setbacks)))
 }
 
 // sheetDays lists the days with a sheet, the oldest first. A report without a node uses none, because
@@ -56,7 +48,7 @@ func sheetFiles(trail string) (paths []string) {
 	return paths
 }
 
-// KeepSheets stores the seat hours of each whole day that has no sheet yet, and deletes the sheets
+// KeepSheets stores the events of each whole day that has no sheet yet, and deletes the sheets
 // whose rows are gone. The files must have all rows up to s.Last, and s.Now is that row's time. It
 // must not run beside EraseSheets or audit.Erase.
 func KeepSheets(s Source) error {
@@ -89,85 +81,58 @@ func KeepSheets(s Source) error {
 		return err
 	}
 	r := &reading{source: s, q: Question{Span: Span{From: from}}, covered: map[string]bool{}}
-	return r.sheets(func(x *sheet) error {
-		if x.Day.Before(r.From) || !x.Day.Before(today) || keep[s.sheetPath(x.Day)] {
+	k, err := r.newTimekeeper(func(x *sheet) error {
+		if x.day.Before(r.From) || !x.day.Before(today) || keep[s.sheetPath(x.day)] {
 			return nil
 		}
-		if err := x.write(s.sheetPath(x.Day)); err != nil {
-			return err
-		}
-		// Years can lie between two rows, and each of their days costs a sync.
-		return r.yield()
+		return x.write(s.sheetPath(x.day))
 	})
+	if err != nil {
+		return err
+	}
+	return k.follow()
 }
 
 // EraseSheets takes forgotten names out of a trail's sheets (rule R4), and deletes the sheets that
 // begin before a time (rule R3).
 func EraseSheets(trail string, names *fsm.Eraser, beforeMs int64, yield func() error) error {
 	for _, path := range sheetFiles(trail) {
-		x, err := readSheet(path)
-		switch {
-		case err != nil, x.Day.UnixMilli() < beforeMs:
-			err = os.Remove(path)
-		case x.erase(names):
-			err = x.write(path)
-		}
-		if err := cmp.Or(err, yield()); err != nil {
+		if err := cmp.Or(eraseSheet(path, names, beforeMs, yield), yield()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// erase reports whether it changed the sheet.
-func (x *sheet) erase(names *fsm.Eraser) (changed bool) {
-	if x.After >= names.Last() {
-		return false
+func eraseSheet(path string, names *fsm.Eraser, beforeMs int64, yield func() error) error {
+	x, err := openSheet(path, new([]byte), func(_, _ []byte, _ int) bool { return true })
+	if err != nil {
+		return os.Remove(path)
 	}
-	for i, was := range x.Payers {
-		lease := &fsmpb.LeaseRecord{User: was.User, CostCentre: was.CostCentre, Groups: was.by("group")}
-		if names.Message(lease, x.After) {
-			x.Payers[i], changed = payer{lease.User, lease.CostCentre, strings.Join(lease.Groups, groupSeparator)}, true
+	defer x.close()
+	if x.day.UnixMilli() < beforeMs {
+		return os.Remove(path)
+	}
+	if x.after >= names.Last() {
+		return nil
+	}
+	changed := false
+	for of, p := range x.pages {
+		var erased []byte
+		events, err := x.unpack(of, nil)
+		if cmp.Or(err, new(eventReader).read(events, x.day, func(e *Event) {
+			changed = names.Message(e.ask, x.after) || names.Message(e.definition, x.after) || changed
+			erased = appendEvent(erased, x.day, e)
+		})) != nil {
+			return os.Remove(path)
+		}
+		p.packed = pack(erased)
+		if x.pages[of] = p; yield() != nil {
+			return yield()
 		}
 	}
-	return changed
-}
-
-func (x *sheet) write(path string) error {
-	// The unfinished file has names too, so it lies where KeepSheets finds it after a crash.
-	file, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithPermissions(0o600))
-	if err != nil {
-		return err
+	if !changed {
+		return nil
 	}
-	defer func() { _ = file.Cleanup() }() // KeepSheets deletes what is left
-	out := bufio.NewWriter(file)
-	packed := gzip.NewWriter(out)
-	if err := errors.Join(gob.NewEncoder(packed).Encode(x), packed.Close(), out.Flush()); err != nil {
-		return err
-	}
-	return file.CloseAtomicallyReplace()
-}
-
-func readSheet(path string) (*sheet, error) {
-	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = file.Close() }() // it was only read
-	packed, err := gzip.NewReader(file)
-	if err != nil {
-		return nil, err
-	}
-	x := new(sheet)
-	if err := gob.NewDecoder(packed).Decode(x); err != nil {
-		return nil, err
-	}
-	// gzip compares its checksum at the end.
-	if _, err := io.ReadAll(packed); err != nil {
-		return nil, err
-	}
-	if n := len(x.Ms); len(x.Payer) != n || len(x.Place) != n || n > 0 && (int(slices.Max(x.Payer)) >= len(x.Payers) || int(slices.Max(x.Place)) >= len(x.Places)) {
-		return nil, fmt.Errorf("%s: its lines don't fit its lists", path)
-	}
-	return x, nil
+	return x.write(path)
 }

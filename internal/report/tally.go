@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -28,7 +29,7 @@ func changeOf(e *Event) (c change, counts bool) {
 	case Taken:
 		c.seats = e.Seats
 	case Queued:
-		c.tickets, c.queued = 1, true
+		c.tickets, c.queued = 1, scarce(e.Code)
 	case Moved:
 		c.tickets = 1
 	case Dequeued:
@@ -129,8 +130,7 @@ func (t *tally) add(s *share, c *change, queued bool) {
 		if m.Denials += c.denials; c.scarce {
 			m.Scarce += c.denials
 		}
-		// More seats would not have spared the wait before a stale pool.
-		if queued && s.sight != lost {
+		if queued {
 			m.Queued++
 		}
 	}
@@ -189,7 +189,7 @@ func (t *tally) define(name string, d *fsmpb.PoolRecord, deleted bool, ms int64)
 func (t *tally) attach(p *talliedPool, product string) {
 	d, s := p.definition.Pool, p.shares[product]
 	has := product == "" || d.Contract == "" || slices.ContainsFunc(d.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product })
-	if s.size = limit(d, product); p.definition.Watch != nil {
+	if s.size = fsm.SeatsOf(d, product); p.definition.Watch != nil {
 		// Its cap doesn't bind those who go to the other server.
 		s.size = d.Size
 	}
@@ -319,20 +319,4 @@ func (t *tally) prune() {
 	}
 	maps.DeleteFunc(t.meters, func(_ Label, m *meter) bool { return m.shares == 0 })
 	t.order = slices.DeleteFunc(t.order, func(m *meter) bool { return m.shares == 0 })
-}
-
-// limit is how many seats of a product can be in use at once, or of all if product is empty. Own seats that are
-// out of service don't count (rule V7).
-func limit(p *fsmpb.Pool, product string) uint64 {
-	size := p.Size
-	for _, x := range p.Seats {
-		if x.GetOutOfService() != "" && size > 0 {
-			size--
-		}
-	}
-	i := slices.IndexFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product && x.Cap != 0 })
-	if i < 0 {
-		return size
-	}
-	return min(p.Products[i].Cap, size)
 }

@@ -73,10 +73,18 @@ func costOf(r *fsmpb.Refusal) uint64 {
 // cost returns the units that a seat of a product takes in a replay, or 0 if it takes none. That is
 // the last cost that the rows tell of, because the question is what to buy at today's terms.
 func (d *Demand) cost(product string) uint64 {
-	if len(d.definitions) == 0 {
+	if d.pool.GetStock().GetUnits() == "" {
 		return 0
 	}
-	return cmp.Or(d.costs[product], fsm.QuantitiesFromProto(d.definitions[len(d.definitions)-1].definition.GetStock().GetCosts()).Get(product))
+	if x := d.lines[product]; x != nil && x.cost != 0 {
+		return x.cost
+	}
+	return fsm.QuantitiesFromProto(d.pool.Stock.Costs).Get(product)
+}
+
+// weigh returns what a request takes of the pool.
+func (d *Demand) weigh(ask *fsmpb.Checkout) uint64 {
+	return max(ask.Count, 1) * max(d.cost(ask.Product), 1)
 }
 
 // UsualMore returns the numbers of further seats that what-if tries unless somebody names others.
@@ -89,8 +97,8 @@ func (d *Demand) withWholeSeats(more []int64) []int64 {
 		return more
 	}
 	var cost uint64
-	for product := range d.tokens {
-		if cmp.Or(d.Product, product) == product {
+	for product := range d.lines {
+		if d.isFor(product) {
 			cost = max(cost, d.cost(product))
 		}
 	}
@@ -104,26 +112,9 @@ func (d *Demand) withWholeSeats(more []int64) []int64 {
 	return more
 }
 
-// addUnits has the products of a replay's contract take their units.
-func (d *Demand) addUnits(c *signed.Contract) {
-	for name, x := range maps.Clone(c.Products) {
-		cost := d.cost(name)
-		if cost == 0 {
-			continue
-		}
-		if c.Terms == nil {
-			c.Terms = map[string]signed.Terms{}
-		}
-		terms := c.Terms[name]
-		terms.Uses, terms.Cost, x.Quantity = replayedUnits, cost, 0
-		c.Terms[name], c.Products[name] = terms, x
-		c.Products[replayedUnits] = signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
-	}
-}
-
-// isFor reports whether a need is for a product, or takes its units.
-func (d *Demand) isFor(n *need, product string) bool {
-	return n.ask.Product == product || d.cost(n.ask.Product) != 0 && d.definitions[len(d.definitions)-1].definition.Stock.GetUnits() == product
+// isFor reports whether a product is the one in question, or takes its units.
+func (d *Demand) isFor(product string) bool {
+	return d.Product == "" || d.Product == product || d.pool.GetStock().GetUnits() == d.Product
 }
 
 // unitUses reads the hourly figures of the pools that count units, and adds each pool as a whole to
@@ -137,7 +128,7 @@ func (r *reading) unitUses(productOf func(*poolUse) *productUse) error {
 				return
 			}
 			if pools[h.Pool] == nil {
-				pools[h.Pool] = &poolUse{product: stock.Units}
+				pools[h.Pool] = newPoolUse(stock.Units)
 			}
 			pools[h.Pool].take(h)
 		})

@@ -50,6 +50,8 @@ type Point struct {
 	// Size is how many there were at the end: the pool's size, or the product's cap. Sites have none.
 	Size    uint64 `json:"size,omitempty"`
 	Denials uint64 `json:"denials"`
+	// FullDays counts the days of UTC on which all seats were in use at some moment of the point's time.
+	FullDays int `json:"full_days,omitempty"`
 }
 
 func (s Split) level() Level {
@@ -87,6 +89,8 @@ type series struct {
 	length time.Duration
 	// unknown is the time of the last point in which its pools were stale.
 	unknown time.Duration
+	// full is the last day on which it was full.
+	full time.Time
 }
 
 // Take adds an hour.
@@ -107,6 +111,9 @@ func (u *Usage) Take(h *Hour) {
 	p := &s.points[len(s.points)-1]
 	if p.Peak, p.Denials = max(p.Peak, h.Peak), p.Denials+h.Denials; h.Level != PerSite {
 		p.Size = h.Size
+	}
+	if h.full() && (p.FullDays == 0 || h.From.Sub(s.full) >= day) {
+		p.FullDays, s.full = p.FullDays+1, h.From.Truncate(day)
 	}
 	if u.Whole {
 		s.length += time.Duration(h.To.UnixMilli()-max(h.From.UnixMilli(), s.to.UnixMilli())) * time.Millisecond

@@ -21,10 +21,12 @@ const (
 	Buy Advice = "buy"
 	// Move means that free seats elsewhere cover the shortage.
 	Move Advice = "move"
-	// Check means that people got no seat, but the report can't name a number that would help.
+	// Check means that people got no seat, but a rule is the cause or the report can't name a number.
 	Check Advice = "check"
 	// Keep means that there are enough seats.
 	Keep Advice = "enough"
+	// Drop means that fewer seats would meet the target.
+	Drop Advice = "drop"
 	// HardlyUsed means that most seats were never needed.
 	HardlyUsed Advice = "hardly_used"
 )
@@ -50,6 +52,16 @@ type Verdict struct {
 	Buy   uint64        `json:"buy"`
 	Moves []Transfer    `json:"moves"`
 	Pools []PoolVerdict `json:"pools"`
+	// Drop is how many seats can go after the moves. Unused is how many there are beyond the pools' peaks.
+	Drop   uint64 `json:"drop"`
+	Unused uint64 `json:"unused"`
+	Target Target `json:"target"`
+	// Price is that of a seat for a year, or 0. The other amounts are for Buy, Drop and Unused.
+	Price      float64 `json:"price,omitempty"`
+	Cost       float64 `json:"cost,omitempty"`
+	Saving     float64 `json:"saving,omitempty"`
+	UnusedCost float64 `json:"unused_cost,omitempty"`
+	Currency   string  `json:"currency,omitempty"`
 }
 
 // Transfer is a number of seats to move between two pools of a contract.
@@ -66,16 +78,20 @@ type PoolVerdict struct {
 	Site string `json:"site,omitempty"`
 	Size uint64 `json:"size"`
 	Peak uint64 `json:"peak"`
-	// FullDays counts the days of UTC on which all seats were in use, or somebody got none at once.
+	// FullDays counts the days of UTC on which all seats of the pool, or all of the product, were in use.
 	FullDays int `json:"full_days"`
 	// Watched is true for the mirror of another server, and FullHours is for how long that had no free seat.
 	Watched   bool    `json:"watched,omitempty"`
 	FullHours float64 `json:"full_hours,omitempty"`
 	// Refusals counts the requests that were refused or queued for want of seats.
 	Refusals uint64 `json:"refusals"`
-	// Spare is how many seats were always free and are not reserved. More is how many it needs.
+	// Spare is how many seats it can do without, and More how many it needs, to meet the target.
 	Spare uint64 `json:"spare"`
 	More  uint64 `json:"more"`
+	// Held counts the needs that a rule of the pool held back, by its setting.
+	Held map[string]uint64 `json:"held,omitempty"`
+	// Why says what today's and the advised seats come to.
+	Why string `json:"why,omitempty"`
 	// Trial is nil unless the pool's demand was replayed.
 	Trial *Trial `json:"what_if,omitempty"`
 }
@@ -85,6 +101,8 @@ type dailyUse struct {
 	days             []Point
 	covered, unknown time.Duration
 }
+
+type place struct{ Pool, Product string }
 
 // productKey tells the products of vendors apart (rule V2). vendor is an id.
 type productKey struct{ name, vendor string }
@@ -100,6 +118,9 @@ type productUse struct {
 	gaps bool
 	// unpooled has the seats that are in no pool, by contract. It is nil if they are unknown.
 	unpooled map[string]uint64
+	// bought and cents are its quantity and its price, or 0 if they are unknown.
+	bought uint64
+	cents  float64
 }
 
 // poolUse is what the hourly figures say of a product in a pool.
@@ -113,27 +134,42 @@ type poolUse struct {
 	shortHours []time.Time
 	// definition is nil unless rows were read for the verdict.
 	definition *fsmpb.PoolRecord
-	// untried says why the demand of a pool with a recent shortage was not replayed.
+	// untried says why the demand was not replayed.
 	untried string
+	// best is the fewest further seats that meet the target.
+	best int64
+	// hindered is true if its rules miss the target.
+	hindered bool
+	// room is the size with which it would meet the target without further seats of any product, or 0.
+	room uint64
 }
+
+func newPoolUse(product string) *poolUse {
+	return &poolUse{PoolVerdict: PoolVerdict{Held: map[string]uint64{}}, product: product, untried: "the rows of that time are gone"}
+}
+
+// Change is how many more seats the verdict advises for the pool, or fewer.
+func (x PoolVerdict) Change() int64 { return difference(x.More, x.Spare) }
 
 func (r *reading) verdict() error {
 	products, err := r.productUses()
 	if err != nil {
 		return err
 	}
-	if err := r.tryMoreSeats(products); err != nil {
+	if err := r.drawCurves(products); err != nil {
+		return err
+	}
+	if err := r.countSharedDays(products); err != nil {
 		return err
 	}
 	r.Verdicts = []Verdict{}
 	for _, p := range products {
 		if r.source.Unpooled != nil {
-			p.unpooled = map[string]uint64{}
-			for _, x := range p.pools {
-				p.unpooled[x.contract] = r.source.Unpooled(x.contract, p.name)
-			}
+			p.countUnpooled(r.source.Unpooled)
 		}
-		x := p.judge(r.Until)
+		line := fsm.ProductKey(p.vendor, p.name)
+		p.bought, p.cents = r.bought(line), float64(r.prices().Get(line))
+		x := p.judge(Verdict{Target: r.target(), Currency: r.Currency}, r.Until)
 		if slices.ContainsFunc(products, p.namesake) {
 			x.Vendor = r.vendorName(p.vendor)
 		}
@@ -144,6 +180,40 @@ func (r *reading) verdict() error {
 		r.note("no pool had the product %s at the end of this time", r.q.Product)
 	}
 	return nil
+}
+
+// countSharedDays adds the days on which a pool's products filled it together.
+func (r *reading) countSharedDays(products []*productUse) error {
+	shared := map[string][]*poolUse{}
+	for _, p := range products {
+		for _, x := range p.pools {
+			if x.definition == nil && !x.Watched || len(x.definition.GetPool().GetProducts()) > 1 {
+				shared[x.Pool] = append(shared[x.Pool], x)
+			}
+		}
+	}
+	if len(shared) == 0 {
+		return nil
+	}
+	whole := &reading{source: r.source, q: Question{Span: Span{From: r.q.From, To: r.q.To}}, percent: r.percent}
+	return whole.hours(r.q.From, PerPool, func(h *Hour) {
+		for _, x := range shared[h.Pool] {
+			x.countFull(h)
+		}
+	})
+}
+
+// countUnpooled counts the free seats of a pool's further purchases as those of its first.
+func (p *productUse) countUnpooled(free func(contract, product string) uint64) {
+	p.unpooled = map[string]uint64{}
+	seen := map[string]bool{}
+	for _, x := range p.pools {
+		for _, contract := range append([]string{x.contract}, x.definition.GetPool().GetMoreContracts()...) {
+			if !seen[contract] && !fsm.IsOwn(contract) && !x.Watched {
+				seen[contract], p.unpooled[x.contract] = true, p.unpooled[x.contract]+free(contract, p.name)
+			}
+		}
+	}
 }
 
 // namesake reports whether another vendor's product has the same name.
@@ -181,7 +251,9 @@ func (r *reading) productUses() ([]*productUse, error) {
 		}
 		slices.SortFunc(p.pools, func(a, b *poolUse) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
-	return slices.DeleteFunc(list, func(p *productUse) bool { return len(p.pools) == 0 }), err
+	return slices.DeleteFunc(list, func(p *productUse) bool {
+		return len(p.pools) == 0 || r.q.Vendor != "" && p.vendor != r.vendorID(r.q.Vendor)
+	}), err
 }
 
 // poolUses reads the hourly figures of each product in each pool of seats, and in all pools
@@ -189,14 +261,16 @@ func (r *reading) productUses() ([]*productUse, error) {
 func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*dailyUse, gaps bool, err error) {
 	pools, totals = map[place]*poolUse{}, map[string]*dailyUse{}
 	levels := PerPoolProduct | PerProduct
-	if r.source.Covers != nil {
+	if r.scoped {
 		// The stored figures of a product include pools that this reader may not see.
 		levels = PerPoolProduct
-	}
-	if r.scoped {
 		r.note("the verdicts cover only your pools, and a product's peak is the sum of theirs")
 	}
 	err = r.part(Span{Product: r.q.Product, From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
+		if !r.scoped && r.q.Vendor != "" {
+			// The vendor's products are picked afterwards, so that their peaks stay exact.
+			part.source.Covers, part.sights = nil, nil
+		}
 		err := part.hours(r.q.From, levels, func(h *Hour) {
 			if h.Level == PerProduct {
 				if totals[h.Product] == nil {
@@ -207,7 +281,7 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 			}
 			x := pools[place{h.Pool, h.Product}]
 			if x == nil {
-				x = &poolUse{product: h.Product}
+				x = newPoolUse(h.Product)
 				pools[place{h.Pool, h.Product}] = x
 			}
 			x.take(h)
@@ -246,15 +320,18 @@ func (x *poolUse) take(h *Hour) {
 	x.Pool, x.Site, x.contract, x.Size, x.gone = h.Pool, h.Site, h.Contract, h.Size, h.Gone
 	x.Peak, x.Refusals = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued
 	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)
-	short := h.Scarce+h.Queued > 0
-	if short {
+	if h.Scarce+h.Queued > 0 {
 		x.shortHours = append(x.shortHours, h.From)
 	}
-	if !short && h.fullMs == 0 && (h.Size == 0 || h.Peak < h.Size) {
+	x.countFull(h)
+}
+
+func (x *poolUse) countFull(h *Hour) {
+	if !h.full() {
 		return
 	}
-	if date := h.From.Truncate(day); x.FullDays == 0 || date.After(x.fullDays[x.FullDays-1]) {
-		x.fullDays, x.FullDays = append(x.fullDays, date), x.FullDays+1
+	if i, known := slices.BinarySearchFunc(x.fullDays, h.From.Truncate(day), time.Time.Compare); !known {
+		x.fullDays, x.FullDays = slices.Insert(x.fullDays, i, h.From.Truncate(day)), x.FullDays+1
 	}
 }
 

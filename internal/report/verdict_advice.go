@@ -28,41 +28,78 @@ type judgement struct {
 	Verdict
 	*productUse
 	until   time.Time
+	moved   uint64
 	doubt   int
 	reasons []string
 }
 
-// judge gives the verdict on a product whose pools have had their trials.
-func (p *productUse) judge(until time.Time) Verdict {
-	j := &judgement{Verdict: Verdict{Product: p.name, Days: int(p.covered / day), Moves: []Transfer{}}, productUse: p, until: until}
+// judge gives the verdict on a product whose pools have their curves.
+func (p *productUse) judge(v Verdict, until time.Time) Verdict {
+	j := &judgement{Verdict: v, productUse: p, until: until}
+	j.Product, j.Days, j.Moves, j.Price = p.name, int(p.covered/day), []Transfer{}, p.cents/100
 	for _, x := range p.days {
 		j.Peak = max(j.Peak, x.Peak)
 	}
 	for _, x := range p.pools {
-		x.Spare = x.spare()
-		if t := x.Trial; t != nil && 2*t.Served >= t.Missed {
-			x.More = t.More
+		if x.Trial == nil && x.Refusals == 0 && x.mayShrink() {
+			x.Spare = x.neverNeeded()
 		}
 		j.Seats, j.Pools = j.Seats+x.Size, append(j.Pools, x.PoolVerdict)
 	}
-	j.weighHistory()
-	j.weighTrials()
-	j.weighWatched()
-	full := j.where(func(x *poolUse) bool { return x.often(until) })
-	switch needy, unsolved := j.where(func(x *poolUse) bool { return x.More > 0 }), j.where((*poolUse).unsolved); {
-	case j.Days < leastDays:
+	if j.weighHistory(); j.Days < leastDays {
 		j.say(TooEarly, "There is too little history: a verdict needs %d days, and has %d.", leastDays, j.Days)
+	} else {
+		j.distribute()
+		j.explain()
+		j.advise()
+	}
+	j.weighWatched()
+	j.Sure, j.Why = [...]string{"high", "medium", "low"}[j.doubt], strings.Join(j.reasons, " ")
+	return j.Verdict
+}
+
+func (j *judgement) advise() {
+	needy, hindered := j.where(func(x *poolUse) bool { return x.More > 0 }), j.where(func(x *poolUse) bool { return x.hindered })
+	switch full, unsolved := j.where(func(x *poolUse) bool { return x.often(j.until) }), j.where((*poolUse).unsolved); {
+	case j.Buy > 0:
+		j.say(Buy, "%s too few %ss: %s.", named(needy, "has", "have"), j.measure, j.deeds())
 	case len(needy) > 0:
-		j.distribute(needy)
+		j.say(Move, "%s too few %ss, but there are enough elsewhere: %s.", named(needy, "has", "have"), j.measure, j.deeds())
+	case len(hindered) > 0:
+		j.say(Check, "%s settings that keep people from seats which you own: change those, and %s.", named(hindered, "has", "have"), j.deeds())
 	case len(unsolved) > 0:
-		j.say(Check, "%s, but licet can't name a number of seats that would help: look at the denials.", wasFull(unsolved))
+		j.say(Check, "%s seats at times, but licet can't name a number that would help: look at the denials.", named(unsolved, "lacked", "lacked"))
 	case len(full) > 0:
 		j.sayFull(full)
 	default:
 		j.suffice()
 	}
-	j.Sure, j.Why = [...]string{"high", "medium", "low"}[j.doubt], strings.Join(j.reasons, " ")
-	return j.Verdict
+}
+
+// deeds says what to move, buy and drop, and what that comes to.
+func (j *judgement) deeds() string {
+	var words []string
+	if j.moved > 0 {
+		words = append(words, fmt.Sprint("move ", j.moved))
+	}
+	if j.Buy > 0 {
+		words = append(words, fmt.Sprint("buy ", j.Buy, j.priced(" for %s a year", j.Cost)))
+	}
+	if j.Drop > 0 {
+		words = append(words, fmt.Sprint("drop ", j.Drop, j.priced(" to save %s a year", j.Saving)))
+	}
+	if j.Buy+j.Drop == 0 {
+		words = append(words, "buy none")
+	}
+	return strings.Join(words, ", ")
+}
+
+// priced returns words with an amount, or none if the product has no price.
+func (j *judgement) priced(format string, amount float64) string {
+	if j.Price == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, Money(amount, j.Currency))
 }
 
 func (j *judgement) say(advice Advice, format string, args ...any) {
@@ -77,70 +114,23 @@ func (j *judgement) where(is func(*poolUse) bool) []*poolUse {
 	return slices.DeleteFunc(slices.Clone(j.pools), func(x *poolUse) bool { return !is(x) })
 }
 
-// unsolved reports whether people lacked seats lately, and no replay showed what would help.
+// unsolved reports whether people often lacked seats, and no replay showed what would help.
 func (x *poolUse) unsolved() bool {
-	return x.untried != "" || x.Trial != nil && 2*x.Trial.Served < x.Trial.Missed
+	return x.Trial == nil && !x.Watched && x.shortDays() >= leastShortDays
 }
 
-// spare returns how many seats the pool could give away. It keeps its peak, its reservations and
-// at least one seat. A shared pool has no seats of its own, and a young one hasn't shown its peak.
-func (x *poolUse) spare() uint64 {
-	pool, keeps := x.definition.GetPool(), x.Peak
-	if x.Watched || x.Trial != nil || x.untried != "" || x.covered < leastDays*day || pool.GetShared() || x.definition.GetEnded() {
+// mayShrink is false for a shared pool, which has no seats of its own, and for a young one, which hasn't shown its peak.
+func (x *poolUse) mayShrink() bool {
+	return x.covered >= leastDays*day && !x.definition.GetPool().GetShared() && !x.definition.GetEnded()
+}
+
+// neverNeeded returns the seats beyond the pool's peak, of which it keeps one.
+func (x *poolUse) neverNeeded() uint64 {
+	// Observations miss short peaks, and the other server may keep seats for somebody.
+	if x.Watched && (x.FullDays > 0 || fewSeats*x.Peak > x.Size) {
 		return 0
 	}
-	for _, product := range pool.GetProducts() {
-		for _, reservation := range product.Reservations {
-			if product.Name == x.product {
-				keeps += reservation.Seats
-			}
-		}
-	}
-	return x.Size - min(x.Size, max(keeps, 1))
-}
-
-func (j *judgement) weighHistory() {
-	switch {
-	case j.Days < leastDays:
-		j.because(low, "Ask again in %s.", counted(leastDays-j.Days, "day"))
-	case j.Days < sureDays:
-		j.because(medium, "It rests on only %d days, and other months may differ.", j.Days)
-	default:
-		j.because(high, "It rests on %d days.", j.Days)
-	}
-	if j.gaps {
-		j.because(medium, "Part of the history is missing.")
-	}
-}
-
-func (j *judgement) weighTrials() {
-	for _, x := range j.pools {
-		t := x.Trial
-		if x.untried != "" {
-			j.because(low, "There is no what-if for %s, because %s.", x.Pool, x.untried)
-		}
-		if t == nil {
-			continue
-		}
-		when := fmt.Sprintf("From %s to %s", t.From.Format(time.DateOnly), t.Until.Add(-1).Format(time.DateOnly))
-		switch {
-		case t.Missed == 0:
-			j.because(medium, "%s, everybody got a seat in %s within ten minutes.", when, x.Pool)
-		case x.unsolved():
-			j.because(low, "%s, more seats in %s would have served only %d of %s.", when, x.Pool, t.Served, counted(t.Missed, "missed need"))
-		default:
-			doubt := high
-			// A handful of needs may be chance.
-			if !t.reachesGoal() || t.Missed < 10 {
-				doubt = medium
-			}
-			with := counted(x.Size+t.More, j.measure)
-			if cappedBesideOthers(x.definition.Pool, x.product) {
-				with = fmt.Sprintf("a cap of %d and room to fill it", x.Size+t.More)
-			}
-			j.because(doubt, "%s, %s with %s would have served %d of %s.", when, x.Pool, with, t.Served, counted(t.Missed, "missed need"))
-		}
-	}
+	return x.Size - min(x.Size, max(x.Peak, 1))
 }
 
 // donor is a pool with spare seats, or the seats of a contract that are in no pool.
@@ -149,9 +139,9 @@ type donor struct {
 	seats          uint64
 }
 
-// donors lists the free seats in the contracts of some pools. Seats in no pool come first, because
+// donors lists the seats that can be spared. Seats in no pool come first, because
 // nobody loses them, and then the pools with the most.
-func (j *judgement) donors(needy []*poolUse) (list []*donor) {
+func (j *judgement) donors() (list []*donor) {
 	for _, x := range j.pools {
 		if x.Spare > 0 {
 			list = append(list, &donor{x.Pool, x.contract, x.Spare})
@@ -164,51 +154,38 @@ func (j *judgement) donors(needy []*poolUse) (list []*donor) {
 			list = slices.Insert(list, 0, &donor{"", contract, seats})
 		}
 	}
-	return slices.DeleteFunc(list, func(d *donor) bool {
-		return !slices.ContainsFunc(needy, func(x *poolUse) bool { return x.contract == d.contract })
-	})
+	return list
 }
 
-// distribute covers what pools need with free seats of the same contract, and buys the rest.
-func (j *judgement) distribute(needy []*poolUse) {
-	var free, moved uint64
-	donors := j.donors(needy)
-	for _, d := range donors {
-		free += d.seats
-	}
-	for _, x := range needy {
+// distribute covers what pools need with spare seats of the same contract. It buys what is still lacking, and drops
+// what is left over.
+func (j *judgement) distribute() {
+	donors, needed, peaks := j.donors(), uint64(0), uint64(0)
+	for _, x := range j.pools {
 		lacks := x.More
 		for _, d := range donors {
 			if n := min(lacks, d.seats); n > 0 && d.contract == x.contract {
 				j.Moves = append(j.Moves, Transfer{d.pool, x.Pool, n})
-				lacks, d.seats, moved = lacks-n, d.seats-n, moved+n
+				lacks, d.seats, j.moved = lacks-n, d.seats-n, j.moved+n
 			}
 		}
-		j.Buy += lacks
+		j.Buy, needed, peaks = j.Buy+lacks, needed+x.Size+x.More-x.Spare-lacks, peaks+x.Peak
 	}
-	if j.Buy > 0 && j.unpooled == nil {
-		j.because(high, "Before you buy, check whether the contract has seats in no pool.")
+	for _, d := range donors {
+		j.Drop += d.seats
 	}
-	were := counted(free, j.measure) + " were"
-	if free == 1 {
-		were = "1 " + j.measure + " was"
+	has := cmp.Or(j.bought, j.Seats)
+	if j.Unused = has - min(has, peaks); j.Peak == 0 {
+		j.Drop = has
+	} else if j.bought > 0 {
+		// Pools may also have overdraft, and giving that up saves nothing.
+		j.Drop = min(j.Drop, has-min(has, needed))
 	}
-	switch {
-	case j.Buy == 0:
-		j.say(Move, "%s, but %s always free elsewhere: move %d, buy none.", wasFull(needy), were, moved)
-	case moved > 0:
-		j.say(Buy, "%s, and only %s always free elsewhere: move %d, buy %d.", wasFull(needy), were, moved, j.Buy)
-	default:
-		j.say(Buy, "%s, and no other pool of the contract can spare a seat: buy %d.", wasFull(needy), j.Buy)
-	}
+	j.Cost, j.Saving, j.UnusedCost = j.cents*float64(j.Buy)/100, j.cents*float64(j.Drop)/100, j.cents*float64(j.Unused)/100
 }
 
 // suffice gives the verdict on a product that needs no more seats.
 func (j *judgement) suffice() {
-	if short := j.where(func(x *poolUse) bool { return x.Refusals > 0 && !x.Watched }); len(short) > 0 {
-		j.say(Keep, "%s, but %s: buy none.", wasFull(short), j.excuse(short))
-		return
-	}
 	used := 0
 	for _, x := range j.days {
 		if x.Peak > 0 {
@@ -216,46 +193,20 @@ func (j *judgement) suffice() {
 		}
 	}
 	peak := fmt.Sprintf("use peaked at %d of %s", j.Peak, counted(j.Seats, j.measure))
-	switch date := j.exhausted(); {
+	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 && !x.Watched }); {
 	case used == 0:
-		j.say(HardlyUsed, "Nobody used it in %d days: you could give up its %s.", j.Days, counted(j.Seats, j.measure))
-	case j.Peak < j.Seats && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
-		j.say(HardlyUsed, "It is hardly used: it ran on %s and %s, so you could give up %d.", counted(used, "day"), peak, j.Seats-j.Peak)
-	case date != nil:
-		j.say(Keep, "%s and %s: buy none yet, but growth will use them up around %s.", j.nobodyLacked(), peak, date.Format(time.DateOnly))
+		j.say(HardlyUsed, "Nobody used it in %d days: %s.", j.Days, j.deeds())
+	case j.Drop > 0 && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
+		j.say(HardlyUsed, "It is hardly used. It ran on %s, and %s: %s.", counted(used, "day"), peak, j.deeds())
+	case j.Drop > 0:
+		j.say(Drop, "Its %s, and fewer would meet the target: %s.", peak, j.deeds())
+	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
+		j.say(Keep, "%s seats on only a few days: buy none.", named(short, "lacked", "lacked"))
+	case len(short) > 0:
+		j.say(Keep, "Today's %ss meet the target: buy none.", j.measure)
 	default:
 		j.say(Keep, "%s and %s: buy none.", j.nobodyLacked(), peak)
 	}
-}
-
-// excuse says why a shortage calls for no more seats.
-func (j *judgement) excuse(short []*poolUse) string {
-	some := func(is func(*poolUse) bool) bool { return slices.ContainsFunc(short, is) }
-	missed := func(x *poolUse) bool { return x.Trial != nil && x.Trial.Missed > 0 }
-	switch {
-	case some(func(x *poolUse) bool { return missed(x) && cappedBesideOthers(x.definition.Pool, x.product) }):
-		return "the product's cap is high enough if other products leave room"
-	case some(missed):
-		return "there are enough seats by now"
-	case some(func(x *poolUse) bool { return x.Trial != nil }):
-		return "people got a seat within ten minutes"
-	case some(func(x *poolUse) bool { return x.shortDays() >= leastShortDays }):
-		j.because(medium, "If that busy time comes again, ask for a report that ends with it.")
-		return "nobody lacked a seat in the last eight weeks"
-	}
-	return "people seldom lacked a seat"
-}
-
-// exhausted returns the day on which growth uses up the product's seats, or nil if none is in sight.
-func (j *judgement) exhausted() *time.Time {
-	// A trend needs whole days without gaps, and the first and the last may be partial.
-	if j.gaps || j.unknown >= day || len(j.days) < 3 {
-		return nil
-	}
-	if date := forecast(j.days[1 : len(j.days)-1]).Exhausted; date != nil && date.Before(j.until.AddDate(1, 0, 0)) {
-		return date
-	}
-	return nil
 }
 
 // wasFull begins a sentence about some pools.
@@ -264,14 +215,18 @@ func wasFull(pools []*poolUse) string {
 	for _, x := range pools {
 		days = append(days, x.fullDays...)
 	}
-	who := fmt.Sprintf("%d pools were", len(pools))
+	return named(pools, "was", "were") + " full on " + counted(countDays(days), "day")
+}
+
+// named begins a sentence with some pools, and the verb that fits their number.
+func named(pools []*poolUse, singular, plural string) string {
 	switch len(pools) {
 	case 1:
-		who = "Pool " + pools[0].Pool + " was"
+		return "Pool " + pools[0].Pool + " " + singular
 	case 2:
-		who = "Pools " + pools[0].Pool + " and " + pools[1].Pool + " were"
+		return "Pools " + pools[0].Pool + " and " + pools[1].Pool + " " + plural
 	}
-	return who + " full on " + counted(countDays(days), "day")
+	return fmt.Sprintf("%d pools %s", len(pools), plural)
 }
 
 func counted[N int | uint64](n N, what string) string {

@@ -72,13 +72,13 @@ func TestVerdict(t *testing.T) {
 	}{
 		"move": {
 			history: func(r recorded) { r.work(80, 3, 2); r.work(14, 7, 2) },
-			advice:  report.Move, sentence: "Pool lyon was full on 14 days, but 8 seats were always free elsewhere: move 3, buy none.",
-			sure: "high", why: "It rests on 94 days. From 2026-05-21 to 2026-06-04, lyon with 7 seats would have served 42 of 42 missed needs.",
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 3, drop 5.",
+			sure: "high", why: "With today's 4 seats, people miss 42 of 338 needs. With 7, people miss 0 of 338 needs. The last seat serves 14 needs. It rests on 94 days.",
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
 		"one busy day counts against the giver": {
 			history: func(r recorded) { r.work(1, 0, 9); r.work(21, 7, 2) },
-			advice:  report.Buy, sentence: "Pool lyon was full on 21 days, and only 1 seat was always free elsewhere: move 1, buy 2.",
+			advice:  report.Buy, sentence: "Pool lyon has too few seats: move 1, buy 2.",
 			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
 		},
 		"reserved seats stay": {
@@ -86,44 +86,45 @@ func TestVerdict(t *testing.T) {
 				r.site("paris", 10, &fsmpb.Reservation{Name: "board", Seats: 8, Groups: []string{"board"}})
 				r.work(21, 5, 2)
 			},
-			advice: report.Buy, sentence: "Pool lyon was full on 21 days, and no other pool of the contract can spare a seat: buy 1.", sure: "medium",
+			advice: report.Buy, sentence: "Pool lyon has too few seats: buy 1.", sure: "medium",
 		},
-		"what-if corrects the estimate": {
+		"a reservation is no shortage": {
 			history: func(r recorded) {
 				r.site("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.work(21, 4, 2)
 			},
-			advice: report.Move, sentence: "Pool lyon was full on 21 days, but 8 seats were always free elsewhere: move 2, buy none.",
-			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
+			advice: report.Check, sentence: "Pool lyon has settings that keep people from seats which you own: change those, and drop 8.",
+			sure: "medium", why: `The setting "reservations" of lyon held back 42 needs`,
 		},
 		"both are full": {
 			history: func(r recorded) { r.work(21, 6, 11) },
-			advice:  report.Buy, sentence: "Pools lyon and paris were full on 21 days, and no other pool of the contract can spare a seat: buy 3.", sure: "medium",
+			advice:  report.Buy, sentence: "Pools lyon and paris have too few seats: buy 3.", sure: "medium",
 		},
 		"seats in no pool go first": {
 			history: func(r recorded) { r.work(21, 7, 2) }, unpooled: 2,
-			advice: report.Move, sentence: "Pool lyon was full on 21 days, but 10 seats were always free elsewhere: move 3, buy none.",
+			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 3, drop 7.",
 			sure: "medium", moves: moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
 		},
 		"already enlarged": {
 			history: func(r recorded) { r.work(21, 6, 2); r.site("lyon", 6); r.work(1, 5, 2) },
-			advice:  report.Keep, sentence: "Pool lyon was full on 21 days, but there are enough seats by now: buy none.", sure: "medium",
+			advice:  report.Drop, sentence: "Its use peaked at 7 of 16 seats, and fewer would meet the target: drop 8.", sure: "medium",
 		},
-		"long ago": {
+		"a busy season counts": {
 			history: func(r recorded) { r.work(3, 6, 2); r.work(57, 1, 1) },
-			advice:  report.Keep, sentence: "Pool lyon was full on 3 days, but nobody lacked a seat in the last eight weeks: buy none.", sure: "medium",
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 2, drop 6.", sure: "medium",
+			moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
-			history: func(r recorded) { r.work(20, 1, 1); r.work(2, 6, 2) },
-			advice:  report.Keep, sentence: "Pool lyon was full on 2 days, but people seldom lacked a seat: buy none.", sure: "medium",
+			history: func(r recorded) { r.work(20, 1, 1); r.work(2, 6, 10) },
+			advice:  report.Keep, sentence: "Pool lyon lacked seats on only a few days: buy none.", sure: "medium",
 		},
 		"enough": {
-			history: func(r recorded) { r.work(21, 3, 6) },
-			advice:  report.Keep, sentence: "Nobody lacked a seat and use peaked at 9 of 14 seats: buy none.", sure: "medium",
+			history: func(r recorded) { r.work(21, 4, 10) },
+			advice:  report.Keep, sentence: "Nobody lacked a seat and use peaked at 14 of 14 seats: buy none.", sure: "medium",
 		},
 		"hardly used": {
 			history: func(r recorded) { r.work(2, 1, 3); r.work(20, 0, 0) },
-			advice:  report.HardlyUsed, sentence: "It is hardly used: it ran on 2 days and use peaked at 4 of 14 seats, so you could give up 10.", sure: "medium",
+			advice:  report.HardlyUsed, sentence: "It is hardly used. It ran on 2 days, and use peaked at 4 of 14 seats: drop 10.", sure: "medium",
 		},
 		"too little history": {
 			history: func(r recorded) { r.work(20, 7, 2) },
@@ -143,7 +144,7 @@ func TestVerdict(t *testing.T) {
 				t.Fatal(a, err)
 			}
 			got := a.Verdicts[0]
-			if got.Advice != tt.advice || got.Sentence != tt.sentence || got.Sure != tt.sure || !strings.Contains(got.Why, tt.why) {
+			if got.Advice != tt.advice || got.Sentence != tt.sentence || got.Sure != tt.sure || !strings.Contains(got.Pools[0].Why+" "+got.Why, tt.why) {
 				t.Errorf("%+v", got)
 			}
 			if diff := cmp.Diff(append(moves{}, tt.moves...), got.Moves); diff != "" {
@@ -194,5 +195,18 @@ func TestWeek(t *testing.T) {
 		if _, err := report.Zone(name); err == nil {
 			t.Errorf("%q is taken for a zone", name)
 		}
+	}
+}
+
+// Two products fill a pool together. That makes it full, but each has seats enough.
+func TestVerdictOnProductsThatShareAPool(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.pool(&fsmpb.Pool{Name: "lyon", Size: 4, TtlDefault: fsm.MaxTTL, TtlMax: fsm.MaxTTL, Products: []*fsmpb.PoolProduct{{Name: "cad"}, {Name: "sim", Cap: 1}}})
+	r.do(checkout(&fsmpb.Checkout{Pool: "lyon", Product: "sim", User: "ann"}))
+	r.work(21, 4, 0)
+	v := r.answer(report.Question{Kind: "verdict", Span: report.Span{Product: "cad"}}, r.files.Last()).Verdicts[0]
+	if v.Advice != report.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 || !strings.Contains(v.Why, "raise the size to 5") {
+		t.Errorf("%+v", v)
 	}
 }

@@ -120,7 +120,7 @@ func (r *reading) watchedServers() map[string]time.Time {
 
 // often reports whether a watched pool was full on enough recent days that somebody was probably refused.
 func (x *poolUse) often(until time.Time) bool {
-	return x.Watched && x.FullDays >= leastShortDays && until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= fortnights*fortnight
+	return x.Watched && x.FullDays >= leastShortDays && until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
 }
 
 // weighWatched says what a verdict on watched pools rests on.

@@ -23,8 +23,8 @@ func TestWhatIfKnowsGroupsAndLimits(t *testing.T) {
 		c.do(checkout(&fsmpb.Checkout{Pool: "design", Product: "cad", User: user}))
 		c.wait(time.Second)
 	}
-	for more, unmet := range []uint64{2, 1, 1} {
-		if got, err := d.WhatIf(int64(more), c.now); err != nil || got.Needs != 3 || got.Unmet != unmet {
+	for more, want := range [][2]uint64{{2, 0}, {0, 1}, {0, 1}} {
+		if got, err := d.WhatIf(int64(more), c.now); err != nil || got.Needs != 3 || [2]uint64{got.Unmet, got.Held} != want {
 			t.Errorf("%+d: %+v, %v", more, got, err)
 		}
 	}

@@ -55,6 +55,7 @@ func (k *Keeper) erase(ctx context.Context, node Node, v *fsm.View, yield func()
 	if err := cmp.Or(err, report.EraseSheets(k.dir, names, v.RetainedFrom(), yield), k.history.index.Trim(k.dir), node.EraseLog(index)); err != nil {
 		return err
 	}
+	k.history.figures.Release()
 	if cut > 0 {
 		// Saved seats may have been deleted with the rows, so force a new save.
 		k.history.broken.Store(last)

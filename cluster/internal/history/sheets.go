@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// sheetsDue changes whenever the daily sheets of seat hours may need work.
+// sheetsDue changes whenever the daily sheets may need work.
 type sheetsDue struct {
 	hour     int64
 	erased   uint64
@@ -17,7 +17,7 @@ type sheetsDue struct {
 
 var errErasureWaits = errors.New("an erasure waits")
 
-// keepSheets stores the seat hours of each day that has ended. Earlier releases would not erase the
+// keepSheets stores the sheet of each day that has ended. Earlier releases would not erase the
 // names in them, so it waits for rules that rule out a rollback.
 func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	last, _, _ := v.Chain()
@@ -35,6 +35,9 @@ func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	}})
 	if errors.Is(err, errErasureWaits) {
 		return nil
+	}
+	if due.hour/24 != k.history.sheets.hour/24 {
+		k.history.figures.Release()
 	}
 	if err == nil {
 		k.history.sheets = due

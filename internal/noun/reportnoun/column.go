@@ -9,6 +9,7 @@ type column[T any] noun.Column[T]
 
 const (
 	inConsole = noun.InConsole
+	ifUsed    = noun.IfUsed
 	inList    = noun.InList
 )
 

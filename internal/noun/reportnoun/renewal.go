@@ -3,9 +3,11 @@ package reportnoun
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/report"
 )
@@ -26,7 +28,55 @@ var Verdicts = table([]column[verdict]{
 	{"move", inList, "", func(x verdict) any { return Moves(x.Moves) }},
 	{"verdict", inList, "", func(x verdict) any { return x.Sentence }},
 	{"sure", inList, "", func(x verdict) any { return x.Sure }},
-	{"why", inList, "", func(x verdict) any { return x.Why }},
+	{"why", inList, "", func(x verdict) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
+	{"drop", inList, "", func(x verdict) any { return x.Drop }},
+	{"unused", inList, "", func(x verdict) any { return x.Unused }},
+	{"price", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Price)) }},
+	{"cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Cost)) }},
+	{"saving", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Saving)) }},
+	{"unused cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.UnusedCost)) }},
+})
+
+// exact has two decimals, because money is worked out from it.
+func exact(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
+
+// PoolWords says what a verdict has found in each pool.
+func PoolWords(x report.Verdict) (lines []string) {
+	for _, pool := range x.Pools {
+		if pool.Why != "" {
+			lines = append(lines, PoolSentence(pool))
+		}
+	}
+	return lines
+}
+
+// PoolSentence says how often a pool was full, and what its seats come to.
+func PoolSentence(x report.PoolVerdict) string {
+	return fmt.Sprintf("Pool %s was %s. %s", x.Pool, either(x.FullDays == 0, "never full", "full on "+noun.Count(x.FullDays, "day")), x.Why)
+}
+
+// Aim says what verdicts aim at.
+func Aim(t report.Target) string {
+	return fmt.Sprintf("The target: at most %d in 1,000 needs get no seat within ten minutes, and jobs wait %s at most on average.", t.MissedPerThousand, noun.Count(t.JobWaitMinutes, "minute"))
+}
+
+var pricePattern = regexp.MustCompile(`^(\d{1,9})(?:[.,](\d\d?))?$`)
+
+// Cents reads a price. It refuses 4,200 and 4.200, which mean different things in different countries.
+func Cents(typed string) (uint64, error) {
+	found := pricePattern.FindStringSubmatch(strings.Join(strings.Fields(typed), ""))
+	if found == nil {
+		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a separator of thousands", typed)
+	}
+	return strconv.ParseUint(found[1]+(found[2] + "00")[:2], 10, 64)
+}
+
+// Prices are the columns of a list of prices.
+var Prices = table([]column[apiv1.Price]{
+	{"product", inList, "", func(x apiv1.Price) any { return x.Product }},
+	{"vendor", inList, "", func(x apiv1.Price) any { return x.Vendor }},
+	{"a year", inList, "", func(x apiv1.Price) any { return exact(float64(x.Cents) / 100) }},
+	{"currency", inList, "", func(x apiv1.Price) any { return x.Currency }},
 })
 
 // Judged names the product of a verdict, with its vendor if others use the name, too.
@@ -69,12 +119,34 @@ func WeekGrid(week []report.WeekHour) (header []string, rows [][]string) {
 
 // Charges has the columns of the report seat-hours.
 func Charges(by string) noun.Table[charge] {
-	// Money is worked out from these, and one decimal would lose small payers.
-	exact := func(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 	return table([]column[charge]{
 		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Of }},
 		{"product", inList, "", func(x charge) any { return x.Product }},
 		{"seat hours", inList, "", func(x charge) any { return exact(x.SeatHours) }},
 		{"percent", inList, "", func(x charge) any { return exact(x.Percent) }},
+		{"amount", inList | ifUsed, "", func(x charge) any { return only(x.Amount > 0, exact(x.Amount)) }},
 	})
+}
+
+// Curves lists the curves of verdicts in the columns of what-if.
+func Curves(list []report.Verdict) (header []string, rows [][]string) {
+	var points []report.Scenario
+	var whose [][]string
+	for _, x := range list {
+		for _, pool := range x.Pools {
+			for _, point := range cmp.Or(pool.Trial, new(report.Trial)).Curve {
+				points, whose = append(points, point), append(whose, []string{Judged(x), pool.Pool, Mark(pool, point)})
+			}
+		}
+	}
+	header, rows = Scenarios.List(points)
+	for i := range rows {
+		rows[i] = append(whose[i], rows[i]...)
+	}
+	return append([]string{"PRODUCT", "POOL", "POINT"}, header...), rows
+}
+
+// Mark names the points of a curve that matter.
+func Mark(pool report.PoolVerdict, x report.Scenario) string {
+	return noun.Joined(", ", either(x.More == 0, "today", ""), either(x.More == pool.Change(), "advised", ""))
 }

@@ -1,0 +1,113 @@
+package report
+
+import (
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// This file defines "full", "need" and "missed" for all reports.
+
+// full reports whether all seats were in use at some moment of the hour.
+func (h *Hour) full() bool { return h.fullMs > 0 || fsm.Full(h.Peak, h.Size) }
+
+// need is one wish for seats. Somebody who is refused and asks again in time has the same need. Times are in
+// milliseconds since 1970, and 0 for what has not happened.
+type need struct {
+	attempt
+	// again are the attempts after the first.
+	again []attempt
+	// began and ended are those of its lease. queued and left are those of its ticket.
+	began, ended, queued, left int64
+	// first is an earlier need of the user that still waited. Each ticket wants a seat of its own, but a person
+	// waits only once, so just the first one counts. met is when any of them got a seat.
+	first *need
+	met   int64
+	site  string
+	// numbers are the own seats that it got.
+	numbers []uint32
+	// older needs began before the replay, which has only the rest of them. moved ones are another pool's now.
+	older, moved bool
+	// job is true if it waits by design, and keeps nobody from working.
+	job bool
+	play
+}
+
+// attempt is a request, with the repeats that the trail has folded into it.
+type attempt struct {
+	ask *fsmpb.Checkout
+	// at is the time of the last one. The repeats came before, step apart.
+	at, step, repeats int64
+	// weight is what it takes of the pool.
+	weight uint64
+	// code says why it got no seat at once.
+	code   fsm.Code
+	ticket bool
+}
+
+// needOf tells the needs that somebody can have at a time.
+type needOf struct{ product, user, project, seat, job string }
+
+func (n *need) nth(i int) *attempt {
+	if i == 0 {
+		return &n.attempt
+	}
+	return &n.again[i-1]
+}
+
+func (n *need) last() *attempt { return n.nth(len(n.again)) }
+
+// goesOn reports whether the user still waits for this need when they ask again.
+func (n *need) goesOn(e *Event, within time.Duration) bool {
+	return n.met == 0 && (n.queued != 0 && n.left == 0 || e.interval(timeOf(max(n.last().at, n.left))) <= within)
+}
+
+// farmMachines is from how many machines a user must queue on one day to be taken for a farm.
+const farmMachines = 5
+
+// markJobs finds the needs that wait by design: they ask for the queue, and name a job or come from a farm.
+func (d *Demand) markJobs() {
+	for _, n := range d.needs {
+		if ask := n.last().ask; ask.Queue {
+			n.job = ask.Job != "" || d.queuers[ask.User].isFarm()
+		}
+	}
+}
+
+// counts reports whether a need is one of the report's.
+func (d *Demand) counts(n *need) bool {
+	return !n.older && (n.first == nil || n.job) && d.about(&n.attempt)
+}
+
+// fate is what became of a person's need.
+type fate int
+
+const (
+	served fate = iota
+	missed
+	undecided
+)
+
+// fateOf judges a need that got a seat at a time, or none until the report's end. It is missed unless that was
+// within the time from its first request.
+func (d *Demand) fateOf(n *need, met, end int64) fate {
+	switch due := n.at + d.Within.Milliseconds(); {
+	case met != 0 && met <= due:
+		return served
+	case end > due:
+		return missed
+	}
+	return undecided
+}
+
+// settings has the pool's setting behind each denial that a rule causes.
+var settings = map[fsm.Code]string{
+	fsm.LimitReached: "limits", fsm.LimitTooSmall: "limits", fsm.UserQueueFull: "queue_limit_each", fsm.SeatsReserved: "reservations",
+	fsm.UserBarred: "restriction", fsm.BorrowBarred: "borrow_restriction", fsm.BorrowLowWater: "low_water",
+}
+
+// scarce reports whether a request lacked seats, and was not held back by a rule.
+func scarce(code fsm.Code) bool {
+	return code == fsm.PoolFull || code.Is(fsm.Scarce) && settings[code] == ""
+}

@@ -1,0 +1,171 @@
+package report_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report"
+)
+
+// crowd has people and jobs ask, wait, give up and return seats. They take offers at once.
+func crowd(rt *rapid.T, c *cluster) {
+	var leases, tickets []uint64
+	for range rapid.IntRange(10, 80).Draw(rt, "steps") {
+		switch step := rapid.IntRange(0, 9).Draw(rt, "step"); {
+		case step < 3 && len(leases) > 0:
+			c.do(checkIn(rapid.SampledFrom(leases).Draw(rt, "lease")))
+		case step == 3 && len(tickets) > 0:
+			c.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: rapid.SampledFrom(tickets).Draw(rt, "ticket"), Holder: handle}}})
+		default:
+			o := c.do(checkout(&fsmpb.Checkout{
+				Pool: "design", Product: "cad", User: rapid.SampledFrom([]string{"ann", "bob", "cho"}).Draw(rt, "user"), Count: rapid.Uint64Range(1, 2).Draw(rt, "count"),
+				Queue: rapid.Bool().Draw(rt, "queue"), Job: rapid.SampledFrom([]string{"", "", "7"}).Draw(rt, "job"),
+			}))
+			leases, tickets = append(leases, o.GetLease().GetLease().GetId()), append(tickets, o.GetTicket().GetTicket().GetId())
+		}
+		for _, x := range c.state.View().Tickets("design", 0, 100) {
+			if x.Ticket.Offered {
+				leases = append(leases, c.do(claim(x.Ticket.Id)).GetLease().GetLease().GetId())
+			}
+		}
+		c.wait(time.Duration(rapid.IntRange(1, 80_000).Draw(rt, "pause")) * time.Millisecond)
+	}
+}
+
+// With today's seats, a replay misses what was missed. With any number, the plain desk decides as the state machine does.
+func TestReplaysAgree(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(rt *rapid.T) {
+		d, pool := &report.Demand{Span: report.Span{Pool: "design"}, Within: time.Minute}, &fsmpb.Pool{Name: "design", Size: 4}
+		limited := rapid.Bool().Draw(rt, "limited")
+		if limited {
+			pool.Limits = []*fsmpb.Limit{{Name: "ann", Seats: 2, Users: []string{"ann"}}}
+		}
+		c := followed(t, []*report.Demand{d}, pool)
+		crowd(rt, c)
+		missed := map[bool]uint64{}
+		var refused uint64
+		for _, x := range denials(t, d, c.now) {
+			if missed[x.Scarce] += x.True; x.Reason != report.Queueing {
+				refused += x.Requests
+			}
+		}
+		if x, err := d.WhatIf(0, c.now); err != nil || x.Unmet != missed[true] || x.Held != missed[false] || x.Denials != refused {
+			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
+		}
+		plain, state, isPlain, err := d.BothDesks(rapid.Int64Range(-3, 4).Draw(rt, "more"), c.now)
+		if err != nil || isPlain == limited || isPlain && plain != state {
+			rt.Fatalf("%v, plain %v:\n%+v\n%+v", err, isPlain, plain, state)
+		}
+	})
+}
+
+// Ann waits at her own limit with three tickets. That is one missed need, and no lack of seats, also in earlier rows.
+func TestALimitIsNoShortage(t *testing.T) {
+	t.Parallel()
+	for _, rules := range []uint32{fsm.RulesOfYears, fsm.Rules} {
+		d := &report.Demand{Span: report.Span{Pool: "lab"}, Within: time.Minute}
+		c, _ := officeWith(t, rules, 1, d.Take)
+		c.pool(&fsmpb.Pool{Name: "lab", Size: 3, QueueLimit: 9, Products: []*fsmpb.PoolProduct{{Name: "cad"}}, Limits: []*fsmpb.Limit{{Name: "one", Seats: 1, Users: []string{"ann"}}}})
+		for range 4 {
+			c.do(checkout(&fsmpb.Checkout{Pool: "lab", Product: "cad", User: "ann", Queue: true}))
+		}
+		want := []*report.DenialCount{{Reason: report.Queueing, Setting: "limits", Requests: 3, True: 1, Users: 1}}
+		if diff := cmp.Diff(want, denials(t, d, c.now.Add(time.Hour)), cmpopts.IgnoreUnexported(report.DenialCount{})); diff != "" {
+			t.Error(rules, diff)
+		}
+	}
+}
+
+// A line has the figures of its own size, whatever size the pool had at the time.
+func TestWhatIfAcrossAResize(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.site("lyon", 1)
+	r.work(2, 3, 0)
+	r.site("lyon", 3)
+	r.work(1, 3, 0)
+	for i, x := range r.answer(report.Question{Kind: "what-if", More: []int64{-2, -1}, Span: report.Span{Pool: "lyon"}}, r.files.Last()).Scenarios {
+		if x.Size != uint64(i+1) || x.Unmet != 3*(3-x.Size) {
+			t.Errorf("%+v", x)
+		}
+	}
+}
+
+// Stored sheets, today's in memory and a damaged one all tell what the rows do.
+func TestSheetsTellWhatRowsDo(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(rt *rapid.T) {
+		r := firm(t)
+		r.t = rt
+		r.pool(definition("design", 4))
+		r.pool(definition("lab", 2))
+		figures := report.NewFigures(r.files.Dir)
+		for range 3 {
+			for range rapid.IntRange(1, 20).Draw(rt, "commands") {
+				r.do(randomCommand(rt, r.cluster))
+				r.wait(rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 5 * time.Hour}).Draw(rt, "wait"))
+			}
+			r.do(activate("design", true))
+			s := r.source()
+			if s.Figures = figures; report.KeepSheets(s) != nil {
+				rt.Fatal("no sheets")
+			}
+			if files, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*")); len(files) > 0 && rapid.Bool().Draw(rt, "damage") {
+				if info, err := os.Stat(files[0]); err != nil || os.Truncate(files[0], info.Size()-9) != nil {
+					rt.Fatal(err)
+				}
+			}
+			for _, q := range []report.Question{{Kind: "denials", By: "user"}, {Kind: "seat-hours", By: "user"}, {Kind: "what-if", More: []int64{1}, Span: report.Span{Pool: "design"}}} {
+				got, err := s.Answer(q)
+				if diff := cmp.Diff(r.answer(q, 0), got, cmpopts.IgnoreFields(report.Answer{}, "Rows"), cmpopts.IgnoreUnexported(report.DenialCount{}, report.Scenario{}), cmpopts.EquateApprox(0, 1e-9)); diff != "" || err != nil {
+					rt.Fatalf("%s: %v %s", q.Kind, err, diff)
+				}
+			}
+		}
+	})
+}
+
+// Four seats at 876 a year cost 4 in ten hours. Those who used them share that.
+func TestCostCentresShareTheCost(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.site("lyon", 4)
+	for i, centre := range []string{"r&d", "R&D", "Sales"} {
+		r.do(checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: fmt.Sprint("user", i), CostCentre: centre}))
+	}
+	r.wait(10 * time.Hour)
+	s := r.source()
+	s.Prices = fsm.Quantities{{Name: "cad", N: 87600}}
+	if got, a := charged(t, s, "cost-centre", report.Span{}); got != "R&D=20 Sales=10" || a.Charges[0].Amount != 2.67 || a.Charges[1].Amount != 1.33 || a.Currency != "EUR" {
+		t.Errorf("%+v", a)
+	}
+}
+
+// R4
+func TestForgottenPeopleLeaveTheDenials(t *testing.T) {
+	t.Parallel()
+	r := firm(t)
+	r.site("lyon", 1)
+	r.work(4, 2, 0)
+	if err := report.KeepSheets(r.source()); err != nil {
+		t.Fatal(err)
+	}
+	if err := report.EraseSheets(r.files.Dir, fsm.EraserOf([]string{"user1"}, nil), 0, t.Context().Err); err != nil {
+		t.Fatal(err)
+	}
+	a := r.answer(report.Question{Kind: "denials", By: "user", Span: report.Span{From: epoch.Add(16 * time.Hour), To: epoch.Add(64 * time.Hour)}}, r.files.Last())
+	if len(a.Denials) != 1 || !strings.HasPrefix(a.Denials[0].Of, "forgotten-") || a.Denials[0].True != 2 {
+		t.Errorf("%+v", a.Denials)
+	}
+}

@@ -1,0 +1,115 @@
+package report
+
+import (
+	"cmp"
+	"math"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// Somebody who persists asks each minute for half an hour.
+const retryMs, retries = 60_000, 30
+
+// assume fills in what the trail can't tell. Who never got a seat would have kept it as long as others did who began at
+// that time of day. Who never was refused would ask again if they do so otherwise; of the others, half would.
+func (d *Demand) assume() {
+	held, habits := d.experience()
+	for i, n := range d.needs {
+		for k := range len(n.again) + 1 {
+			n.nth(k).weight = d.weigh(n.nth(k).ask)
+		}
+		habit, known := habits[n.ask.User]
+		n.counted, n.persists = d.counts(n), n.began != 0 && n.ask.BorrowDays == 0 && (habit || !known && n.at%2 == 1)
+		if n.holds = max(n.ended-n.began, min(n.ended, 1)); n.began == 0 {
+			others := held[n.ask.Product]
+			n.holds = cmp.Or(int64(n.ask.BorrowDays)*24*hourMs, pick(others[n.at/hourMs%24], i), pick(others[24], i), hourMs)
+		}
+	}
+}
+
+// experience returns how long each product was kept, by the hour in which it was asked for and then for all hours, and
+// whether each user asked again when they were last refused.
+func (d *Demand) experience() (held map[string]*[25][]int64, habits map[string]bool) {
+	held, habits = map[string]*[25][]int64{}, map[string]bool{}
+	for product := range d.lines {
+		held[product] = new([25][]int64)
+	}
+	for _, n := range d.needs {
+		if n.older || n.ask.BorrowDays > 0 {
+			continue
+		}
+		if x, hour := held[n.ask.Product], n.at/hourMs%24; n.ended > n.began {
+			x[hour], x[24] = append(x[hour], n.ended-n.began), append(x[24], n.ended-n.began)
+		}
+		if n.code != "" {
+			habits[n.ask.User] = len(n.again) > 0
+		}
+	}
+	return held, habits
+}
+
+func pick(list []int64, i int) int64 {
+	if len(list) == 0 {
+		return 0
+	}
+	return list[i%len(list)]
+}
+
+// lent returns the product in question as the pool has it, or nil if a replay changes the whole pool.
+func (d *Demand) lent() *fsmpb.PoolProduct {
+	for _, x := range d.pool.Pool.Products {
+		if x.Name == d.Product && (x.Cap != 0 || d.pool.Stock.GetUnits() == "") {
+			return x
+		}
+	}
+	return nil
+}
+
+// seats is the number that a replay changes.
+func (d *Demand) seats() uint64 {
+	return min(d.pool.Pool.Size, cmp.Or(d.lent().GetCap(), math.MaxUint64))
+}
+
+// resized returns the pool with a number of seats, less those that it can't give. A product gets them as by a move.
+func (d *Demand) resized(seats uint64) *fsmpb.Pool {
+	was := d.pool.Pool
+	seats -= min(seats-1, d.pool.Watch.GetReserved()+d.beyondContract())
+	if d.lent() != nil {
+		return fsm.Resized(was, d.Product, d.seats(), seats, false)
+	}
+	p := proto.CloneOf(was)
+	for _, x := range p.Products {
+		if x.Cap >= min(was.Size, seats) {
+			x.Cap = 0
+		}
+	}
+	p.Size = seats
+	return p
+}
+
+// beyondContract is the part of a shared pool's size that it never got, because the other pools left no more.
+func (d *Demand) beyondContract() uint64 {
+	if !d.pool.Pool.Shared || !d.bare {
+		return 0
+	}
+	var changes agenda
+	for _, n := range d.needs {
+		if n.began != 0 && d.isFor(n.ask.Product) {
+			changes.add(2*n.began+1, n)
+			changes.add(2*max(cmp.Or(n.ended, latest), n.began+1), n)
+		}
+	}
+	var used, peak uint64
+	for len(changes) > 0 {
+		if x := changes.take(); x.at%2 == 1 {
+			used += x.need.last().weight
+		} else {
+			used -= x.need.last().weight
+		}
+		peak = max(peak, used)
+	}
+	return d.seats() - min(peak, d.seats())
+}

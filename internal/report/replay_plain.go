@@ -1,0 +1,61 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// plainDesk stands in for the state machine where nothing but the number of seats decides. A curve replays a year
+// dozens of times, which would take the state machine a minute. A test holds the two to the same answers.
+type plainDesk struct {
+	size, used uint64
+	queue      []*need
+	room       int
+}
+
+// isPlain reports whether a request gets seats exactly if enough are free and nobody waits.
+func (d *Demand) isPlain() bool {
+	p := d.pool.GetPool()
+	if p == nil || max(p.Linger, p.PassFor, p.QueueLimitEach) > 0 || len(p.Limits)+len(p.Seats) > 0 || len(p.Products) > 1 && d.lent() != nil || d.particular {
+		return false
+	}
+	return !slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool {
+		line := d.lines[x.Name]
+		return len(x.Reservations) > 0 || x.LowWater > 0 || x.Cap != 0 && x.Cap < p.Size || line != nil && (line.model != signed.Floating || line.terms.Seat != "")
+	})
+}
+
+func newPlainDesk(p *fsmpb.Pool) *plainDesk {
+	return &plainDesk{size: p.Size, room: int(p.QueueLimit)}
+}
+
+func (x *plainDesk) ask(n *need, ask *fsmpb.Checkout) (fsm.Code, bool) {
+	switch {
+	case len(x.queue) == 0 && x.used+n.takes <= x.size:
+		x.used += n.takes
+		return "", false
+	case !ask.Queue || ask.BorrowDays > 0 || n.takes > x.size || len(x.queue) >= x.room:
+		return fsm.PoolFull, false
+	}
+	x.queue = append(x.queue, n)
+	return fsm.PoolFull, true
+}
+
+func (x *plainDesk) leave(n *need) {
+	if n != nil && n.got != 0 {
+		x.used -= n.takes
+	} else {
+		x.queue = slices.DeleteFunc(x.queue, func(other *need) bool { return other == n })
+	}
+}
+
+func (x *plainDesk) serve() (n *need) {
+	if len(x.queue) > 0 && x.used+x.queue[0].takes <= x.size {
+		n, x.queue = x.queue[0], x.queue[1:]
+		x.used += n.takes
+	}
+	return n
+}

@@ -1,0 +1,181 @@
+package report
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// replayed is what the contract of a replay and who asks in it are called.
+const replayed = "replay"
+
+// renewalMs is how often leases are renewed in a replay, where they live as long as any may.
+const renewalMs = 29 * 24 * hourMs
+
+// stateDesk has the state machine itself decide, in a cluster of its own. Its first error ends the replay.
+type stateDesk struct {
+	r      *replay
+	state  *fsm.State
+	index  uint64
+	holder []byte
+	single *singleSeats
+	// leases and tickets are those that are out. renewed is when the leases last were.
+	leases, tickets map[uint64]*need
+	renewed         int64
+	// stirred is true if the queue has changed.
+	stirred bool
+}
+
+func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
+	x := &stateDesk{r: r, state: fsm.New(), holder: make([]byte, fsm.HolderSize), single: r.singleSeats(), leases: map[uint64]*need{}, tickets: map[uint64]*need{}, renewed: r.now}
+	// Nobody is silent in a replay, and it has only the requests that restrictions and tokens allowed.
+	p.Contract, p.MoreContracts, p.Shared, p.ValidUntilMs, p.Restriction = replayed, nil, false, 0, nil
+	p.TtlMax, p.TtlDefault, p.TicketTtl, p.MaxHeadStart = fsm.MaxTTL, fsm.MaxTTL, fsm.MaxTTL, fsm.MaxTTL
+	p.TrustCallerGroups = new((&fsm.Pool{Pool: p}).TrustsCaller())
+	for _, line := range p.Products {
+		// The replay's contract has the terms that held, with all that the pool made stricter.
+		line.Seat, line.Sessions, line.Restriction, line.BorrowRestriction, line.MaxCheckoutDays = "", 0, nil, nil, fsm.MaxCheckoutDays
+	}
+	x.single.define(p, r.pool.Pool.Size)
+	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	document, err := r.contract(timeOf(r.now), timeOf(r.until)).Sign(vendor)
+	public := vendor.Public().(ed25519.PublicKey)
+	r.err = err
+	for _, body := range []*fsmpb.Body{
+		{Kind: &fsmpb.Body_Initialise{Initialise: &fsmpb.Initialise{ClusterId: replayed, VendorKeys: [][]byte{public}, SigningKey: public, Rules: fsm.Rules}}},
+		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestLimit: fsm.MinRequestLimit}}}},
+		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
+	} {
+		if refusal := x.do(body).GetRefusal(); refusal != nil {
+			r.err = fmt.Errorf("with %+d seats, the pool would be refused: %s", r.More, fsm.Detail(refusal))
+		}
+	}
+	return x
+}
+
+// contract grants what the pool's products need, on the terms that their use showed.
+func (d *Demand) contract(begin, end time.Time) *signed.Contract {
+	c := &signed.Contract{
+		ID: replayed, Revision: 1, Customer: replayed, Email: "replay@localhost.invalid",
+		Start: begin.AddDate(0, 0, -1).Truncate(time.Second), Expiry: end.AddDate(100, 0, 0).Truncate(time.Second),
+		Products: map[string]signed.Product{}, Terms: map[string]signed.Terms{},
+	}
+	for _, x := range d.pool.Pool.Products {
+		used := cmp.Or(d.lines[x.Name], &line{model: signed.Floating})
+		product, terms := signed.Product{Model: used.model, Quantity: signed.MaxQuantity}, used.terms
+		if terms.Cost = d.cost(x.Name); terms.Cost != 0 {
+			terms.Uses, product.Quantity, c.Products[replayedUnits] = replayedUnits, 0, signed.Product{Model: signed.Floating, Quantity: signed.MaxQuantity}
+		}
+		if c.Products[x.Name] = product; terms.Seat != "" || terms.Cost != 0 {
+			c.Terms[x.Name] = terms
+		}
+	}
+	if len(c.Terms) == 0 {
+		c.Terms = nil
+	}
+	return c
+}
+
+// do has the state machine decide a command now. It returns nil after an error.
+func (x *stateDesk) do(body *fsmpb.Body) *fsmpb.Outcome {
+	for x.renewed+renewalMs <= x.r.now {
+		x.renewed += renewalMs
+		for _, id := range slices.Sorted(maps.Keys(x.leases)) {
+			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: id, Holder: x.holder}}})
+		}
+		for _, id := range slices.Sorted(maps.Keys(x.tickets)) {
+			x.apply(x.renewed, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: x.holder}}})
+		}
+	}
+	return x.apply(x.r.now, body)
+}
+
+func (x *stateDesk) apply(at int64, body *fsmpb.Body) *fsmpb.Outcome {
+	x.index++
+	c, err := fsm.NewCommand(replayed, strconv.FormatUint(x.index, 10), body)
+	if x.r.err = cmp.Or(x.r.err, err); x.r.err != nil {
+		return nil
+	}
+	// The trail has the groups that the pool found, so a replay needs no lists of members.
+	c.Ip, c.Groups = body.GetCheckout().GetIp(), body.GetCheckout().GetVouchedGroups()
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: at, Commands: []*fsmpb.Command{c}})
+	outcomes, failed := x.state.Apply(x.index, 1, data)
+	if x.r.err = cmp.Or(err, failed); x.r.err != nil {
+		return nil
+	}
+	x.stirred = x.state.Waits() != nil || x.stirred
+	return outcomes[0]
+}
+
+func (x *stateDesk) ask(n *need, recorded *fsmpb.Checkout) (fsm.Code, bool) {
+	ask := essentials(recorded)
+	ask.Pool, ask.Holder, ask.Seat, ask.Replaces = x.r.Pool, x.holder, x.single.seatOf(n), nil
+	ask.User, ask.Client, ask.BorrowDays = cmp.Or(ask.User, replayed), cmp.Or(ask.Client, replayed), min(ask.BorrowDays, 1)*fsm.MaxCheckoutDays
+	o := x.do(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
+	for _, c := range o.GetSeatChanges() {
+		if c.Lacks != "" {
+			n.id = o.GetTicket().GetTicket().GetId()
+			x.tickets[n.id] = n
+			return fsm.Code(c.Lacks), true
+		}
+	}
+	if x.granted(n, o) {
+		return "", false
+	}
+	if code := fsm.Code(o.GetRefusal().GetCode()); code != fsm.CountAboveLimit {
+		return code, false
+	}
+	// The pool was large enough for the request when it was recorded.
+	return fsm.PoolFull, false
+}
+
+func (x *stateDesk) granted(n *need, o *fsmpb.Outcome) bool {
+	lease := o.GetLease().GetLease()
+	if lease != nil {
+		n.id, x.leases[lease.Id] = lease.Id, n
+	}
+	return lease != nil
+}
+
+func (x *stateDesk) leave(n *need) {
+	switch {
+	case n == nil:
+		for more := true; more; {
+			more = x.do(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
+		}
+	case n.got == 0:
+		x.do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: n.id, Holder: x.holder}}})
+		delete(x.tickets, n.id)
+	default:
+		// A borrow's token is not there to return it.
+		if x.do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: n.id, Holder: x.holder}}}).GetRefusal() != nil {
+			x.do(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: n.id}}})
+		}
+		delete(x.leases, n.id)
+	}
+}
+
+func (x *stateDesk) serve() *need {
+	if !x.stirred {
+		return nil
+	}
+	for _, t := range x.state.View().Tickets(x.r.Pool, 0, fsm.MaxQueue) {
+		if n := x.tickets[t.Ticket.Id]; t.Ticket.Offered && n != nil {
+			if delete(x.tickets, n.id); x.granted(n, x.do(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: n.id, Holder: x.holder}}})) {
+				return n
+			}
+		}
+	}
+	x.stirred = false
+	return nil
+}

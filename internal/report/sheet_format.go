@@ -1,0 +1,216 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/renameio/v2"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/names"
+)
+
+// A sheet has the events of one day of UTC, with a page of each kind for each pool, so that a report unpacks only what
+// it needs. Its file has the length and the CRC-32 of an index, that index, and the pages, each packed by zstd.
+// Numbers are varints, and texts follow their length.
+const (
+	requests = iota
+	seatTime
+	pageKinds
+)
+
+type sheet struct {
+	day time.Time
+	// after is a row before the day's first one.
+	after uint64
+	// unusual marks a day that a report must replay, to note what is missing.
+	unusual bool
+	pages   map[pageOf]page
+	// file stays open, because an erasure may replace it. It is nil if the pages are in memory.
+	file *os.File
+}
+
+type pageOf struct {
+	pool string
+	kind int
+}
+
+type page struct {
+	// products have spaces around each.
+	products     string
+	denied       bool
+	packed       []byte
+	offset, size int64
+}
+
+// Neither fails with these options.
+var (
+	packer = sync.OnceValue(func() *zstd.Encoder {
+		x, _ := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<17), zstd.WithEncoderLevel(zstd.SpeedFastest))
+		return x
+	})
+	unpacker = sync.OnceValue(func() *zstd.Decoder {
+		x, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(8*maxMember))
+		return x
+	})
+)
+
+func pack(events []byte) []byte { return bytes.Clone(packer().EncodeAll(events, nil)) }
+
+func appendText[T string | []byte](b []byte, text T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(text))), text...)
+}
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, n)
+	}
+	return b
+}
+
+// write stores a sheet whose pages are in memory.
+func (x *sheet) write(path string) error {
+	index, pages := appendNumbers(nil, uint64(max(x.day.Unix(), 0)), x.after, one(x.unusual)), []byte{}
+	for of, p := range x.pages {
+		index = appendNumbers(appendText(appendText(index, of.pool), p.products), one(of.kind == seatTime), one(p.denied), uint64(len(p.packed)))
+		pages = append(pages, p.packed...)
+	}
+	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
+	// The unfinished file has names too, so it lies where KeepSheets finds it after a crash.
+	return renameio.WriteFile(path, slices.Concat(head, index, pages), 0o600, renameio.WithTempDir(filepath.Dir(path)))
+}
+
+// openSheet reads the index of a file into a buffer, and keeps the pages that pass a filter. The caller closes the sheet.
+func openSheet(path string, buffer *[]byte, wanted func(pool, products []byte, kind int) bool) (*sheet, error) {
+	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
+	if err != nil {
+		return nil, err
+	}
+	x, head := &sheet{file: file, pages: map[pageOf]page{}}, make([]byte, 8)
+	_, err = file.ReadAt(head, 0)
+	size := int(min(binary.BigEndian.Uint32(head), maxMember/8))
+	*buffer = slices.Grow((*buffer)[:0], size)[:size]
+	in := varints{data: *buffer}
+	if _, short := file.ReadAt(in.data, 8); cmp.Or(err, short) != nil || len(in.data) == 0 || crc32.ChecksumIEEE(in.data) != binary.BigEndian.Uint32(head[4:]) {
+		x.close()
+		return nil, errDamaged
+	}
+	offset := int64(8 + len(in.data))
+	x.day, x.after, x.unusual = time.Unix(in.small(), 0).UTC(), in.next(), in.next() != 0
+	for len(in.data) > 0 {
+		pool, products, kind, denied, size := in.bytes(), in.bytes(), int(in.small()), in.next() != 0, in.small()
+		if wanted(pool, products, kind) {
+			x.pages[pageOf{string(pool), kind}] = page{products: string(products), denied: denied, offset: offset, size: min(size, maxMember)}
+		}
+		offset += size
+	}
+	return x, nil
+}
+
+func (x *sheet) close() {
+	if x.file != nil {
+		_ = x.file.Close() // it was only read
+	}
+}
+
+// unpack appends the events of a page to a buffer.
+func (x *sheet) unpack(of pageOf, buffer []byte) ([]byte, error) {
+	p := x.pages[of]
+	if p.size > 0 {
+		p.packed = make([]byte, p.size)
+		if _, err := x.file.ReadAt(p.packed, p.offset); err != nil {
+			return nil, err
+		}
+	}
+	return unpacker().DecodeAll(p.packed, buffer)
+}
+
+// essentials copies what a replay needs of a request. Most of a user's requests are then the same.
+func essentials(x *fsmpb.Checkout) *fsmpb.Checkout {
+	ask := &fsmpb.Checkout{
+		Product: x.Product, User: lower(x.User), Client: x.Client, Machine: x.Machine, Count: x.Count, Project: x.Project, Groups: x.Groups,
+		BorrowDays: x.BorrowDays, Queue: x.Queue, Seat: x.Seat, Job: x.Job, HeadStart: x.HeadStart, Ip: x.Ip, VouchedGroups: x.VouchedGroups,
+	}
+	if x.Queue && x.Job != "" {
+		ask.Job = "job"
+	}
+	if x.Replaces != nil {
+		ask.Replaces = &fsmpb.Replaced{Lease: x.Replaces.Lease}
+	}
+	return ask
+}
+
+// appendEvent writes an event's kind and numbers, and its messages as one text. None of them can fail to encode.
+func appendEvent(b []byte, date time.Time, e *Event) []byte {
+	var first, second []byte
+	switch e.Kind {
+	case Defined:
+		first, _ = e.definition.MarshalVTStrict()
+	case used:
+		first, _ = e.ask.MarshalVTStrict()
+	case Granted:
+		r := e.lease
+		// A machine without a name shares no seat, like a borrow.
+		second, _ = (&fsmpb.LeaseRecord{Seat: r.Seat, Sessions: r.Sessions, SeatNumbers: r.SeatNumbers, Borrow: r.Borrow || r.Seat == "" && names.Machine(e.Client) == "localhost"}).MarshalVTStrict()
+		fallthrough
+	case Denied, Queued:
+		first, _ = essentials(e.ask).MarshalVTStrict()
+	default:
+	}
+	b = appendNumbers(b, uint64(e.At.UnixMilli()-date.UnixMilli()), e.Lease, e.Ticket, e.Repeats+uint64(max(e.Seats, 0))) //nolint:gosec // G115: an earlier time wraps, and comes back
+	return appendText(b, appendText(appendText(appendText(appendNumbers(nil, uint64(max(e.Kind, 0)), e.cost), string(e.Code)), first), second))
+}
+
+// eventReader decodes each text of a pool's events once.
+type eventReader struct {
+	pool  string
+	known map[string]*Event
+}
+
+// read visits the events of a page. Each is valid only during the call.
+func (r *eventReader) read(page []byte, date time.Time, visit func(*Event)) error {
+	if r.known == nil || len(r.known) > 100_000 {
+		r.known = map[string]*Event{}
+	}
+	for in, midnight := (varints{data: page}), date.UnixMilli(); len(in.data) > 0; {
+		ms, lease, ticket, n, text := in.next(), in.next(), in.next(), in.next(), in.bytes()
+		e := r.known[string(text)]
+		if e == nil {
+			e = &Event{Pool: r.pool}
+			if err := e.decode(text); err != nil {
+				return err
+			}
+			r.known[string(text)] = e
+		}
+		if e.At, e.Lease, e.Ticket = timeOf(midnight+int64(ms)), lease, ticket; e.Kind == used { //nolint:gosec // G115: see appendEvent
+			e.Seats = int64(n & (1<<63 - 1))
+		} else {
+			e.Repeats = n
+		}
+		e.carried = e.At.Before(date)
+		visit(e)
+	}
+	return nil
+}
+
+func (e *Event) decode(text []byte) error {
+	in := varints{data: text}
+	e.Kind, e.cost, e.Code = Kind(in.small()), in.next(), fsm.Code(in.bytes())
+	if e.Kind == Defined {
+		e.definition = &fsmpb.PoolRecord{Pool: new(fsmpb.Pool)}
+		return e.definition.UnmarshalVT(in.bytes())
+	}
+	e.ask, e.lease = new(fsmpb.Checkout), new(fsmpb.LeaseRecord)
+	err := cmp.Or(e.ask.UnmarshalVT(in.bytes()), e.lease.UnmarshalVT(in.bytes()))
+	e.Product, e.User, e.Client = e.ask.Product, e.ask.User, e.ask.Client
+	return err
+}

@@ -1,0 +1,285 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+)
+
+const (
+	// leastShortDays is on how many days people must have lacked seats before more are advised.
+	leastShortDays = 3
+	// maxCurve bounds the points of a curve, beside those around the advice. So do the needs that they replay together.
+	maxCurve, plainWork, stateWork = 100, 250_000, 40_000
+	// stateNeeds is how many of the latest needs a verdict has the state machine replay.
+	stateNeeds = 15_000
+)
+
+// Target says how much waiting a verdict accepts.
+type Target struct {
+	// MissedPerThousand holds for people's needs, and for jobs that never ran.
+	MissedPerThousand uint64 `json:"missed_per_thousand"`
+	JobWaitMinutes    uint64 `json:"job_wait_minutes"`
+}
+
+func (t Target) allows(missed, of uint64) bool { return 1000*missed <= t.MissedPerThousand*of }
+
+// people is how many of people's needs the number of seats decides.
+func (x Scenario) people() uint64 { return x.Needs - x.Jobs - x.Held + x.reserved }
+
+// metBy counts those who met a reservation, or a pool could be cut down to its reserved seats.
+func (t Target) metBy(x Scenario) bool {
+	return t.allows(x.Unmet+x.reserved, x.people()) && t.allows(x.JobsLost, x.Jobs) && x.JobWait <= 60*float64(t.JobWaitMinutes)
+}
+
+// Trial is the result of replaying a pool's demand with other numbers of seats.
+type Trial struct {
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
+	// More is how many more seats the verdict advises. Missed are the needs that today's seats miss, and Served is
+	// how many fewer those would.
+	More   uint64 `json:"more"`
+	Missed int    `json:"missed"`
+	Served int    `json:"served"`
+	// Curve has what-if's lines, from fewer seats than today or advised up to enough for all.
+	Curve []Scenario `json:"curve"`
+}
+
+// At returns the point for so many more seats than today. Its size is 0 if the curve lacks it.
+func (t *Trial) At(more int64) Scenario {
+	if i := slices.IndexFunc(t.Curve, func(x Scenario) bool { return x.More == more }); i >= 0 {
+		return t.Curve[i]
+	}
+	return Scenario{}
+}
+
+// drawCurves replays the demand of each pool, and finds the seats that meet the target.
+func (r *reading) drawCurves(products []*productUse) error {
+	err := r.part(Span{Product: r.q.Product, From: r.From, To: r.q.To}, 100, func(part *reading) error {
+		return part.withBook(requests, func(b *book) error { return b.tryPools(products) })
+	})
+	if lacksRows(err) {
+		return nil
+	}
+	return err
+}
+
+// tryPools replays two pools while it reads the next. All of them rest when the report has to.
+func (b *book) tryPools(products []*productUse) error {
+	var replays errgroup.Group
+	var turn sync.Mutex
+	yield, target, until := b.source.Yield, b.target(), b.Until
+	shared := func(percent int) error {
+		turn.Lock()
+		defer turn.Unlock()
+		return yield(percent)
+	}
+	b.source.Yield = shared
+	replays.SetLimit(2)
+	for i, p := range products {
+		b.percent = max(b.percent, 100*i/len(products))
+		for _, x := range p.pools {
+			// A replay of a watched pool would lack everybody whom its server refused.
+			if x.Watched || p.covered < leastDays*day {
+				continue
+			}
+			d, err := b.demand(x.Pool, x.product, false)
+			if err != nil {
+				return cmp.Or(err, replays.Wait())
+			}
+			d.Yield = func() error { return shared(0) }
+			replays.Go(func() (fault error) {
+				defer func() {
+					// Only a request's own goroutine is guarded, and a report must not stop the node.
+					if cause := recover(); cause != nil {
+						fault = fmt.Errorf("the replay of pool %s: %v", x.Pool, cause)
+					}
+				}()
+				if err := x.try(d, target, until); err != nil {
+					x.untried, x.Trial, x.More, x.Spare = err.Error(), nil, 0, 0
+				}
+				return nil
+			})
+		}
+	}
+	return replays.Wait()
+}
+
+// settings are the cluster's. Files alone don't have them.
+func (r *reading) settings() fsm.Settings {
+	if r.source.State == nil {
+		return fsm.DefaultSettings
+	}
+	return r.source.State.Settings()
+}
+
+func (r *reading) target() Target {
+	return Target{r.settings().MissedPerThousand, r.settings().JobWaitMinutes}
+}
+
+// curve replays a demand once for each number of further seats. Its first error stays.
+type curve struct {
+	*Demand
+	until  time.Time
+	plain  bool
+	least  int64
+	points map[int64]Scenario
+	err    error
+}
+
+func (c *curve) at(more int64) Scenario {
+	if _, known := c.points[more]; !known && c.err == nil {
+		c.points[more], c.err = c.replay(more, c.until, c.plain)
+	}
+	return c.points[more]
+}
+
+var errNoNumber = errors.New("no number of seats meets the target")
+
+// fewest returns the fewest further seats that meet a target. It looks around a guess first.
+func (c *curve) fewest(t Target, guess int64) int64 {
+	low, high := max(guess, c.least)-1, max(guess, c.least)
+	for step := int64(1); !t.metBy(c.at(high)) && c.err == nil; step *= 2 {
+		if low, high = high, high+step; high > signed.MaxQuantity/2 {
+			c.err = errNoNumber
+		}
+	}
+	for step := int64(1); low >= c.least && t.metBy(c.at(low)); step *= 2 {
+		low, high = max(low-step, c.least-1), low
+	}
+	for high-low > 1 {
+		if middle := low + (high-low)/2; t.metBy(c.at(middle)) {
+			high = middle
+		} else {
+			low = middle
+		}
+	}
+	return high
+}
+
+// floor is how many seats a pool keeps in any case: the reserved ones, and room for the largest request that it served.
+func (d *Demand) floor() (seats uint64) {
+	for _, x := range d.pool.Pool.Products {
+		if d.isFor(x.Name) {
+			seats += x.LowWater
+			for _, reservation := range x.Reservations {
+				seats += reservation.Seats
+			}
+		}
+	}
+	for _, n := range d.needs {
+		if n.began != 0 && n.counted {
+			seats = max(seats, d.weigh(n.last().ask))
+		}
+	}
+	return min(max(seats, 1), d.seats())
+}
+
+// shorten keeps the whole days that have the latest so many needs.
+func (d *Demand) shorten(most int) {
+	if len(d.needs) > most {
+		d.From = later(d.From, timeOf(d.needs[len(d.needs)-most].at).Truncate(day))
+		start := d.From.Add(-day).UnixMilli()
+		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.at < start && (n.began == 0 || cmp.Or(n.ended, start) < start) })
+		d.settled = false
+	}
+}
+
+func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
+	var recorded Denials
+	if err := recorded.Add(d, until); err != nil || d.pool == nil {
+		return cmp.Or(err, ErrNoPool)
+	}
+	x.definition = d.pool
+	least := difference(d.floor(), d.seats())
+	for _, count := range recorded.Counts() {
+		if count.Setting != "" && count.True+count.Jobs > 0 {
+			x.Held[count.Setting] += count.True + count.Jobs
+		}
+	}
+	plain, work := d.isPlain(), plainWork
+	if !plain {
+		d.shorten(stateNeeds)
+	}
+	c := &curve{Demand: d, until: until, plain: true, least: least, points: map[int64]Scenario{}}
+	enough := c.fewest(Target{}, difference(c.at(signed.MaxQuantity/2).peak, d.seats()))
+	best := c.fewest(target, min(0, enough))
+	if !plain {
+		// Those were good guesses.
+		c.plain, c.points, work = false, map[int64]Scenario{}, stateWork
+		best, enough = c.fewest(target, best), c.fewest(Target{}, enough)
+	}
+	x.choose(c.at(0), best, target, until.Sub(d.From))
+	x.tryRoom(*d, target, until)
+	more := x.Change()
+	x.Trial = &Trial{From: d.From, Until: until, More: x.More, Curve: c.draw(more, best, enough, min(maxCurve, work/max(len(d.needs), 1)))}
+	x.Trial.Missed, x.Trial.Served = int(difference(c.at(0).Unmet, 0)), int(max(0, difference(c.at(0).Unmet, c.at(more).Unmet)))
+	return c.err
+}
+
+// tryRoom gives each product of a pool room for the seats that it has, which costs nothing.
+func (x *poolUse) tryRoom(d Demand, target Target, until time.Time) {
+	if p := d.pool.Pool; x.More == 0 || len(p.Products) == 1 || p.Shared || fsm.IsOwn(p.Contract) || d.pool.Stock.GetUnits() != "" {
+		return
+	}
+	d.pool = proto.CloneOf(d.pool)
+	d.pool.Pool.Size = 0
+	for _, line := range d.pool.Pool.Products {
+		line.Cap = fsm.SeatsOf(x.definition.Pool, line.Name)
+		d.pool.Pool.Size += line.Cap
+	}
+	if with, err := d.WhatIf(0, until); err == nil && target.metBy(with) {
+		x.More, x.hindered, x.room = 0, true, d.pool.Pool.Size
+	}
+}
+
+// choose takes the point that meets the target, unless something speaks against it. length is the time of the replay.
+func (x *poolUse) choose(today Scenario, best int64, target Target, length time.Duration) {
+	unreserved := today
+	unreserved.reserved = 0
+	switch x.best = best; {
+	case best > 0 && x.shortDays() >= leastShortDays && !target.metBy(unreserved):
+		x.More = uint64(best)
+	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), best > 0 && x.shortDays() >= leastShortDays:
+		x.hindered = true
+	case best > 0 || !x.mayShrink():
+	case length < x.covered-2*day:
+		x.Spare = min(uint64(-best), x.neverNeeded())
+	default:
+		x.Spare = min(uint64(-best), x.Size-1)
+	}
+}
+
+// draw returns the points that matter, and so many more at even distances.
+func (c *curve) draw(advised, best, enough int64, further int) (list []Scenario) {
+	from, to := max(c.least, min(0, best)-max(2, int64(c.seats()&smallMask)/20)), max(enough, best)
+	wanted := map[int64]bool{from: true, to: true, 0: true, advised: true, max(c.least, advised-1): true, best: true}
+	for more := from; more < to; more += 1 + (to-from)/int64(max(further, 1)) {
+		wanted[more] = true
+	}
+	for _, more := range slices.Sorted(maps.Keys(wanted)) {
+		list = append(list, c.at(more))
+	}
+	return compared(list)
+}
+
+// compared fills in how many denials vanish, in scenarios of which one has today's seats.
+func compared(list []Scenario) []Scenario {
+	today := (&Trial{Curve: list}).At(0)
+	for i := range list {
+		list[i].Vanished = difference(today.Denials, list[i].Denials)
+	}
+	return list
+}
+
+func difference(a, b uint64) int64 { return int64(a&smallMask) - int64(b&smallMask) }
