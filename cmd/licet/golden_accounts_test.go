@@ -79,6 +79,7 @@ var noTable = map[string]string{
 	"vendor verify": "TestVendor", "vendor list": "TestVendorRecord", "vendor renew": "TestVendorRecord", "tls init": "TestTLS", "tls node": "TestTLS", "tls client": "TestTLS", "tls request": "TestTLSFromElsewhere", "tls sign": "TestTLSFromElsewhere",
 	"tls check": "TestTLSFromElsewhere", "gossip key make": "TestGossipKeyMake", "config check": "TestConfig", "config example": "TestConfig",
 	"report usage": "TestReportsPage", "report denials": "TestReportsPage", "report holders": "TestReportsPage", "report forecast": "TestReportsPage", "report what-if": "TestReportsPage",
+	"report renewal": "TestFiguresAgree", "price list": "TestFiguresAgree", "price set": "TestFiguresAgree",
 	"report verdict": "TestReportsPage", "report week": "TestReportOfTheWeek", "report seat-hours": "TestReportsPage",
 	"notice test": "TestNoticesSurviveTheLeader of e2e", "notice resend": "TestNoticesSurviveTheLeader of e2e", "webhook test": "TestNoticesSurviveTheLeader of e2e",
 	"cluster leave": "it shows nothing", "cluster replace": "TestReplace", "mine": "TestConsoleWithIssuer of e2e",

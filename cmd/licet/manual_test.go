@@ -20,7 +20,7 @@ const manual = "../../docs/cli.md"
 var parts = map[string][]string{
 	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
 	"pools":     {"pool", "group", "import", "observe", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
-	"records":   {"audit", "events", "report", "person"},
+	"records":   {"audit", "events", "report", "price", "person"},
 	"cluster":   {"init", "join", "convert", "invite", "recovery-file", "shut-out", "status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
 	"access":    {"token", "share", "keys", "vendors", "vendor-key", "tls"},
 	"local":     {"verify", "vendor", "config", "server", "dev", "debug", "completion", "version", "help"},

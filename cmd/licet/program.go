@@ -34,7 +34,7 @@ func program() command.Program {
 		seats.Pool, admin.Group, flexnet.Import, observe.Command, seats.Checkout, seats.Run, seats.Explain, seats.Mine, seats.Lease, seats.Borrow, seats.Project, seats.Queue,
 		health.Status, live.Top, health.Alive, health.Ready, health.Doctor,
 		admin.Cluster, admin.Gossip,
-		history.Audit, history.Report, history.Events,
+		history.Audit, history.Report, history.Price, history.Events,
 		admin.Token, contracts.Share, history.Person, admin.Settings, admin.Keys, contracts.Vendors, contracts.VendorKey,
 		signing.Verify, signing.Vendor, certs.TLS,
 		install.Init, install.Join, install.Convert, install.Invite, install.RecoveryFile, install.ShutOut,

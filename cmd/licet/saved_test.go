@@ -30,7 +30,7 @@ var notRead = map[string]bool{
 	"--out": true, "--picture": true, "--mark": true, "backup FILE": true, "gossip key make FILE": true, "restore FILE": true, "debug backup FILE": true,
 	// These are read as others are, by the same function, and need a backup or a directory.
 	"restore --public-key": true, "debug backup --public-key": true, "account sync --ldap-ca": true, "account sync --bind-password-file": true,
-	"recovery-file FILE": true, "--recovery-file": true, "token create --connection": true, "import flexnet-options --groups": true,
+	"recovery-file FILE": true, "report renewal FILE": true, "--recovery-file": true, "token create --connection": true, "import flexnet-options --groups": true,
 	// All of them have config.Load read it, as has config check.
 	"--config": true,
 }

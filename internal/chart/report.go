@@ -37,7 +37,7 @@ func Denied(pool string, list []report.Scenario) *Bars {
 
 // Unmet compares how many would have gone without a seat. Unlike Denied, it counts somebody who asks again only once.
 func Unmet(list []report.Scenario) *Bars {
-	c := &Bars{Label: "Needs that got no seat", Unit: "needs"}
+	c := &Bars{Label: "Missed needs", Unit: "needs"}
 	for _, x := range list {
 		c.Add(noun.Count(x.Size, "seat"), x.Unmet, 0)
 	}

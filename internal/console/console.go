@@ -9,6 +9,7 @@ import (
 	"embed"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,6 +35,8 @@ type Options struct {
 	Issuer *oidc.Issuer
 	// Examine runs the checks of `licet doctor` through a client.
 	Examine func(context.Context, *client.Client) []Check
+	// Basis changes with the pools, contracts, settings and prices, and is never 0.
+	Basis func() uint64
 	// Stopping is closed when the node is about to stop.
 	Stopping <-chan struct{}
 	// Log is told of the console's own faults.
@@ -52,7 +55,9 @@ type console struct {
 	// ended are the sessions that were signed out through this node.
 	ended *lru.Cache[string, struct{}]
 	// shown are the forms whose secret this node has shown.
-	shown *lru.Cache[string, struct{}]
+	shown    *lru.Cache[string, struct{}]
+	advised  *lru.Cache[string, *advice]
+	advising sync.Mutex
 	// heavy has a place for the one report or restore that a node works on.
 	heavy chan struct{}
 	// arriving bounds the forms that are being received or carried out.
@@ -69,6 +74,7 @@ func New(o Options) http.Handler {
 	c := &console{Options: o, mux: http.NewServeMux(), rights: map[string]fsm.Right{}, heavy: make(chan struct{}, 1)}
 	c.ended, _ = lru.New[string, struct{}](maxEnded) // it fails only for sizes below one
 	c.shown, _ = lru.New[string, struct{}](maxShown)
+	c.advised, _ = lru.New[string, *advice](maxAdvised)
 	for _, x := range routes {
 		handler := c.handle(func(v *visit) (*page, error) { return v.serve(x) })
 		c.rights[x.path] = x.right

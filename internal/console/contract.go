@@ -48,7 +48,8 @@ func (v *visit) noteContract(p *page, x apiv1.Contract) {
 	case left < 0:
 		p.note("fail", v.loadLink(), "Contract %s expired on %s. It is in grace, and works until %s.", x.ID, noun.LastDay(x.Expiry), noun.LastDay(x.Ends))
 	default:
-		p.note("warn", v.loadLink(), "Contract %s expires in %s, on %s%s. Its renewal is not loaded.", x.ID, noun.Lasting(left), noun.LastDay(x.Expiry), grace)
+		advice := v.offer(fsm.MayReport, link{Text: "What to order", To: renewalLink.To + asking("contract", x.ID), Of: x.ID})
+		p.note("warn", append(either(len(x.Products) > 0, advice, nil), v.loadLink()...), "Contract %s expires in %s, on %s%s. Its renewal is not loaded.", x.ID, noun.Lasting(left), noun.LastDay(x.Expiry), grace)
 	}
 	if x.OverAllocated {
 		p.note("fail", []link{{Text: "See its totals", To: address("contracts", x.ID), Of: x.ID}}, "More is distributed than contract %s allows. Reduce instances or pools.", x.ID)

@@ -20,15 +20,8 @@ const (
 // It follows the API's event stream only until then, so an open page costs little on a busy cluster.
 func live(v *visit) (*page, error) {
 	v.allow(2 * quietTime)
-	ctx, cancel := context.WithTimeout(v.ctx, quietTime)
+	ctx, cancel := v.untilStop(v.ctx, quietTime)
 	defer cancel()
-	go func() {
-		select {
-		case <-v.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	if !v.may(fsm.MayRead) || v.cutOff || !v.awaitEvent(ctx) {
 		select {
 		case <-ctx.Done():
@@ -52,4 +45,17 @@ func (v *visit) awaitEvent(ctx context.Context) bool {
 		return err == nil
 	}
 	return false
+}
+
+// untilStop returns a context that also ends when the node is about to stop.
+func (v *visit) untilStop(parent context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(parent, timeout)
+	go func() {
+		select {
+		case <-v.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
 }

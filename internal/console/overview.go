@@ -19,8 +19,8 @@ const (
 	fewNotes, fewPools = 5, 15
 	// mostListed is the longest page of the API.
 	mostListed = 1000
-	// endsSoon is how long before its end a contract needs attention.
-	endsSoon = 30 * day
+	// endsSoon is how long before its end a contract needs attention, and endedLately how long after.
+	endsSoon, endedLately = 90 * day, 30 * day
 )
 
 func overview(v *visit) (*page, error) {
@@ -28,9 +28,9 @@ func overview(v *visit) (*page, error) {
 		return v.elsewhere()
 	}
 	p := &page{Live: true}
-	checks := []func(*page) error{v.noteStatus, v.noteFullPools, v.noteSupplies, v.noteInstances}
+	checks := []func(*page) error{v.noteStatus, v.noteAdvice, v.noteFullPools, v.noteSupplies, v.noteInstances}
 	if v.may(fsm.MayRead) {
-		checks = append(checks, v.noteContracts, v.noteDeliveries)
+		checks = append(slices.Insert(checks, 1, v.noteContracts), v.noteDeliveries)
 	}
 	for _, check := range checks {
 		if err := check(p); err != nil {
@@ -118,7 +118,7 @@ func (v *visit) noteFullPools(p *page) error {
 				waits = noun.Count(x.Use.Waiting, "request") + either(x.Use.Waiting == 1, " waits", " wait") + v.firstWaiting(x) + "."
 			}
 			found.note(level, []link{{Text: "See who has seats", To: address("pools", name), Of: name}},
-				"Pool %s %s. %s", name, either(len(refusals) > 0, noun.PoolState(x).Words, "has a queue"), waits)
+				"Pool %s %s. %s", name, either(len(refusals) > 0, noun.PoolState(x).Words, "is not full, but has a queue"+either(len(x.Definition.Limits) > 0, ": see its limits", "")), waits)
 		}
 	}
 	p.few(&found, a.Value.Next != "", "pools", "/pools?full=true")
@@ -162,7 +162,7 @@ func (v *visit) noteContracts(p *page) error {
 	}
 	var found page
 	for _, x := range a.Value.Contracts {
-		if v.now.Sub(x.Ends) < endsSoon {
+		if v.now.Sub(x.Ends) < endedLately {
 			v.noteContract(&found, x)
 		}
 	}

@@ -242,17 +242,23 @@ type frame struct {
 	Search bool
 	Sought string
 	Index  uint64
+	// Style is set for a page that is saved as a file.
+	Style template.CSS
+}
+
+func (v *visit) layOut(p *page) {
+	p.rankActions()
+	for i, s := range p.Sections {
+		s.Anchor = fmt.Sprint("part-", i+1)
+		v.arrange(s)
+	}
 }
 
 func (v *visit) draw(p *page) {
 	frame := frame{page: p, Who: v.name(), Zone: v.zone.String(), At: v.now.In(v.zone).Format(time.TimeOnly), Node: v.seen.Node, Index: v.seen.Index}
 	frame.Menu, frame.Tabs = v.menu()
 	frame.Search, frame.Sought = v.opens("/search"), either(v.r.URL.Path == "/search", v.query.Get("q"), "")
-	p.rankActions()
-	for i, s := range p.Sections {
-		s.Anchor = fmt.Sprint("part-", i+1)
-		v.arrange(s)
-	}
+	v.layOut(p)
 	// A page that refreshes itself must not take the sentence that another one waits for.
 	if done := ""; v.r.Header.Get("Licet-Refresh") == "" && v.kept(doneCookie, &done) {
 		frame.Done = done

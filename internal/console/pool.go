@@ -18,7 +18,7 @@ func poolsPage(v *visit) (*page, error) {
 	p.Actions = v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + asking("contract", v.query.Get("contract"))},
 		link{Text: "Share your own seats", To: "/new/own-pool"})
 	p.Actions = append(p.Actions, v.offer(fsm.MayReadSeats, link{Text: "Which pool serves a product?", To: "/choice"})...)
-	v.poolTable(p, pageRows).Title = noun.Joined(" of ", either(v.query.Has("full"), "Full pools", "All pools"), v.query.Get("contract"))
+	v.poolTable(p, pageRows).Title = noun.Joined(" of ", either(v.query.Has("full"), "Pools without a free seat, or with a queue", "All pools"), v.query.Get("contract"))
 	return p, nil
 }
 

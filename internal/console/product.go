@@ -144,9 +144,8 @@ func (c *catalogue) addVerdict(verdict *report.Verdict, listed bool) {
 	}
 }
 
-// catalogue returns the products of a name, or all if it is empty. If there are no verdicts, a note on the
-// page says why.
-func (v *visit) catalogue(p *page, name string) ([]*product, error) {
+// catalogue returns the products of a name, or all if it is empty. judge gives their verdicts.
+func (v *visit) catalogue(name string, judge func() []report.Verdict) ([]*product, error) {
 	c := &catalogue{only: name, all: map[[2]string]*product{}, vendors: map[string]string{}}
 	for page, more := (client.ContractPage{Limit: mostListed}), v.may(fsm.MayReadContracts); more; more = page.After != "" {
 		a, err := v.api.Contracts(v.ctx, page, local)
@@ -167,7 +166,9 @@ func (v *visit) catalogue(p *page, name string) ([]*product, error) {
 		c.addPool(x)
 	}
 	if v.may(fsm.MayReport) && (len(c.all) > 0 || !v.may(fsm.MayList)) {
-		v.addVerdicts(p, c)
+		for _, x := range judge() {
+			c.addVerdict(&x, v.may(fsm.MayList))
+		}
 	}
 	var list []*product
 	for _, x := range c.all {
@@ -182,15 +183,15 @@ func (v *visit) catalogue(p *page, name string) ([]*product, error) {
 	return list, nil
 }
 
-func (v *visit) addVerdicts(p *page, c *catalogue) {
-	r := &reading{visit: v, Span: report.Span{Product: c.only, From: v.now.AddDate(-1, 0, 0).Truncate(day)}}
-	a, err := r.ask(report.Question{Kind: "verdict"})
-	if err != nil {
-		p.note("warn", nil, "There is no verdict at the moment. %s", say(err))
-		return
-	}
-	for i := range a.Verdicts {
-		c.addVerdict(&a.Verdicts[i], v.may(fsm.MayList))
+// verdicts is a judge for a catalogue. If there are none, a note on the page says why.
+func (v *visit) verdicts(p *page, name string) func() []report.Verdict {
+	return func() []report.Verdict {
+		a, err := (&reading{visit: v, Span: report.Span{Product: name}}).ask(report.Question{Kind: "verdict"})
+		if err != nil {
+			p.note("warn", nil, "There is no verdict at the moment. %s", say(err))
+			return nil
+		}
+		return a.Verdicts
 	}
 }
 
@@ -208,29 +209,30 @@ func (v *visit) allPools() (all []apiv1.Pool, err error) {
 
 func productsPage(v *visit) (*page, error) {
 	p := &page{Title: "Products", Lead: "What you have, what is in use, and whether it was enough in the last 12 months."}
-	all, err := v.catalogue(p, "")
+	all, err := v.catalogue("", func() []report.Verdict { return v.keptVerdicts(p, true) })
 	if err != nil {
 		return nil, err
 	}
 	v.productTable(p, all).Actions = either(len(all) == 0, v.loadLink(), nil)
+	p.Actions = either(len(all) > 0, []link{renewalLink}, nil)
 	v.cut(p.Sections[0])
 	return p, nil
 }
 
 func (v *visit) productTable(p *page, all []*product) *section {
-	s := p.table("All products", "No contract or pool has a product yet.", "Product", "Verdict", "Most at once")
+	s := p.table("All products", "No contract or pool has a product yet.", "Product", "Verdict", "A year", "Most at once")
 	vendors, pools := slices.ContainsFunc(all, func(x *product) bool { return x.vendor != fsm.FirstVendor }), v.may(fsm.MayList)
 	if pools {
-		s.Head = append(s.Head, "In use now", "Waiting", "Pools")
+		s.Head = append(s.Head, "In use now", "Requests waiting", "Pools")
 	}
 	if vendors {
 		s.Head = append(s.Head, "Vendor")
 	}
 	for _, x := range all {
 		level, advice := x.advice()
-		row := []any{cell{Text: x.name, To: x.address()}, cell{Text: advice, Level: either(level == "ok", "", level)}, ""}
+		row := []any{cell{Text: x.name, To: x.address()}, cell{Text: advice, Level: either(level == "ok", "", level)}, x.amount(), ""}
 		if x.verdict != nil && x.verdict.Product == x.name {
-			row[2] = x.verdict.Peak
+			row[3] = x.verdict.Peak
 		}
 		if use, waiting := x.use(v); pools {
 			now := cell{Text: fmt.Sprintf("%d of %d%s", use.Used, use.Size, either(x.units == "", "", " units")), Used: use.Used, Size: use.Size}
@@ -255,7 +257,7 @@ func productPage(v *visit) (*page, error) {
 		}
 		return p, nil
 	}
-	all, err := v.catalogue(p, name)
+	all, err := v.catalogue(name, v.verdicts(p, name))
 	if err != nil {
 		return nil, err
 	}
@@ -277,7 +279,11 @@ func (v *visit) showProduct(p *page, x *product) (*page, error) {
 	p.Title, p.Lead = noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), v.productTerms(x)
 	v.judge(p, x)
 	noteUnits(p, x)
-	if use, waiting := x.use(v); len(x.pools) > 0 {
+	if use, _ := x.use(v); len(x.pools) > 0 {
+		waiting, err := v.peopleWaiting(x.name, x.pools...)
+		if err != nil {
+			return nil, err
+		}
 		p.figure(fmt.Sprintf("%d of %d", use.Used, use.Size), x.measure()+"s in use now")
 		p.figure(fmt.Sprint(waiting), "waiting now")
 	}
@@ -331,28 +337,24 @@ func (v *visit) productTerms(x *product) string {
 	return strings.Join(words, " ")
 }
 
-// productPools lists the pools as they are now, beside what the verdict says of each.
-func (v *visit) productPools(p *page, x *product) {
+// productPools lists the pools as they are now, with the days on which each was full.
+func (v *visit) productPools(p *page, x *product, full map[string]int) {
 	s := p.table("Pools", "", "Pool")
 	if len(x.pools) > 0 {
 		s.Head = append(s.Head, "In use now", "Can give")
 	}
-	judged := map[string]report.PoolVerdict{}
-	if x.verdict != nil {
+	if len(full) > 0 {
 		s.Head = append(s.Head, "Days full")
-		for _, pool := range x.verdict.Pools {
-			judged[pool.Pool] = pool
-		}
 	}
 	for _, pool := range x.pools {
 		name, now := pool.Definition.Name, useIn(pool, x.name)
-		gives := noun.Joined("; ", either(now.none == "", now.free, "none: "+now.none), either(now.waiting > 0, fmt.Sprint(now.waiting, " waiting"), ""))
-		row := []any{cell{Text: name, To: address("pools", name)}, now.Use, gives, judged[name].FullDays}
+		gives := noun.Joined("; ", either(now.none == "", now.free, "none: "+now.none), either(now.waiting > 0, noun.Count(now.waiting, "request")+" waiting", ""))
+		row := []any{cell{Text: name, To: address("pools", name)}, now.Use, gives, full[name]}
 		s.add(row[:len(s.Head)]...)
 	}
 	if len(x.pools) == 0 {
-		for _, name := range sorted(judged) {
-			s.add(name, judged[name].FullDays)
+		for _, name := range sorted(full) {
+			s.add(name, full[name])
 		}
 	}
 	if _, unpooled := x.bought(v); unpooled > 0 {

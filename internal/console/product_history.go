@@ -6,20 +6,19 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/chart"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/noun/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 
-const (
-	// fewRows is how many rows a table has on a product's page.
-	fewRows = 8
-	// refusalDays bounds the refusals on a product's page, because that report reads every row.
-	refusalDays = 30
-)
+// fewRows is how many rows a table has on a product's page.
+const fewRows = 8
 
 // period is a time that a product's page can show. Its words follow "Use".
 type period struct {
@@ -34,7 +33,7 @@ func (v *visit) periods() []period {
 	}
 	last := date(0, month-1, 1).Format("January 2006")
 	return []period{
-		{key: "year", option: "Last 12 months", words: "in the last 12 months", from: date(-1, month, today+1)},
+		{key: "year", option: "Last 12 months", words: "in the last 12 months", from: report.YearBefore(v.now)},
 		{key: "30-days", option: "Last 30 days", words: "in the last 30 days", from: date(0, month, today-29)},
 		{key: "week", option: "Last 7 days", words: "in the last 7 days", from: date(0, month, today-6)},
 		{key: "today", option: "Today", words: "today", from: date(0, month, today)},
@@ -50,7 +49,8 @@ type history struct {
 	page   *page
 	period period
 	// payer is what seat hours are charged to.
-	payer string
+	payer   string
+	denials func() (*report.Answer, error)
 }
 
 func (v *visit) productHistory(p *page, x *product) (*page, error) {
@@ -58,6 +58,8 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 	if !h.choose() {
 		return p, nil
 	}
+	r := h.reading
+	h.denials = sync.OnceValues(func() (*report.Answer, error) { return r.ask(report.Question{Kind: "denials", By: "user"}) })
 	tables := map[string]func() (*section, error){"refusals": h.refusals, "seat-hours": h.seatHours}
 	if name := v.query.Get("download"); tables[name] != nil {
 		s, err := tables[name]()
@@ -66,9 +68,12 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 		}
 		return v.spreadsheet(x.name+"-"+name, s.texts())
 	}
+	// The refusals take as long as all the rest.
+	go h.denials() //nolint:errcheck // refusals gets the same answer
 	h.timeline()
-	v.productPools(p, x)
+	v.productPools(p, x, h.fullDays())
 	h.week()
+	h.curve()
 	for _, name := range sorted(tables) {
 		s, err := tables[name]()
 		if !s.failed(err) && len(s.Rows) > 0 {
@@ -122,11 +127,11 @@ func (h *history) caveats() string {
 	return noted(slices.DeleteFunc(h.notes, func(note string) bool { return strings.Contains(note, ", not seats") }))
 }
 
-func (h *history) timeline() {
+func (h *history) timeline() *section {
 	s := h.page.table(noun.Joined(" ", "Use", either(h.Pool == "", "", "of "+h.Pool), h.period.words), "No use is recorded for this time.")
 	a, err := h.ask(report.Question{Kind: "usage", By: "hour", Per: string(report.Total)})
 	if s.failed(err) || len(a.Points) == 0 {
-		return
+		return s
 	}
 	// Shared pools have only what the others leave, so their sizes don't add up.
 	bought, _ := h.bought(h.visit)
@@ -143,10 +148,49 @@ func (h *history) timeline() {
 	// The sum can have seats to spare while one pool refuses people, and would seem to belie the verdict.
 	if short := h.neediest(); short != "" && h.Pool == "" && len(h.verdict.Pools) > 1 {
 		s.Lead = noun.Joined(" ", "This is all pools together; "+short+" is the one that runs short.", s.Lead)
-		s.Actions = []link{{Text: "Show " + short + " alone", To: h.with("pool", short)}}
+		if h.page.Filter != nil {
+			s.Actions = []link{{Text: "Show " + short + " alone", To: h.with("pool", short)}}
+		}
 	}
 	s.Lead, s.Figure = noun.Joined(" ", s.Lead, h.caveats()), chart.Timeline(a.Points, h.zone, h.measure())
 	h.page.figure(fmt.Sprint(peak), noun.Joined(" ", "most at once", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
+	return s
+}
+
+// fullDays counts each pool's in the chosen time.
+func (h *history) fullDays() map[string]int {
+	full, r := map[string]int{}, h.reading
+	verdicts := []report.Verdict{*cmp.Or(h.verdict, new(report.Verdict))}
+	if r.Pool = ""; h.period.key != "year" {
+		a, _ := r.ask(report.Question{Kind: "verdict"}) // the page then lacks the column
+		verdicts = cmp.Or(a, new(report.Answer)).Verdicts
+	}
+	for _, verdict := range verdicts {
+		for _, x := range verdict.Pools {
+			full[x.Pool] = x.FullDays
+		}
+	}
+	return full
+}
+
+// curve draws those of the verdict. It lists the numbers of the chosen pool, or else of the one that the verdict is about.
+func (h *history) curve() {
+	for _, pool := range h.curves(h.page, h.Pool) {
+		if pool.Pool != cmp.Or(h.Pool, h.neediest(), pool.Pool) {
+			continue
+		}
+		s := h.page.table("Each number of "+h.measure()+"s in "+pool.Pool, "", "Size", "Missed", "Hours that people wait", "Minutes that a job waits", "Point")
+		s.Lead, s.Half, s.Ordered = reportnoun.Aim(h.verdict.Target), true, true
+		for _, x := range pool.Trial.Curve {
+			if h.Pool != "" || x.More == 0 || max(x.More-pool.Change(), pool.Change()-x.More) <= 2 {
+				s.add(x.Size, x.Unmet, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
+			}
+		}
+		if s.Actions = h.offer(fsm.MayAdminister, link{Text: "Change the target", To: "/cluster/settings"}); len(s.Rows) < len(pool.Trial.Curve) {
+			s.Actions = append(s.Actions, link{Text: "Show all numbers", To: h.with("pool", pool.Pool)})
+		}
+		return
+	}
 }
 
 // week shows the chosen pool, or else the one that the verdict is about.
@@ -164,19 +208,18 @@ func (h *history) week() {
 
 // refusals lists the people who got no seat at once, those who went without most often first.
 func (h *history) refusals() (*section, error) {
-	r, when := h.reading, h.period.words
-	if from := cmp.Or(h.period.to, h.now).AddDate(0, 0, -refusalDays); from.Sub(r.From) > 2*day {
-		r.From, when = from.UTC(), noun.Joined(" of ", fmt.Sprintf("in the last %d days", refusalDays), either(h.period.to.IsZero(), "", h.period.option))
-	}
-	s := h.page.table("Who was refused "+when, "Nobody was refused, and nobody had to wait.", "Person", "Went without", "Requests", "Main reason")
+	when := h.period.words
+	s := h.page.table("Who was refused "+when, "Nobody was refused, and nobody had to wait.", "Person", "Missed", "Requests", "Main reason")
 	s.Half = true
-	a, err := r.ask(report.Question{Kind: "denials", By: "user"})
+	a, err := h.denials()
 	if err != nil {
 		return s, err
 	}
 	// A person's most frequent reason comes first.
 	var people []report.DenialCount
+	var missed uint64
 	for _, x := range a.Denials {
+		missed += either(x.Scarce, x.True, 0)
 		if n := len(people); n > 0 && people[n-1].Of == x.Of {
 			people[n-1].True, people[n-1].Requests = people[n-1].True+x.True, people[n-1].Requests+x.Requests
 		} else {
@@ -187,12 +230,12 @@ func (h *history) refusals() (*section, error) {
 		return cmp.Or(cmp.Compare(b.True, a.True), cmp.Compare(b.Requests, a.Requests))
 	})
 	for _, x := range people {
-		s.add(h.reported(x.Of), x.True, x.Requests, either(x.Reason == report.Queueing, "had to wait", noun.Spoken(x.Reason)))
+		s.add(h.reported(x.Of), x.True, x.Requests, noun.Joined(": see the pool's ", either(x.Reason == report.Queueing, "had to wait", noun.Spoken(x.Reason)), noun.Spoken(x.Setting)))
 	}
 	if len(people) > 0 {
-		s.Lead = noun.Joined(" ", "Somebody went without if they got no seat within ten minutes.", noted(r.notes))
+		s.Lead = noun.Joined(" ", "A need is missed if it gets no seat within ten minutes. Jobs wait by design.", noted(a.Notes))
 	}
-	h.page.figure(fmt.Sprint(len(people)), either(len(people) == 1, "person", "people")+" lacked a seat "+when)
+	h.page.figure(fmt.Sprint(missed), either(missed == 1, "need", "needs")+" missed for want of "+h.measure()+"s "+when)
 	return s, nil
 }
 
@@ -206,10 +249,15 @@ func (h *history) seatHours() (*section, error) {
 		return s, err
 	}
 	// Units have a charge for each product that takes them.
-	sums, all, most := map[string]float64{}, 0.0, 0.0
+	sums, amounts, all, most := map[string]float64{}, map[string]float64{}, 0.0, 0.0
 	for _, x := range a.Charges {
-		sums[x.Of] += x.SeatHours
+		if sums[x.Of] += x.SeatHours; x.Amount > 0 {
+			amounts[x.Of] += x.Amount
+		}
 		all, most = all+x.SeatHours, max(most, sums[x.Of])
+	}
+	if len(amounts) > 0 {
+		s.Head = append(s.Head, a.Currency)
 	}
 	names := sorted(sums)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
@@ -220,7 +268,7 @@ func (h *history) seatHours() (*section, error) {
 		}
 		// The longest bar stays short of full, which would look like a shortage.
 		share := cell{Text: fmt.Sprintf("%.1f %%", 100*sums[name]/all), Used: uint64(math.Round(99 * sums[name] / most)), Size: 100}
-		s.add(who, cell{Text: h.amount(sums[name]), Number: true}, share)
+		s.add([]any{who, cell{Text: h.amount(sums[name]), Number: true}, share, cell{Text: fmt.Sprintf("%.2f", amounts[name]), Number: true}}[:len(s.Head)]...)
 	}
 	if len(names) > 0 {
 		s.Lead = noun.Joined(" ", "For charging back: "+h.amount(all)+" hours in all.", h.caveats())

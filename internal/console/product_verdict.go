@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -14,7 +15,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/chart"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/noun/reportnoun"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -24,13 +27,13 @@ func (x *product) advice() (level, words string) {
 	case verdict == nil:
 		return "", either(len(x.pools) == 0, "No pool lends it", "")
 	case verdict.Advice == report.Move:
-		return "warn", x.moving()
+		return "warn", x.moving() + either(verdict.Drop > 0, fmt.Sprint(", and drop ", verdict.Drop), "")
 	case verdict.Advice == report.Buy && len(verdict.Moves) > 0:
 		return "fail", fmt.Sprintf("%s, and buy %d more", x.moving(), verdict.Buy)
 	case verdict.Advice == report.Buy:
 		return "fail", "Buy " + noun.Count(verdict.Buy, "more "+x.measure())
-	case verdict.Advice == report.HardlyUsed:
-		return "", "You could give up " + noun.Count(verdict.Seats-verdict.Peak, x.measure())
+	case verdict.Advice == report.HardlyUsed, verdict.Advice == report.Drop:
+		return "", "You could give up " + noun.Count(verdict.Drop, x.measure())
 	case verdict.Advice == report.Keep:
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == report.TooEarly:
@@ -39,6 +42,33 @@ func (x *product) advice() (level, words string) {
 		return "warn", "It was often full"
 	}
 	return "warn", "People got no seat: look at the refusals"
+}
+
+// amount says what the advice costs or saves in a year. Of products that share units, the one that grants them has it.
+func (x *product) amount() string {
+	v := x.verdict
+	if v == nil || v.Product != x.name || v.Cost == v.Saving {
+		return ""
+	}
+	return either(v.Cost > v.Saving, "costs ", "saves ") + report.Money(math.Abs(v.Cost-v.Saving), v.Currency)
+}
+
+// curves draws the verdict's curve of one pool, or of the first few, and returns those pools.
+func (x *product) curves(p *page, only string) (drawn []report.PoolVerdict) {
+	for _, pool := range cmp.Or(x.verdict, new(report.Verdict)).Pools {
+		if pool.Trial != nil && cmp.Or(only, pool.Pool) == pool.Pool && (len(drawn) < fewRows || pool.More > 0) {
+			s := p.table("How many "+x.measure()+"s "+pool.Pool+" needs", "")
+			s.Lead, s.Half, s.Figure = reportnoun.PoolSentence(pool), true, chart.Curve(pool, x.verdict.Target, x.measure())
+			drawn = append(drawn, pool)
+		}
+	}
+	return drawn
+}
+
+// reasons is the verdict in full.
+func (x *product) reasons() string {
+	v := x.verdict
+	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == report.TooEarly, "", " Certainty: "+v.Sure+".")
 }
 
 // moving says what the verdict moves, and where. People call a pool by its site, if that has no other.
@@ -61,7 +91,7 @@ func (x *product) moving() string {
 	return fmt.Sprintf("Move %s to %s", noun.Count(seats, x.measure()), either(len(names) > 2, noun.Count(len(names), "pool"), strings.Join(names, " and ")))
 }
 
-var isoDate = regexp.MustCompile(`\b\d{4}-\d\d-\d\d\b(T[\d:]+Z)?`)
+var isoDate = regexp.MustCompile(`\b\d{4}-\d\d-\d\d(T[\d:]+Z)?\b`)
 
 // spokenDates writes the dates in a report's sentences as the console does.
 func spokenDates(text string) string {
@@ -86,9 +116,10 @@ func (v *visit) judge(p *page, x *product) {
 		}
 		return
 	}
-	p.Verdict = &verdict{Level: level, Title: words + ".", Text: spokenDates(x.verdict.Sentence + " " + x.verdict.Why)}
-	if x.verdict.Advice != report.TooEarly {
-		p.Verdict.Text += " Certainty: " + x.verdict.Sure + "."
+	p.Verdict = &verdict{Level: level, Title: words + ".", Text: x.reasons()}
+	price := link{Text: either(x.verdict.Price > 0, "Change the price", "Note the price"), To: address("products", x.line(), "price") + asking("vendor", x.vendor)}
+	if p.Actions = v.offer(fsm.MayAdminister, price); x.verdict.Price > 0 {
+		p.Lead = noun.Joined(" ", p.Lead, "A "+x.measure()+" costs "+report.Money(x.verdict.Price, x.verdict.Currency)+" a year.")
 	}
 	if x.verdict.Advice == report.Move {
 		p.Verdict.Title = fmt.Sprintf("You need no more %ss. %s.", x.measure(), words)

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -25,12 +26,15 @@ type reportKind struct {
 	fill                  func(*reading, *section) error
 }
 
+// lastYear leaves the time to the node, as the command line does.
+const lastYear = math.MaxUint32
+
 var reportKinds = []reportKind{
 	{"usage", "Usage", "How many seats were in use? Choose a pool to see it day by day, and up to 2 days to see hours.", 30, usageReport},
 	{"refusals", "Refusals", "Why did people get no seat, and would more seats have helped?", 30, refusalReport},
 	{"idle", "Idle seats", "Who holds a seat, and seems not to use it?", 0, idleReport},
-	{"forecast", "Forecast", "When will the seats run out? This needs three weeks of use.", 180, forecastReport},
-	{"what-if", "What if", "How many would have gone without a seat if a pool had more, or fewer?", 30, whatIfReport},
+	{"forecast", "Forecast", "When will the seats run out? This needs three weeks of use.", lastYear, forecastReport},
+	{"what-if", "What if", "How many would have gone without a seat if a pool had more, or fewer?", lastYear, whatIfReport},
 }
 
 func reportsPage(*visit) (*page, error) {
@@ -38,6 +42,7 @@ func reportsPage(*visit) (*page, error) {
 	s := p.table("Choose a question", "", "Report", "Question")
 	s.Ordered = true
 	s.add(cell{Text: "Products", To: "/products"}, "Do we need to buy more, when is it busy, and who pays for what?")
+	s.add(cell{Text: "Renewal", To: "/reports/renewal"}, "What should we buy, move or drop? One page to print.")
 	for _, x := range reportKinds {
 		s.add(cell{Text: x.title, To: address("reports", x.path)}, x.question)
 	}
@@ -155,7 +160,9 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	tonight := time.Date(year, month, today+1, 0, 0, 0, 0, r.zone)
 	end, days := &tonight, kind.days
 	if kind.days > 0 {
-		number(f, "days", "Days", &days).required()
+		days = either(days == lastYear, 0, days)
+		x := number(f, "days", either(days == 0, "Days, if not a year", "Days"), &days)
+		x.Required = days > 0
 		f.lastDay("to", "Up to", r.zone, &end).required()
 	}
 	if kind.path == "what-if" {
@@ -167,11 +174,14 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	if !f.choose(r.query) {
 		return false
 	}
-	if kind.days > 0 {
-		if days < 1 || days > 3660 {
-			f.blame(wrong("days", "Choose 1 to 3660 days."))
-			return false
-		}
+	switch {
+	case kind.days == 0:
+	case kind.days == lastYear && days == 0:
+		r.To = either(end.Equal(tonight), time.Time{}, end.UTC())
+	case days < 1 || days > 3660:
+		f.blame(wrong("days", "Choose 1 to 3660 days."))
+		return false
+	default:
 		r.From, r.To = end.In(r.zone).AddDate(0, 0, -int(days)).UTC(), end.UTC()
 	}
 	return kind.path != "what-if" || r.Pool != ""
@@ -180,7 +190,7 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 // ask has the node answer a question about what the visitor chose.
 func (r *reading) ask(q report.Question) (*report.Answer, error) {
 	r.allow(2 * reportTime)
-	ctx, cancel := context.WithTimeout(r.ctx, reportTime)
+	ctx, cancel := context.WithTimeout(r.ctx, either(r.w == nil, day, reportTime)) // the command line has time
 	defer cancel()
 	q.Span, q.Names, q.Vendor = r.Span, r.names, r.ofVendor
 	a, err := remote.Ask(ctx, r.api, q, func(int) {}, local)

@@ -94,6 +94,8 @@ var routes = []route{
 	{path: "/products", right: fsm.MayReport, page: productsPage},
 	{path: "/products/{product}", page: productPage},
 	{path: "/products/{product}/move", right: fsm.MayManagePools, form: moveSeats},
+	{path: "/products/{product}/price", right: fsm.MayAdminister, form: setPrice},
+	{path: "/reports/renewal", right: fsm.MayReport, page: renewalPage},
 	{path: "/reports", right: fsm.MayReport, page: reportsPage},
 	{path: "/reports/{report}", right: fsm.MayReport, page: reportPage},
 	{path: "/audit", right: fsm.MayRead, page: auditPage},

@@ -23,7 +23,8 @@ func withConsole(ctx context.Context, c config.Config, handler http.Handler, run
 		return handler
 	}
 	return console.New(console.Options{
-		API: handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
+		Basis: func() uint64 { return running.View().Basis() },
+		API:   handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
 			shown, _ := consoleCertificate(c.HTTP) // the log says what is wrong with it

@@ -32,9 +32,9 @@ func Report() *cli.Command {
 			Flags: ReportFlags(true,
 				&cli.StringFlag{Name: "within", Usage: "a user who gets the seat within `TIME` was not really denied (default: 10m)"},
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"}, namesFlag()),
-			About: "If a user asks again in time, it counts as the same need. TRUE: the user got no seat in time. LATER: the user got a\n" +
-				"seat in time. OPEN: it is too early to know. Requests that waited in the queue have the reason queued. SCARCE: more\n" +
-				"seats would help.",
+			About: "If a user asks again in time, it counts as the same need. TRUE: the need was missed, because it got no seat in time.\n" +
+				"LATER: it got one in time. OPEN: it is too early to know. JOBS wait by design. Requests that waited in the queue have\n" +
+				"the reason queued. SCARCE: seats were lacking. Otherwise SETTING names the pool's rule that was the cause, if one was.",
 		}.Command(),
 		command.Verb{
 			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reporting(reportHolders),
@@ -56,11 +56,11 @@ func Report() *cli.Command {
 			Flags: ReportFlags(true,
 				&cli.StringFlag{Name: "seats", Usage: "try `N` more seats, or fewer if N is negative; separate several with commas (default: " + usualMore + ")"},
 				&cli.StringFlag{Name: "within", Usage: "a user who asks again within `TIME` has the same need (default: 10m)"}),
-			About: "The command replays the recorded demand of --pool with other numbers of seats. With --product, it changes the cap of\n" +
-				"that product. Caps, reservations and the queue count as in reality.\n" +
-				"MORE 0 replays the real number of seats. The difference from `licet report denials` shows how exact the replay is.",
+			About: "The command replays the recorded demand of --pool under its present rules, with other numbers of seats. With\n" +
+				"--product, it changes the seats of that product, and counts only its needs. UNMET needs are missed for want of seats.\n" +
+				"MORE 0 has today's seats all the time. If the pool has not changed, that agrees with `licet report denials`.",
 		}.Command(),
-		verdictCommand(), weekCommand(), seatHoursCommand(),
+		verdictCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
 	)
 }
 
@@ -74,7 +74,7 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
 		&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
 		&cli.StringFlag{Name: "vendor", Usage: "only the pools of `VENDOR`"},
-		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data)"},
+		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data; for verdict, what-if and forecast, a year before the end)"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: the newest data)"},
 		&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
 		&cli.StringFlag{Name: "file", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},

@@ -160,6 +160,9 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 	if value["from"] = a.From; len(a.Notes) > 0 {
 		value["notes"] = a.Notes
 	}
+	if a.Currency != "" {
+		value["currency"] = a.Currency
+	}
 	return s.PrintOwn(value, func(p *command.Page) {
 		fill(p)
 		s.Caveats(p, a.Notes...)

@@ -2,6 +2,8 @@ package history
 
 import (
 	"cmp"
+	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/noun/reportnoun"
 	reports "github.com/licet/licet/internal/report"
 )
@@ -16,12 +19,48 @@ import (
 func verdictCommand() *cli.Command {
 	return command.Verb{
 		Name: "verdict", Usage: "say for each product whether to buy seats, move them or give them up", Run: reporting(reportVerdict),
-		Flags: slices.DeleteFunc(ReportFlags(false), func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
-		About: "The verdict covers all pools of a product, and needs three weeks of data. If a pool lacked seats on three days or\n" +
-			"more, what-if replays a busy fortnight of the last eight weeks. The advised seats would have served nine in ten of\n" +
-			"the missed needs: those that got no seat within ten minutes. Seats move only within a contract, and a pool keeps\n" +
-			"its peak and its reservations. A verdict is highly sure from 13 weeks of data on.",
+		Flags: slices.DeleteFunc(ReportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list what each number of seats comes to, for each pool"}),
+			func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
+		About: "The verdict covers all pools of a product in the last 12 months, and needs three weeks of data. It replays each pool\n" +
+			"as what-if does, and advises the fewest seats that meet the settings missed_per_thousand and job_wait_minutes.\n" +
+			"It advises more only if seats lacked on three days. Seats move only within a contract. `licet price` adds amounts.",
 	}.Command()
+}
+
+func renewalCommand() *cli.Command {
+	return command.Verb{
+		Name: "renewal", Usage: "write the console's page for a renewal, with its pictures", Args: []string{"FILE"}, Run: reportRenewal,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "vendor", Usage: "only the products of `VENDOR`"},
+			&cli.StringFlag{Name: "contract", Usage: "only the products of `CONTRACT`"},
+		},
+		About: "FILE is one page of HTML that needs no other file. Open it in a browser to print it on A4, or to save it as PDF.",
+	}.Command()
+}
+
+func reportRenewal(s *command.Session) error {
+	file := s.Args[0]
+	if !slices.Contains([]string{".html", ".htm", ""}, strings.ToLower(filepath.Ext(file))) {
+		return s.Usagef("FILE: %.60q must end in .html; a browser can save that as PDF", file)
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	page, err := console.Renewal(s.Ctx(), c, s.String("vendor"), s.String("contract"))
+	if errors.Is(err, console.ErrNoProducts) {
+		return command.Failf(command.ExitNotFound, "`licet contract list` shows the contracts and their vendors.", "%v", err)
+	}
+	if err == nil {
+		err = s.Save(file, page, command.PublicMode)
+	}
+	if err != nil {
+		return err
+	}
+	return s.PrintOwn(map[string]any{"file": file}, func(p *command.Page) {
+		p.Line("The page is in %s. Open it in a browser to print it.", command.Clean(file))
+	})
 }
 
 func weekCommand() *cli.Command {
@@ -40,12 +79,16 @@ func seatHoursCommand() *cli.Command {
 			&cli.StringFlag{Name: "by", Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)"}, namesFlag()),
 		About: "Offered and lingering seats count. Groups and cost centres are those that the checkout named, and a seat of several\n" +
 			"groups is split evenly. A project's token counts for the user who opened the project. PERCENT is the share of the\n" +
-			"product's seat hours.",
+			"product's seat hours, and AMOUNT that share of what its seats cost, if it has a price.",
 	}.Command()
 }
 
 func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) error {
 	return printPage(s, a, map[string]any{"until": a.Until, "verdicts": a.Verdicts}, func(p *command.Page) {
+		if s.Bool("curve") {
+			p.Table(reportnoun.Curves(a.Verdicts))
+			return
+		}
 		if p.Sheet || len(a.Verdicts) == 0 {
 			p.Table(reportnoun.Verdicts.List(a.Verdicts))
 			return
@@ -58,7 +101,13 @@ func reportVerdict(s *command.Session, _ reports.Question, a *reports.Answer) er
 			if len(x.Moves) > 0 {
 				p.Line("  Move %s.", command.Clean(reportnoun.Moves(x.Moves)))
 			}
+			for _, words := range reportnoun.PoolWords(x) {
+				p.Line("  %s", strings.ReplaceAll(command.Clean(words), ". ", ".\n    "))
+			}
 			p.Line("  Certainty: %s. %s", command.Clean(x.Sure), strings.ReplaceAll(command.Clean(x.Why), ". ", ".\n  "))
+		}
+		if i := slices.IndexFunc(a.Verdicts, func(x reports.Verdict) bool { return len(reportnoun.PoolWords(x)) > 0 }); i >= 0 {
+			p.Line("\n%s", reportnoun.Aim(a.Verdicts[i].Target))
 		}
 	})
 }

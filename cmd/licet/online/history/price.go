@@ -1,0 +1,53 @@
+package history
+
+import (
+	"context"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun/reportnoun"
+)
+
+// Price is `licet price`.
+func Price() *cli.Command {
+	return command.Group("price", "what seats cost, for the amounts in reports",
+		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
+		command.Verb{
+			Name: "set", Usage: "note what a seat of a product costs for a year", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several have one of that name"}),
+			About: "PRICE is a number such as 4200 or 4200.50, in the setting currency. 0 removes it. If products take units, give\n" +
+				"the price of a unit to the product that grants them.",
+		}.Command(),
+	)
+}
+
+func priceList(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PriceList], error) {
+		return c.Prices(s.Ctx(), o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PriceList) { p.Table(reportnoun.Prices.List(x.Prices)) })
+}
+
+func priceSet(s *command.Session) error {
+	if err := signed.CheckName("PRODUCT", s.Args[0]); err != nil {
+		return s.Usagef("%v", err)
+	}
+	cents, err := reportnoun.Cents(s.Args[1])
+	if err != nil {
+		return s.Usagef("PRICE: %v", err)
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Price], error) {
+		return c.PutPrice(ctx, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Price) { p.Table(reportnoun.Prices.List([]apiv1.Price{x})) })
+}

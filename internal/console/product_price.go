@@ -1,0 +1,34 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/noun/reportnoun"
+)
+
+func setPrice(v *visit) (*form, error) {
+	name, change, typed := v.r.PathValue("product"), apiv1.PriceChange{Vendor: v.query.Get("vendor")}, ""
+	settings, err := v.api.Settings(v.ctx, local)
+	prices, failed := v.api.Prices(v.ctx, local)
+	if err := cmp.Or(err, failed); err != nil {
+		return nil, err
+	}
+	for _, x := range prices.Value.Prices {
+		if x.Product == name && x.Vendor == cmp.Or(change.Vendor, x.Vendor) {
+			typed = fmt.Sprintf("%d.%02d", x.Cents/100, x.Cents%100)
+		}
+	}
+	f := &form{Title: "The price of " + name, Lead: "With it, verdicts and seat hours have amounts.", Verb: "Save", Back: address("products", name) + asking("vendor", change.Vendor)}
+	f.line("price", "One seat or unit for a year, in "+settings.Value.Currency, &typed).hint("Leave it empty for none. The currency is in the settings.")
+	f.do = func(ctx context.Context) (_ string, err error) {
+		if change.Cents, err = reportnoun.Cents(cmp.Or(typed, "0")); err != nil {
+			return "", wrong("price", "%s.", err)
+		}
+		_, err = v.api.PutPrice(ctx, name, change)
+		return "The price is saved.", err
+	}
+	return f, nil
+}

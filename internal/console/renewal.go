@@ -1,0 +1,140 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"html/template"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/noun/reportnoun"
+	"github.com/licet/licet/internal/report"
+)
+
+// ErrNoProducts says that a page for a renewal would be empty.
+var ErrNoProducts = errors.New("there is no product of that vendor and contract that you may see")
+
+var renewalLink = link{Text: "Prepare the renewal", To: "/reports/renewal"}
+
+// Renewal returns the page for a renewal as one file of HTML. Vendor and contract may be empty.
+func Renewal(ctx context.Context, c *client.Client, vendor, contract string) ([]byte, error) {
+	who, err := c.Principal(ctx)
+	if err != nil {
+		return nil, err
+	}
+	v, p := &visit{ctx: ctx, api: c, who: who.Value, zone: time.UTC, now: time.Now().UTC()}, new(page)
+	if err := v.renewal(p, vendor, contract); err != nil {
+		return nil, err
+	}
+	v.layOut(p)
+	style, err := files.ReadFile("console.css")
+	charts, failed := files.ReadFile("chart.css")
+	var out bytes.Buffer
+	err = cmp.Or(err, failed, layout().ExecuteTemplate(&out, "page.html", frame{page: p, Style: template.CSS(append(style, charts...))})) //nolint:gosec // G203: they are our own files
+	return out.Bytes(), err
+}
+
+func renewalPage(v *visit) (*page, error) {
+	p := &page{Title: "Renewal", Filter: &form{Verb: "Show"}}
+	all, err := v.catalogue("", func() []report.Verdict { return nil })
+	if err != nil {
+		return nil, err
+	}
+	vendors, contracts := map[string]bool{"": true}, map[string]bool{"": true}
+	for _, x := range all {
+		vendors[x.vendor] = true
+		for _, c := range x.contracts {
+			contracts[c.ID] = true
+		}
+	}
+	vendor, contract := v.query.Get("vendor"), v.query.Get("contract")
+	p.Filter.choice("vendor", "Vendor", &vendor, sorted(vendors)...).Words = map[string]string{"": "All vendors", fsm.FirstVendor: "Your first vendor", fsm.OwnVendor: "Your company"}
+	p.Filter.choice("contract", "Contract", &contract, sorted(contracts)...).Words = map[string]string{"": "All contracts"}
+	if err = v.renewal(p, vendor, contract); errors.Is(err, ErrNoProducts) {
+		p.Lead, err = sentence(err.Error()), nil
+	}
+	return p, err
+}
+
+// renewal fills the page. It has no links, because it goes on paper.
+func (v *visit) renewal(p *page, vendor, contract string) error {
+	r := &reading{visit: v, ofVendor: cmp.Or(vendor, fsm.VendorOf(contract), either(contract == "", "", fsm.FirstVendor))}
+	a, err := r.ask(report.Question{Kind: "verdict"})
+	if err != nil {
+		return err
+	}
+	all, err := v.catalogue("", func() []report.Verdict { return a.Verdicts })
+	all = slices.DeleteFunc(all, func(x *product) bool { return !x.isRenewedWith(vendor, contract) })
+	if err != nil || len(all) == 0 {
+		return cmp.Or(err, ErrNoProducts)
+	}
+	p.Title = noun.Joined(" with ", noun.Joined(" of contract ", "Renewal", contract), either(vendor == "", "", all[0].maker()))
+	if len(a.Verdicts) > 0 {
+		p.Lead = fmt.Sprintf("This advice rests on the use from %s to %s. %s", noun.FirstDay(a.From.Truncate(day)), noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
+	}
+	v.renewalTable(p, all, a.Currency).Lead = noted(r.notes)
+	for _, x := range all {
+		if x.verdict == nil {
+			continue
+		}
+		h := &history{reading: reading{visit: v, Span: report.Span{Product: x.name, From: a.From}, ofVendor: either(x.shared, x.vendor, "")}, product: x, page: new(page)}
+		_, advice := x.advice()
+		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No use is recorded for this time.")
+		s.Lead, s.Figure = x.reasons(), h.timeline().Figure
+		if len(x.verdict.Moves) > 0 {
+			s.Lead += " Move " + reportnoun.Moves(x.verdict.Moves) + "."
+		}
+		x.curves(p, "")
+	}
+	return nil
+}
+
+// isRenewedWith leaves out the products that take another's units. Without contracts and pools, only the verdict's
+// question has chosen the vendor.
+func (x *product) isRenewedWith(vendor, contract string) bool {
+	return x.line() == x.name && (vendor == "" || vendor == x.vendor || len(x.pools)+len(x.contracts) == 0) &&
+		(contract == "" || slices.ContainsFunc(x.contracts, func(c apiv1.Contract) bool { return c.ID == contract }))
+}
+
+func (v *visit) renewalTable(p *page, all []*product, currency string) *section {
+	s := p.table("What to order", "", "Product", "Contract ends", "You have", "Most at once", "You need", "Price", "A year")
+	s.Ordered = true
+	var today, change float64
+	var unpriced []string
+	for _, x := range all {
+		var ends []string
+		for _, c := range x.contracts {
+			ends = append(ends, c.ID+": "+noun.LastDay(c.Expiry))
+		}
+		bought, _ := x.bought(v)
+		name, j := noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), x.verdict
+		if j == nil {
+			s.add(name, ends, bought, "", "no pool lends it", "", "")
+			continue
+		}
+		has, open := cmp.Or(bought, j.Seats), j.Advice == report.TooEarly || j.Advice == report.Check && j.Drop == 0
+		s.add(name, ends, has, j.Peak, cell{Text: either(open, "see below", fmt.Sprint(has+j.Buy-min(has, j.Drop))), Number: true},
+			cell{Text: either(j.Price > 0, report.Money(j.Price, currency), ""), Number: true}, cell{Text: x.amount(), Number: true})
+		if today, change = today+j.Price*float64(has), change+j.Cost-j.Saving; j.Price == 0 {
+			unpriced = append(unpriced, name)
+		}
+	}
+	if today > 0 {
+		p.figure(report.Money(today, currency), "a year today")
+		p.figure(report.Money(max(0, today+change), currency), "a year as advised")
+		p.figure(report.Money(math.Abs(change), currency), either(change > 0, "more", "saved")+" each year")
+	}
+	if len(unpriced) > 0 {
+		p.Lead += " No price is noted for " + noun.Some(unpriced) + "."
+	}
+	return s
+}
