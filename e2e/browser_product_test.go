@@ -34,7 +34,7 @@ func historyBegins(now time.Time) time.Time {
 // productsAndTheirVerdicts has dana read the verdicts and their charts, and move seats while omar
 // changes a pool.
 func productsAndTheirVerdicts(t *testing.T, w *week) {
-	b := w.dana().click("Products").sees("to Lyon", "You could give up", "You have enough seats")
+	b := w.dana().click("Products").sees("to Lyon", "You could give up", "saves")
 	b.click("cad").sees("You need no more seats", "The week in cad-lyon", "cc-4100", "pool full")
 	if *readmePicture != "" {
 		b.productPicture(*readmePicture)
@@ -76,10 +76,13 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 	if lyon, all := sizes(); lyon != before || all != total {
 		t.Fatalf("a refused move left Lyon %d of %d seats", lyon, all)
 	}
-	b.click("Cancel", button, "Confirm: Move them").sees("The move is done", "You have enough seats", "not to Lyon")
+	b.click("Cancel", button, "Confirm: Move them").sees("The move is done", "You could give up", "not to Lyon")
 	if lyon, all := sizes(); button != fmt.Sprintf("Move %d seats to Lyon", lyon-before) || all != total {
 		t.Errorf("after %q, Lyon has %d of %d seats instead of %d of %d", button, lyon, all, before, total)
 	}
+	const price = "One seat or unit for a year, in EUR"
+	b.click("Change the price").fill(price, "4,300").click("Save").sees("is not a price").fill(price, "4300").click("Save").sees("A seat costs 4,300 EUR a year")
+	b.click("Products", "Prepare the renewal").fill("Contract", "beta").click("Show").sees("Renewal of contract beta", "4,300 EUR", "not render").click("Products", "cad")
 	b.fill("Time", "today", "Pool", "cad-paris", "Seat hours by", "site").click("Show").sees("Use of cad-paris today", "for each hour")
 }
 

@@ -252,10 +252,10 @@ func (a audited) verdict() map[string]report.Verdict {
 	ofPools, _ := a.use(keys["pool"])
 	maps.Copy(wantPeaks, ofPools)
 	daily, _ := a.use(keyOfBoth("pool", "day"))
-	denied, wantDays := a.denied(keyOfBoth("pool", "day"), true), figures{}
+	wantDays := figures{}
 	for _, p := range a.Pools {
 		for line, peak := range daily {
-			if strings.HasPrefix(line, p.Name+" ") && (peak == float64(p.Size) || denied[line] > 0) {
+			if strings.HasPrefix(line, p.Name+" ") && peak == float64(p.Size) {
 				wantDays[p.Name]++
 			}
 		}
@@ -318,7 +318,7 @@ func TestReportsOfACompany(t *testing.T) {
 	whole.forecast()
 	pool.whatIf()
 	verdicts := whole.verdict()
-	for product, want := range map[string]report.Advice{"cad": "move", "render": "buy", "mesh": "enough", "plotter": "hardly_used"} {
+	for product, want := range map[string]report.Advice{"cad": "move", "render": "buy", "mesh": "drop", "plotter": "hardly_used"} {
 		if v := verdicts[product]; v.Advice != want {
 			t.Errorf("the advice for %s is %s instead of %s: %s", product, v.Advice, want, v.Sentence)
 		}

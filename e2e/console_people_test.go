@@ -50,6 +50,7 @@ func TestConsolePeople(t *testing.T) {
 		{"PUT", "/instances/1/dormant/rule", `{"days":90}`, "is blocked from none to 90 days."},
 		{"PUT", "/groups/design", `{"users":["gus","ida"]}`, "changed group design, adding gus, ida."},
 		{"PATCH", "/settings", `{"offline_hours":72}`, "time that applications work offline from 7 days to 3 days."},
+		{"PUT", "/prices/cad", `{"cents":420000}`, "price in cents of cad from 0 to 420000."},
 		{"PUT", "/contracts/acme/shares/lyon", `{"areas":{"primary":300},"products":{"cad":4}}`, "set the share of site lyon in contract acme: users in primary from 0 to 300; seats of cad from 0 to 4."},
 		{"POST", "/requests", `{"contract":"acme","area":"primary","seats":10}`, "asked the vendor of contract acme for more: 10 seats in primary."},
 		{"POST", "/tokens", `{"name":"dana","role":"site-operator","only":"help-desk"}`, "made a token dana with the role site-operator for help-desk."},

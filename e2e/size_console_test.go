@@ -13,11 +13,10 @@ import (
 	"github.com/licet/licet/e2e/company"
 )
 
-// TestSizeConsole times pages on the large company. A person's page looks back for a month, so a
-// longer history costs it no more.
+// TestSizeConsole times pages on the large company.
 func TestSizeConsole(t *testing.T) {
 	c := sized{Cluster: startCluster(t, setup{nodes: sites[:1]}), filled: time.Now()}
-	history := c.fill(company.Options{Size: company.Large, From: c.filled.AddDate(0, 0, -33), Until: c.filled, Busy: true})
+	history := c.fill(company.Options{Size: company.Large, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
 	c.startAll()
 	c.awaitIndex()
 	operator := signedIn(c.nodes[0], token)
@@ -34,12 +33,17 @@ func TestSizeConsole(t *testing.T) {
 		t.Fatal("the node does not come to rest: ", err)
 	}
 	fmt.Printf("%d people, %d rows; the node is at rest after %.1f s of processor time\n", company.Large.People, history.Rows, c.processor().Seconds())
-	fmt.Println("| page | best | median | node's processor time |\n| --- | --- | --- | --- |")
+	fmt.Println("| page | worst | median | node's processor time |\n| --- | --- | --- | --- |")
 	for _, x := range []struct {
 		*visitor
 		path, words string
 	}{
-		{operator, "/", "All pools"},
+		{operator, "/products/cad", "How many seats"},
+		{operator, "/products/render", "How many seats"},
+		{operator, "/products/solver", "How many seats"},
+		{operator, "/products/viewer-9", "How many seats"},
+		{operator, "/products", "saves"},
+		{operator, "/", "You could save"},
 		{operator, "/people/user-4000@acme.example", "Took "},
 		{desk, "/people/user-17@acme.example", "Took "},
 		{desk, "/people/farm", "Holds "},
@@ -59,6 +63,6 @@ func TestSizeConsole(t *testing.T) {
 		}
 		used := (c.processor() - before) / time.Duration(len(times))
 		slices.Sort(times)
-		fmt.Printf("| `%s` | %d ms | %d ms | %d ms |\n", x.path, times[0].Milliseconds(), times[len(times)/2].Milliseconds(), used.Milliseconds())
+		fmt.Printf("| `%s` | %d ms | %d ms | %d ms |\n", x.path, times[len(times)-1].Milliseconds(), times[len(times)/2].Milliseconds(), used.Milliseconds())
 	}
 }

@@ -19,6 +19,8 @@ package company
 import (
 	"crypto/ed25519"
 	"time"
+
+	"github.com/licet/licet/fsm"
 )
 
 // Size says how big a company is. Each vendor has one contract, and each pool one product.
@@ -44,6 +46,9 @@ type Options struct {
 	// that server's jobs don't ask licet first.
 	Watched time.Duration
 	Direct  bool
+	// Seed chooses the people and what they want. Sizes replaces those of some pools, and changes nobody's wishes.
+	Seed  uint64
+	Sizes map[string]uint64
 	// Record keeps the seats and denials in the History.
 	Record bool
 	// Vendor signs the contracts. The cluster must trust it.
@@ -60,6 +65,9 @@ type History struct {
 	Features []*Feature
 	// Rows counts all commands, and Renewals those that renewed a seat.
 	Rows, Renewals int
+
+	like    *fsm.View
+	options Options
 }
 
 // Request says who asks for which seats.

@@ -36,6 +36,9 @@ type program struct {
 	retry   time.Duration
 	givesUp time.Time
 	holder  []byte
+	// asked is when it first did.
+	asked  time.Time
+	served bool
 }
 
 func (c *company) hire() {
@@ -176,7 +179,15 @@ func (c *company) checkout(x *program) *fsmpb.Checkout {
 // start asks for a program's seat.
 func (c *company) start(x *program) {
 	o := c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.checkout(x)}})
-	if o.GetRefusal().GetCode() != string(fsm.PoolFull) {
+	if x.served = o.GetRefusal().GetCode() != string(fsm.PoolFull); x.asked.IsZero() {
+		x.asked, x.Pool.Needs = c.now, x.Pool.Needs+1
+		c.after(10*time.Minute+time.Millisecond, func() {
+			if !x.served {
+				x.Pool.Missed++
+			}
+		})
+	}
+	if x.served {
 		c.run(x, c.must(o).GetLease(), c.take(x.Request), func() {})
 		return
 	}

@@ -24,11 +24,12 @@ const (
 type company struct {
 	Options
 	history History
-	random  *rand.Rand
-	now     time.Time
-	agenda  agenda
-	planned int
-	err     error
+	// random decides what people want. secrets is apart, because refused people use up more of them.
+	random, secrets *rand.Rand
+	now             time.Time
+	agenda          agenda
+	planned         int
+	err             error
 
 	state       *fsm.State
 	index, term uint64
@@ -44,7 +45,7 @@ type company struct {
 // often enough that no row is missed. The last view is the final state.
 func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, error) {
 	c := &company{
-		Options: o, random: rand.New(rand.NewPCG(1, 2)), now: o.From.UTC().Truncate(time.Millisecond), local: map[string][]*Pool{},
+		Options: o, random: rand.New(rand.NewPCG(1+o.Seed, 2)), secrets: rand.New(rand.NewPCG(3, 4)), now: o.From.UTC().Truncate(time.Millisecond), local: map[string][]*Pool{},
 		// The entries follow those that any of the nodes has.
 		state: fsm.New(), index: like.Index() + 1000, term: like.Term(),
 	}
@@ -73,10 +74,19 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 	}
 	if c.err == nil {
 		c.now = c.Until
+		c.notePrices()
 		c.askForMore()
 		c.fail(publish(c.state.View()))
 	}
-	return &c.history, c.err
+	c.history.like, c.history.options = like, o
+	return new(c.history), c.err
+}
+
+// Again plays the same wishes with other sizes of pools, and without nodes.
+func (h *History) Again(sizes map[string]uint64) (*History, error) {
+	o := h.options
+	o.Sizes = sizes
+	return play(o, h.like, func(*fsm.View) error { return nil })
 }
 
 func (c *company) planDays() {
@@ -156,7 +166,7 @@ func (c *company) requestID() string {
 func (c *company) secret(size int) []byte {
 	b := make([]byte, size)
 	for i := range b {
-		b[i] = byte(c.random.Uint32())
+		b[i] = byte(c.secrets.Uint32())
 	}
 	return b
 }

@@ -1,6 +1,7 @@
 package company
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -30,7 +31,11 @@ const area = "staff"
 type Pool struct {
 	Name, Contract, Product, Site string
 	Size                          uint64
-	tight, rare                   bool
+	// Needs counts the programs of people, and Missed those that had no seat after ten minutes.
+	Needs, Missed, Jobs uint64
+	// JobWait is the time that all jobs waited together.
+	JobWait     time.Duration
+	tight, rare bool
 	// users is how many people's work the pool carries.
 	users float64
 	// used and queue are kept for the farm's pools only.
@@ -87,6 +92,9 @@ func (c *company) sizePools() {
 			p.Size = uint64(busiest*1.3+3*math.Sqrt(busiest)) + 2
 		}
 	}
+	for _, p := range c.history.Pools {
+		p.Size = cmp.Or(c.Sizes[p.Name], p.Size)
+	}
 }
 
 // setUp loads the contracts and creates the pools, the instances and a token.
@@ -125,6 +133,15 @@ func (c *company) setUp() {
 	c.operate(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 		Name: "auditors", Role: string(fsm.Auditor), Hash: c.secret(32), ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
 	}}})
+}
+
+// notePrices has the administrator note what a seat costs.
+func (c *company) notePrices() {
+	prices := new(fsmpb.Settings)
+	for i := range c.Products {
+		prices.Prices = append(prices.Prices, &fsmpb.Quantity{Name: nameOf(products, i), N: 100 * []uint64{6000, 4200, 1800, 2500, 400, 900}[i%6]})
+	}
+	c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: prices}}})
 }
 
 // askForMore has the administrator ask the vendor for seats of the product that is short everywhere.

@@ -42,7 +42,8 @@ The products stress and flow are on a FlexNet server, which licet has watched fo
 Or paste in another terminal, in this directory:
 
   export LICET_TOKEN_FILE=%[5]s/token LICET_ENDPOINTS=http://127.0.0.1:%[3]d
-  %[6]s report verdict                       # do we need to buy more?
+  %[6]s report verdict                       # what to buy, move or drop?
+  %[6]s report renewal renewal.html          # the same as a page to print
   %[6]s report seat-hours --by cost-centre   # who pays for what?
   %[6]s report week --product cad            # when is it busy?
   %[6]s report holders --pool cad-lyon       # who has my seat?
