@@ -33,7 +33,8 @@ func (s *service) getReport(c *call) (*answer, error) {
 			return nil, forbidden(c.principal, "that is outside its scope")
 		}
 		source.Covers = ownPools(v, c.principal)
-	} else {
+	}
+	if c.principal.Scope.Site == "" {
 		source.Unpooled = unpooledSeats(v)
 	}
 	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {

@@ -37,7 +37,7 @@ func clusterPage(v *visit) (*page, error) {
 	if f, err := changeSettings(v); !s.failed(err) {
 		for _, x := range f.Fields {
 			if x.Kind != "fold" {
-				s.fact(x.Label, cmp.Or(either(x.Kind == "number", withCommas(x.Value), x.Value), "none"))
+				s.fact(x.Label, cmp.Or(either(x.Kind == "number", withCommas(cmp.Or(x.Value, "0")), x.Value), "none"))
 			}
 		}
 	}

@@ -12,14 +12,11 @@ import (
 func setPrice(v *visit) (*form, error) {
 	name, change, typed := v.r.PathValue("product"), apiv1.PriceChange{Vendor: v.query.Get("vendor")}, ""
 	settings, err := v.api.Settings(v.ctx, local)
-	prices, failed := v.api.Prices(v.ctx, local)
-	if err := cmp.Or(err, failed); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	for _, x := range prices.Value.Prices {
-		if x.Product == name && x.Vendor == cmp.Or(change.Vendor, x.Vendor) {
-			typed = fmt.Sprintf("%d.%02d", x.Cents/100, x.Cents%100)
-		}
+	if price := v.priceOf(name, change.Vendor); price > 0 {
+		typed = fmt.Sprintf("%.2f", price)
 	}
 	f := &form{Title: "The price of " + name, Lead: "With it, verdicts and seat hours have amounts.", Verb: "Save", Back: address("products", name) + asking("vendor", change.Vendor)}
 	f.line("price", "One seat or unit for a year, in "+settings.Value.Currency, &typed).hint("Leave it empty for none. The currency is in the settings.")
@@ -31,4 +28,16 @@ func setPrice(v *visit) (*form, error) {
 		return "The price is saved.", err
 	}
 	return f, nil
+}
+
+// priceOf returns 0 if a product has no price that the visitor may list. The vendor may be empty.
+func (v *visit) priceOf(product, vendor string) float64 {
+	if a, err := v.api.Prices(v.ctx, local); err == nil {
+		for _, x := range a.Value.Prices {
+			if x.Product == product && x.Vendor == cmp.Or(vendor, x.Vendor) {
+				return float64(x.Cents) / 100
+			}
+		}
+	}
+	return 0
 }

@@ -38,6 +38,8 @@ func (x *product) advice() (level, words string) {
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == report.TooEarly:
 		return "", "It is too early for a verdict"
+	case x.neediest() != "":
+		return "warn", "Give " + x.neediest() + " more of the " + x.measure() + "s that you own"
 	case slices.ContainsFunc(verdict.Pools, func(p report.PoolVerdict) bool { return p.Watched }):
 		return "warn", "It was often full"
 	}

@@ -115,13 +115,15 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		for _, c := range x.contracts {
 			ends = append(ends, c.ID+": "+noun.LastDay(c.Expiry))
 		}
-		bought, _ := x.bought(v)
 		name, j := noun.Joined(" from ", x.name, either(x.shared, x.maker(), "")), x.verdict
 		if j == nil {
-			s.add(name, ends, bought, "", "no pool lends it", "", "")
+			bought, _ := x.bought(v)
+			price := v.priceOf(x.name, x.vendor)
+			s.add(name, ends, bought, "", "no pool lends it", cell{Text: either(price > 0, report.Money(price, currency), ""), Number: true}, "")
+			today += price * float64(bought)
 			continue
 		}
-		has, open := cmp.Or(bought, j.Seats), j.Advice == report.TooEarly || j.Advice == report.Check && j.Drop == 0
+		has, open := cmp.Or(j.Owned, j.Seats), j.Advice == report.TooEarly || j.Advice == report.Check && j.Drop == 0
 		s.add(name, ends, has, j.Peak, cell{Text: either(open, "see below", fmt.Sprint(has+j.Buy-min(has, j.Drop))), Number: true},
 			cell{Text: either(j.Price > 0, report.Money(j.Price, currency), ""), Number: true}, cell{Text: x.amount(), Number: true})
 		if today, change = today+j.Price*float64(has), change+j.Cost-j.Saving; j.Price == 0 {
@@ -133,7 +135,7 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		p.figure(report.Money(max(0, today+change), currency), "a year as advised")
 		p.figure(report.Money(math.Abs(change), currency), either(change > 0, "more", "saved")+" each year")
 	}
-	if len(unpriced) > 0 {
+	if len(unpriced) > 0 && v.who.Customer == "" {
 		p.Lead += " No price is noted for " + noun.Some(unpriced) + "."
 	}
 	return s

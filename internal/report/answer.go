@@ -165,6 +165,8 @@ func (r *reading) whatIf() error {
 			r.Scenarios = append(r.Scenarios, x)
 		}
 	}
-	compared(r.Scenarios)
+	if compared(r.Scenarios); d.pool.Watch != nil {
+		r.note("this is only an estimate: the other server lets people pass the queue and use its reserved seats, and a replay does not")
+	}
 	return nil
 }

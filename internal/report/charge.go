@@ -19,7 +19,7 @@ type Charge struct {
 	SeatHours float64 `json:"seat_hours"`
 	// Percent is the share of the product's seat hours in this report.
 	Percent float64 `json:"percent"`
-	// Amount is that share of what the seats of the report's pools cost in its time. It is 0 without a price.
+	// Amount is the payer's share of what each pool's seats cost in the report's time. It is 0 without a price.
 	Amount float64 `json:"amount,omitempty"`
 }
 
@@ -35,8 +35,7 @@ type bill struct {
 
 type chargeOf struct {
 	of, product string
-	// line is the key of the product whose price counts.
-	line string
+	line        place
 	// hidden is true for a person's time that the reader may see only under a pseudonym.
 	hidden bool
 }
@@ -67,7 +66,7 @@ func (r *reading) seatHours() error {
 func (b *bill) readHours() error {
 	return b.hours(b.q.From, PerPoolProduct, func(h *Hour) {
 		if h.SeatMs > 0 {
-			b.ms[chargeOf{of: h.Site, product: h.Product, line: b.lineOf(h.Pool, h.Contract, h.Product)}] += float64(h.SeatMs)
+			b.ms[chargeOf{of: h.Site, product: h.Product, line: b.lineOf(h.Pool, h.Product)}] += float64(h.SeatMs)
 		}
 	})
 }
@@ -75,8 +74,7 @@ func (b *bill) readHours() error {
 func (b *bill) readSheets(sheets *book) error {
 	type payer struct {
 		*fsmpb.Checkout
-		contract string
-		hidden   bool
+		hidden bool
 	}
 	// Whether names are shown depends on the time alone (rule R5).
 	hidden := map[int64]bool{}
@@ -84,16 +82,14 @@ func (b *bill) readSheets(sheets *book) error {
 		hidden[x.day.Unix()] = b.source.Name("person", "", later(x.day, b.From)) != ""
 	}
 	return sheets.eachPool(false, func(pool string) error {
-		sums, contract := map[payer]int64{}, ""
+		sums := map[payer]int64{}
 		err := sheets.events(pool, func(e *Event) {
-			if e.Kind == Defined {
-				contract = e.definition.Pool.Contract
-			} else if b.q.has(e) {
-				sums[payer{e.ask, contract, hidden[e.At.Unix()]}] += e.Seats
+			if e.Kind == used && b.q.has(e) {
+				sums[payer{e.ask, hidden[e.At.Unix()]}] += e.Seats
 			}
 		})
 		for p, ms := range sums {
-			b.add(p.Checkout, chargeOf{product: p.Product, line: b.lineOf(pool, p.contract, p.Product), hidden: p.hidden}, ms)
+			b.add(p.Checkout, chargeOf{product: p.Product, line: b.lineOf(pool, p.Product), hidden: p.hidden}, ms)
 		}
 		return err
 	})
@@ -117,7 +113,7 @@ func (b *bill) add(x *fsmpb.Checkout, key chargeOf, ms int64) {
 }
 
 // charges lists the bill by payer and product.
-func (b *bill) charges(rates map[string]float64) []Charge {
+func (b *bill) charges(rates map[place]float64) []Charge {
 	// Pseudonyms can merge names that differ only in spelling.
 	merged := make(map[chargeOf]Charge, len(b.ms))
 	for key, ms := range b.ms {

@@ -43,8 +43,9 @@ type Demand struct {
 	returned []endedLease
 	queuers  map[string]*queuer
 	lines    map[string]*line
-	// bare is true if the contract had no seats left for a request.
-	bare bool
+	// bare is when the contracts last had no seat left, since the pool has had them and its size. got is what they gave.
+	bare int64
+	got  uint64
 	// particular is true if a request has named a seat or a head start.
 	particular bool
 	settled    bool
@@ -81,7 +82,7 @@ func (d *Demand) Take(e *Event) {
 	}
 	switch d.settled = false; e.Kind {
 	case Defined:
-		d.pool = e.definition
+		d.define(e.definition)
 	case Granted:
 		d.grant(e)
 	case Returned:
@@ -96,6 +97,17 @@ func (d *Demand) Take(e *Event) {
 		d.ask(e)
 	default:
 	}
+}
+
+func (d *Demand) define(next *fsmpb.PoolRecord) {
+	if was := d.pool.GetPool(); d.bare != 0 && !next.Pool.Shared && (was.GetSize() != next.Pool.Size || !slices.Equal(contractsOf(was), contractsOf(next.Pool))) {
+		d.bare = 0
+	}
+	d.pool = next
+}
+
+func contractsOf(p *fsmpb.Pool) []string {
+	return append([]string{p.GetContract()}, p.GetMoreContracts()...)
 }
 
 func (d *Demand) queue(e *Event) {
@@ -200,7 +212,10 @@ func (d *Demand) line(e *Event) *line {
 		d.lines[e.Product] = x
 	}
 	d.particular = d.particular || e.ask.Seat != "" || e.ask.HeadStart > 0
-	switch x.cost, d.bare = cmp.Or(e.cost, x.cost), d.bare || e.Code == fsm.QuantityReached; {
+	if e.Code == fsm.QuantityReached && d.isFor(e.Product) {
+		d.bare = e.At.UnixMilli()
+	}
+	switch x.cost = cmp.Or(e.cost, x.cost); {
 	case e.Code == fsm.ProjectBusy:
 		x.model = signed.Mono
 	case e.ask.Project != "" && x.model == signed.Floating && replayable(e.Code):
@@ -240,6 +255,7 @@ func (d *Demand) settle() error {
 		d.markJobs()
 		if !d.onlyDenied {
 			d.assume()
+			d.got = d.fromContracts()
 		}
 		d.settled = true
 	}

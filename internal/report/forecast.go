@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -71,15 +72,15 @@ func Forecasts(days []Point) []Forecast {
 
 func forecast(days []Point) Forecast {
 	last := days[len(days)-1]
-	f := Forecast{Pool: last.Pool, Product: last.Product, Size: last.Size, Outlook: Unknown, Days: len(days)}
+	f := Forecast{Pool: last.Pool, Product: last.Product, Size: cmp.Or(last.SizeNow, last.Size), Outlook: Unknown, Days: len(days)}
 	for _, p := range days[max(0, len(days)-recent):] {
 		f.Peak, f.FullDays = max(f.Peak, p.Peak), f.FullDays+p.FullDays
+		// A pool that has grown since is not full any more.
+		if fsm.Full(p.Peak, f.Size) || p.FullDays > 0 && p.Size >= f.Size {
+			f.Outlook = Full
+		}
 	}
-	switch {
-	case fsm.Full(f.Peak, f.Size):
-		f.Outlook = Full
-		return f
-	case f.Days < leastDays || f.Size == 0:
+	if f.Outlook == Full || f.Days < leastDays || f.Size == 0 {
 		return f
 	}
 	// The slopes between equal days of the week; their median is the trend (Theil and Sen, by seasons as Hirsch and Slack have it):
@@ -133,7 +134,7 @@ func reach(days []Point, slope float64) *time.Time {
 		slices.Sort(levels)
 		busiest = max(busiest, quantile(levels, 0.5))
 	}
-	ahead := math.Ceil(max(0, (float64(days[last].Size)-busiest)/slope))
+	ahead := math.Ceil(max(0, (float64(cmp.Or(days[last].SizeNow, days[last].Size))-busiest)/slope))
 	if ahead > 2*float64(len(days)) {
 		return nil
 	}

@@ -2,8 +2,6 @@ package report
 
 import (
 	"cmp"
-	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -27,26 +25,13 @@ func (r *reading) prices() fsm.Quantities {
 	return r.source.Prices
 }
 
-// lineOf returns the key of the product whose price a seat has: its own, or the one whose units it takes.
-func (r *reading) lineOf(pool, contract, product string) string {
-	return fsm.ProductKey(fsm.VendorOf(contract), cmp.Or(r.unitPools[pool].GetUnits(), product))
+// lineOf names what a seat is paid as: its product in its pool, or the product whose units it takes.
+func (r *reading) lineOf(pool, product string) place {
+	return place{pool, cmp.Or(r.unitPools[pool].GetUnits(), product)}
 }
 
-// bought returns how many seats of a product the contracts in force grant, or 0 if that is not known.
-func (r *reading) bought(line string) uint64 {
-	if r.seatsBought == nil && r.source.State != nil && !r.scoped {
-		r.seatsBought = map[string]uint64{}
-		for _, c := range r.source.State.Contracts("", math.MaxInt) {
-			for _, x := range r.source.State.Products(c.Contract) {
-				r.seatsBought[fsm.ProductKey(fsm.VendorOf(c.Key()), x.Name)] += x.Quantity * one(!c.Ended && !c.Doc.Start.After(r.source.Now))
-			}
-		}
-	}
-	return r.seatsBought[line]
-}
-
-// rates returns the cents for a millisecond of use, by product. Those who used the seats pay for their idle time, too.
-func (r *reading) rates() (map[string]float64, error) {
+// rates returns the cents for a millisecond of use. Those who used a pool pay for its idle time, too.
+func (r *reading) rates() (map[place]float64, error) {
 	if len(r.prices()) == 0 {
 		return nil, nil
 	}
@@ -55,34 +40,39 @@ func (r *reading) rates() (map[string]float64, error) {
 		// All products of such a pool share its units.
 		span.Product, levels = "", PerPool|PerPoolProduct
 	}
-	had, used, pools := map[string]float64{}, map[string]float64{}, map[string][]string{}
-	var last Label
-	var line string
+	type cost struct {
+		hours, had, used float64
+		peak, cents      uint64
+	}
+	costs := map[place]*cost{}
 	whole := &reading{source: r.source, q: Question{Span: span}, percent: r.percent}
 	err := whole.hours(span.From, levels, func(h *Hour) {
 		if (h.Level == PerPool) != (r.unitPools[h.Pool] != nil) {
 			return
 		}
-		if h.Label != last {
-			last, line = h.Label, r.lineOf(h.Pool, h.Contract, h.Product)
-			if !slices.Contains(pools[line], h.Pool) {
-				pools[line] = append(pools[line], h.Pool)
-			}
+		line := r.lineOf(h.Pool, h.Product)
+		x, hours := costs[line], h.known().Hours()
+		if x == nil {
+			x = &cost{cents: r.source.Prices.Get(fsm.ProductKey(fsm.VendorOf(h.Contract), line.Product))}
+			costs[line] = x
 		}
-		had[line], used[line] = had[line]+float64(h.Size)*h.known().Hours(), used[line]+float64(h.SeatMs)
+		x.hours, x.had, x.used, x.peak = x.hours+hours, x.had+float64(h.Size)*hours, x.used+float64(h.SeatMs), max(x.peak, h.Peak)
 	})
-	rates := map[string]float64{}
-	for line, hours := range had {
-		// Shared pools may together be larger than what was bought.
-		if r.bought(line) > 0 && slices.ContainsFunc(pools[line], r.isShared) {
-			hours = min(hours, float64(r.bought(line))*r.Until.Sub(r.From).Hours())
+	rates := map[place]float64{}
+	for line, x := range costs {
+		if r.isShared(line.Pool) {
+			// Its size is no seats of its own.
+			x.had = float64(x.peak) * x.hours
 		}
-		rates[line] = float64(r.prices().Get(line)) * hours / (365 * 24) / max(used[line], 1)
+		rates[line] = float64(x.cents) * x.had / (365 * 24) / max(x.used, 1)
 	}
 	return rates, err
 }
 
 func (r *reading) isShared(pool string) bool {
+	if r.source.State == nil {
+		return false
+	}
 	x, refused := r.source.State.Pool(pool)
 	return refused == nil && x.Shared
 }

@@ -104,7 +104,7 @@ func (d *Demand) fateOf(n *need, met, end int64) fate {
 // settings has the pool's setting behind each denial that a rule causes.
 var settings = map[fsm.Code]string{
 	fsm.LimitReached: "limits", fsm.LimitTooSmall: "limits", fsm.UserQueueFull: "queue_limit_each", fsm.SeatsReserved: "reservations",
-	fsm.UserBarred: "restriction", fsm.BorrowBarred: "borrow_restriction", fsm.BorrowLowWater: "low_water",
+	fsm.UserBarred: "restriction", fsm.BorrowBarred: "borrow_restriction", fsm.BorrowLowWater: "low_water", fsm.CountAboveLimit: "size",
 }
 
 // scarce reports whether a request lacked seats, and was not held back by a rule.

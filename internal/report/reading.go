@@ -31,8 +31,6 @@ type reading struct {
 	// unitPools has the pools that count units, as far as the state or the rows tell.
 	unitPools map[string]*fsmpb.Stock
 	sights    *sights
-	// seatsBought is filled when it is first needed.
-	seatsBought map[string]uint64
 	// open is the save with which the ledger goes on when it comes to its row; nil if there is none.
 	open *audit.Save
 	// after is the row after which the reading begins.

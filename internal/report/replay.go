@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -102,16 +103,16 @@ func (d *Demand) WhatIf(more int64, until time.Time) (Scenario, error) {
 }
 
 func (d *Demand) replay(more int64, until time.Time, plain bool) (Scenario, error) {
-	if d.pool == nil {
-		return Scenario{}, ErrNoPool
+	if err := d.settle(); err != nil || d.pool == nil {
+		return Scenario{}, cmp.Or(err, ErrNoPool)
 	}
 	size := int64(d.seats()) + more //nolint:gosec // G115: a quantity is far below 2^63
 	if size < 1 {
 		return Scenario{}, fmt.Errorf("%+d seats would leave nothing of the %d", more, d.seats())
 	}
-	r := &replay{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, until: until.UnixMilli(), err: d.settle()}
-	if r.err != nil || len(d.needs) == 0 {
-		return r.Scenario, r.err
+	r := &replay{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, until: until.UnixMilli()}
+	if len(d.needs) == 0 {
+		return r.Scenario, nil
 	}
 	if r.now = d.needs[0].at; plain {
 		r.desk = newPlainDesk(d.resized(r.Size))
@@ -265,7 +266,7 @@ func (r *replay) sumLack(n *need) {
 	default:
 		r.Held += lost
 		r.reserved += lost * one(n.lacked == fsm.SeatsReserved || n.lacked == fsm.BorrowLowWater)
-		r.limited += lost * one(n.lacked == fsm.LimitReached)
+		r.limited += lost * one(slices.Contains([]fsm.Code{fsm.LimitReached, fsm.LimitTooSmall, fsm.CountAboveLimit}, n.lacked))
 	}
 }
 

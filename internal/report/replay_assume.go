@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,7 +18,7 @@ const retryMs, retries = 60_000, 30
 // that time of day. Who never was refused would ask again if they do so otherwise; of the others, half would.
 func (d *Demand) assume() {
 	held, habits := d.experience()
-	for i, n := range d.needs {
+	for _, n := range d.needs {
 		for k := range len(n.again) + 1 {
 			n.nth(k).weight = d.weigh(n.nth(k).ask)
 		}
@@ -25,24 +26,24 @@ func (d *Demand) assume() {
 		n.counted, n.persists = d.counts(n), n.began != 0 && n.ask.BorrowDays == 0 && (habit || !known && n.at%2 == 1)
 		if n.holds = max(n.ended-n.began, min(n.ended, 1)); n.began == 0 {
 			others := held[n.ask.Product]
-			n.holds = cmp.Or(int64(n.ask.BorrowDays)*24*hourMs, pick(others[n.at/hourMs%24], i), pick(others[24], i), hourMs)
+			n.holds = cmp.Or(int64(n.ask.BorrowDays)*24*hourMs, pick(others[n.at/hourMs%24], n), pick(others[24], n), hourMs)
 		}
 	}
 }
 
-// experience returns how long each product was kept, by the hour in which it was asked for and then for all hours, and
+// experience returns the needs that have returned their seats, by the hour in which they asked and then for all hours, and
 // whether each user asked again when they were last refused.
-func (d *Demand) experience() (held map[string]*[25][]int64, habits map[string]bool) {
-	held, habits = map[string]*[25][]int64{}, map[string]bool{}
+func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]bool) {
+	held, habits = map[string]*[25][]*need{}, map[string]bool{}
 	for product := range d.lines {
-		held[product] = new([25][]int64)
+		held[product] = new([25][]*need)
 	}
 	for _, n := range d.needs {
 		if n.older || n.ask.BorrowDays > 0 {
 			continue
 		}
 		if x, hour := held[n.ask.Product], n.at/hourMs%24; n.ended > n.began {
-			x[hour], x[24] = append(x[hour], n.ended-n.began), append(x[24], n.ended-n.began)
+			x[hour], x[24] = append(x[hour], n), append(x[24], n)
 		}
 		if n.code != "" {
 			habits[n.ask.User] = len(n.again) > 0
@@ -51,11 +52,15 @@ func (d *Demand) experience() (held map[string]*[25][]int64, habits map[string]b
 	return held, habits
 }
 
-func pick(list []int64, i int) int64 {
-	if len(list) == 0 {
+// pick returns how long one of the needs shortly before n kept its seats. So later events don't change the answer.
+func pick(list []*need, n *need) int64 {
+	among := min(len(list), 101)
+	if among == 0 {
 		return 0
 	}
-	return list[i%len(list)]
+	i, _ := slices.BinarySearchFunc(list, n, func(a, b *need) int { return cmp.Compare(a.at, b.at) })
+	x := list[max(0, i-among)+int(n.at%int64(among))]
+	return x.ended - x.began
 }
 
 // lent returns the product in question as the pool has it, or nil if a replay changes the whole pool.
@@ -70,13 +75,13 @@ func (d *Demand) lent() *fsmpb.PoolProduct {
 
 // seats is the number that a replay changes.
 func (d *Demand) seats() uint64 {
-	return min(d.pool.Pool.Size, cmp.Or(d.lent().GetCap(), math.MaxUint64))
+	return min(d.pool.Pool.Size, cmp.Or(d.lent().GetCap(), math.MaxUint64), cmp.Or(d.got, math.MaxUint64))
 }
 
 // resized returns the pool with a number of seats, less those that it can't give. A product gets them as by a move.
 func (d *Demand) resized(seats uint64) *fsmpb.Pool {
 	was := d.pool.Pool
-	seats -= min(seats-1, d.pool.Watch.GetReserved()+d.beyondContract())
+	seats -= min(seats-1, d.pool.Watch.GetReserved())
 	if d.lent() != nil {
 		return fsm.Resized(was, d.Product, d.seats(), seats, false)
 	}
@@ -90,14 +95,19 @@ func (d *Demand) resized(seats uint64) *fsmpb.Pool {
 	return p
 }
 
-// beyondContract is the part of a shared pool's size that it never got, because the other pools left no more.
-func (d *Demand) beyondContract() uint64 {
-	if !d.pool.Pool.Shared || !d.bare {
+// fromContracts returns the most that a pool has got of contracts that ran out before its size did, or else 0. A
+// purchase may have ended, or other pools have left a shared one no more.
+func (d *Demand) fromContracts() uint64 {
+	if d.bare == 0 {
 		return 0
+	}
+	since := d.bare
+	if d.pool.GetPool().GetShared() {
+		since = 0
 	}
 	var changes agenda
 	for _, n := range d.needs {
-		if n.began != 0 && d.isFor(n.ask.Product) {
+		if n.began != 0 && cmp.Or(n.ended, latest) > since && d.isFor(n.ask.Product) {
 			changes.add(2*n.began+1, n)
 			changes.add(2*max(cmp.Or(n.ended, latest), n.began+1), n)
 		}
@@ -111,5 +121,5 @@ func (d *Demand) beyondContract() uint64 {
 		}
 		peak = max(peak, used)
 	}
-	return d.seats() - min(peak, d.seats())
+	return peak
 }

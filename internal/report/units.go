@@ -136,6 +136,8 @@ func (r *reading) unitUses(productOf func(*poolUse) *productUse) error {
 			if p := productOf(x); !x.gone && x.Size > 0 {
 				p.pools, p.measure, p.gaps = append(p.pools, x), "unit", part.unknown.touch(part.From, part.Until)
 				p.include(x.dailyUse)
+			} else {
+				p.gonePeak += x.Peak
 			}
 		}
 		return err

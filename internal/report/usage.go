@@ -50,6 +50,8 @@ type Point struct {
 	// Size is how many there were at the end: the pool's size, or the product's cap. Sites have none.
 	Size    uint64 `json:"size,omitempty"`
 	Denials uint64 `json:"denials"`
+	// SizeNow is set on the last day of a forecast, if the size has changed since.
+	SizeNow uint64 `json:"size_now,omitempty"`
 	// FullDays counts the days of UTC on which all seats were in use at some moment of the point's time.
 	FullDays int `json:"full_days,omitempty"`
 }
@@ -185,6 +187,11 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 // WholeDays are the points of what still exists, of days that were recorded from beginning to end; u's steps are days.
 func (u *Usage) WholeDays(until time.Time) ([]Point, error) {
 	points, err := u.Points(until)
+	for i, p := range points {
+		if i > 0 && p.From.Add(u.Step).After(until) && points[i-1].Pool == p.Pool && points[i-1].Product == p.Product && points[i-1].Size != p.Size {
+			points[i-1].SizeNow = p.Size
+		}
+	}
 	return slices.DeleteFunc(points, func(p Point) bool {
 		s := u.series[useOf{p.Pool, p.Product, p.Site}]
 		return s.gone || p.From.Before(s.first) || p.From.Add(u.Step).After(until)

@@ -52,7 +52,9 @@ type Verdict struct {
 	Buy   uint64        `json:"buy"`
 	Moves []Transfer    `json:"moves"`
 	Pools []PoolVerdict `json:"pools"`
-	// Drop is how many seats can go after the moves. Unused is how many there are beyond the pools' peaks.
+	// Owned is how many seats the contracts grant, or Seats if that is unknown. Drop is how many can go after the moves.
+	// Unused are those that no pool has ever had in use, nor needs.
+	Owned  uint64 `json:"owned"`
 	Drop   uint64 `json:"drop"`
 	Unused uint64 `json:"unused"`
 	Target Target `json:"target"`
@@ -118,9 +120,11 @@ type productUse struct {
 	gaps bool
 	// unpooled has the seats that are in no pool, by contract. It is nil if they are unknown.
 	unpooled map[string]uint64
-	// bought and cents are its quantity and its price, or 0 if they are unknown.
-	bought uint64
-	cents  float64
+	// bought, overdraft and cents are 0 if they are unknown.
+	bought, overdraft uint64
+	cents             float64
+	// gonePeak adds up the peaks of its pools that are gone.
+	gonePeak uint64
 }
 
 // poolUse is what the hourly figures say of a product in a pool.
@@ -142,6 +146,8 @@ type poolUse struct {
 	hindered bool
 	// room is the size with which it would meet the target without further seats of any product, or 0.
 	room uint64
+	// denials counts refusals of all kinds. inherited is the peak of the product's pools that are gone, whose people may come here.
+	denials, inherited uint64
 }
 
 func newPoolUse(product string) *poolUse {
@@ -162,13 +168,11 @@ func (r *reading) verdict() error {
 	if err := r.countSharedDays(products); err != nil {
 		return err
 	}
+	prices := r.prices()
 	r.Verdicts = []Verdict{}
 	for _, p := range products {
-		if r.source.Unpooled != nil {
-			p.countUnpooled(r.source.Unpooled)
-		}
-		line := fsm.ProductKey(p.vendor, p.name)
-		p.bought, p.cents = r.bought(line), float64(r.prices().Get(line))
+		r.countOwned(p)
+		p.cents = float64(prices.Get(fsm.ProductKey(p.vendor, p.name)))
 		x := p.judge(Verdict{Target: r.target(), Currency: r.Currency}, r.Until)
 		if slices.ContainsFunc(products, p.namesake) {
 			x.Vendor = r.vendorName(p.vendor)
@@ -203,19 +207,6 @@ func (r *reading) countSharedDays(products []*productUse) error {
 	})
 }
 
-// countUnpooled counts the free seats of a pool's further purchases as those of its first.
-func (p *productUse) countUnpooled(free func(contract, product string) uint64) {
-	p.unpooled = map[string]uint64{}
-	seen := map[string]bool{}
-	for _, x := range p.pools {
-		for _, contract := range append([]string{x.contract}, x.definition.GetPool().GetMoreContracts()...) {
-			if !seen[contract] && !fsm.IsOwn(contract) && !x.Watched {
-				seen[contract], p.unpooled[x.contract] = true, p.unpooled[x.contract]+free(contract, p.name)
-			}
-		}
-	}
-}
-
 // namesake reports whether another vendor's product has the same name.
 func (p *productUse) namesake(other *productUse) bool {
 	return p.name == other.name && p.vendor != other.vendor
@@ -239,6 +230,8 @@ func (r *reading) productUses() ([]*productUse, error) {
 		p := productOf(x)
 		if p.include(x.dailyUse); !x.gone && x.Size > 0 {
 			p.pools, p.gaps = append(p.pools, x), gaps
+		} else {
+			p.gonePeak += x.Peak
 		}
 	}
 	list := slices.SortedFunc(maps.Values(products), func(a, b *productUse) int {
@@ -248,6 +241,9 @@ func (r *reading) productUses() ([]*productUse, error) {
 		// The stored peaks of a product are exact, but those of two with one name are mixed.
 		if total := totals[p.name]; total != nil && p.measure == "seat" && !slices.ContainsFunc(list, p.namesake) {
 			p.dailyUse = *total
+		}
+		for _, x := range p.pools {
+			x.inherited = p.gonePeak
 		}
 		slices.SortFunc(p.pools, func(a, b *poolUse) int { return cmp.Compare(a.Pool, b.Pool) })
 	}
@@ -318,7 +314,7 @@ func (p *dailyUse) include(pool dailyUse) {
 func (x *poolUse) take(h *Hour) {
 	x.dailyUse.take(h)
 	x.Pool, x.Site, x.contract, x.Size, x.gone = h.Pool, h.Site, h.Contract, h.Size, h.Gone
-	x.Peak, x.Refusals = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued
+	x.Peak, x.Refusals, x.denials = max(x.Peak, h.Peak), x.Refusals+h.Scarce+h.Queued, x.denials+h.Denials
 	x.Watched, x.FullHours = h.sight != granted, x.FullHours+float64(h.fullMs)/float64(hourMs)
 	if h.Scarce+h.Queued > 0 {
 		x.shortHours = append(x.shortHours, h.From)

@@ -27,10 +27,11 @@ const (
 type judgement struct {
 	Verdict
 	*productUse
-	until   time.Time
-	moved   uint64
-	doubt   int
-	reasons []string
+	until time.Time
+	// elsewhere are seats that the company owns, but that no move can bring.
+	moved, elsewhere uint64
+	doubt            int
+	reasons          []string
 }
 
 // judge gives the verdict on a product whose pools have their curves.
@@ -46,6 +47,7 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 		}
 		j.Seats, j.Pools = j.Seats+x.Size, append(j.Pools, x.PoolVerdict)
 	}
+	j.Owned = cmp.Or(j.bought, j.Seats)
 	if j.weighHistory(); j.Days < leastDays {
 		j.say(TooEarly, "There is too little history: a verdict needs %d days, and has %d.", leastDays, j.Days)
 	} else {
@@ -61,14 +63,18 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 func (j *judgement) advise() {
 	needy, hindered := j.where(func(x *poolUse) bool { return x.More > 0 }), j.where(func(x *poolUse) bool { return x.hindered })
 	switch full, unsolved := j.where(func(x *poolUse) bool { return x.often(j.until) }), j.where((*poolUse).unsolved); {
+	case j.Buy > 0 && len(needy) == 0:
+		j.say(Buy, "The contracts grant only %s, and the pools need more: %s.", counted(j.Owned, j.measure), j.deeds())
 	case j.Buy > 0:
 		j.say(Buy, "%s too few %ss: %s.", named(needy, "has", "have"), j.measure, j.deeds())
+	case j.elsewhere > 0 && j.moved == 0:
+		j.say(Check, "%s too few %ss, but you own enough: %s.", named(needy, "has", "have"), j.measure, j.deeds())
 	case len(needy) > 0:
 		j.say(Move, "%s too few %ss, but there are enough elsewhere: %s.", named(needy, "has", "have"), j.measure, j.deeds())
 	case len(hindered) > 0:
-		j.say(Check, "%s settings that keep people from seats which you own: change those, and %s.", named(hindered, "has", "have"), j.deeds())
+		j.say(Check, "%s settings that keep people waiting: change those before you buy or drop any.", named(hindered, "has", "have"))
 	case len(unsolved) > 0:
-		j.say(Check, "%s seats at times, but licet can't name a number that would help: look at the denials.", named(unsolved, "lacked", "lacked"))
+		j.say(Check, "%s people, but licet can't name a number of seats that would help: look at the denials.", named(unsolved, "refused", "refused"))
 	case len(full) > 0:
 		j.sayFull(full)
 	default:
@@ -81,6 +87,9 @@ func (j *judgement) deeds() string {
 	var words []string
 	if j.moved > 0 {
 		words = append(words, fmt.Sprint("move ", j.moved))
+	}
+	if j.elsewhere > 0 {
+		words = append(words, fmt.Sprint("put ", j.elsewhere, " more of your own to use"))
 	}
 	if j.Buy > 0 {
 		words = append(words, fmt.Sprint("buy ", j.Buy, j.priced(" for %s a year", j.Cost)))
@@ -114,14 +123,15 @@ func (j *judgement) where(is func(*poolUse) bool) []*poolUse {
 	return slices.DeleteFunc(slices.Clone(j.pools), func(x *poolUse) bool { return !is(x) })
 }
 
-// unsolved reports whether people often lacked seats, and no replay showed what would help.
+// unsolved reports whether people often lacked seats, and no replay showed what would help, or nobody who asked
+// ever got one.
 func (x *poolUse) unsolved() bool {
-	return x.Trial == nil && !x.Watched && x.shortDays() >= leastShortDays
+	return x.Trial == nil && !x.Watched && x.shortDays() >= leastShortDays || x.Peak == 0 && x.denials > 0 && x.More == 0
 }
 
 // mayShrink is false for a shared pool, which has no seats of its own, and for a young one, which hasn't shown its peak.
 func (x *poolUse) mayShrink() bool {
-	return x.covered >= leastDays*day && !x.definition.GetPool().GetShared() && !x.definition.GetEnded()
+	return x.covered >= leastDays*day && !x.shared() && !x.definition.GetEnded()
 }
 
 // neverNeeded returns the seats beyond the pool's peak, of which it keeps one.
@@ -130,58 +140,7 @@ func (x *poolUse) neverNeeded() uint64 {
 	if x.Watched && (x.FullDays > 0 || fewSeats*x.Peak > x.Size) {
 		return 0
 	}
-	return x.Size - min(x.Size, max(x.Peak, 1))
-}
-
-// donor is a pool with spare seats, or the seats of a contract that are in no pool.
-type donor struct {
-	pool, contract string
-	seats          uint64
-}
-
-// donors lists the seats that can be spared. Seats in no pool come first, because
-// nobody loses them, and then the pools with the most.
-func (j *judgement) donors() (list []*donor) {
-	for _, x := range j.pools {
-		if x.Spare > 0 {
-			list = append(list, &donor{x.Pool, x.contract, x.Spare})
-		}
-	}
-	slices.SortStableFunc(list, func(a, b *donor) int { return cmp.Compare(b.seats, a.seats) })
-	for contract, seats := range j.unpooled {
-		// Shared pools live on the seats that are in no pool.
-		if !slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.contract == contract && x.definition.GetPool().GetShared() }) {
-			list = slices.Insert(list, 0, &donor{"", contract, seats})
-		}
-	}
-	return list
-}
-
-// distribute covers what pools need with spare seats of the same contract. It buys what is still lacking, and drops
-// what is left over.
-func (j *judgement) distribute() {
-	donors, needed, peaks := j.donors(), uint64(0), uint64(0)
-	for _, x := range j.pools {
-		lacks := x.More
-		for _, d := range donors {
-			if n := min(lacks, d.seats); n > 0 && d.contract == x.contract {
-				j.Moves = append(j.Moves, Transfer{d.pool, x.Pool, n})
-				lacks, d.seats, j.moved = lacks-n, d.seats-n, j.moved+n
-			}
-		}
-		j.Buy, needed, peaks = j.Buy+lacks, needed+x.Size+x.More-x.Spare-lacks, peaks+x.Peak
-	}
-	for _, d := range donors {
-		j.Drop += d.seats
-	}
-	has := cmp.Or(j.bought, j.Seats)
-	if j.Unused = has - min(has, peaks); j.Peak == 0 {
-		j.Drop = has
-	} else if j.bought > 0 {
-		// Pools may also have overdraft, and giving that up saves nothing.
-		j.Drop = min(j.Drop, has-min(has, needed))
-	}
-	j.Cost, j.Saving, j.UnusedCost = j.cents*float64(j.Buy)/100, j.cents*float64(j.Drop)/100, j.cents*float64(j.Unused)/100
+	return less(x.Size, max(x.Peak+x.inherited, 1))
 }
 
 // suffice gives the verdict on a product that needs no more seats.
@@ -192,7 +151,7 @@ func (j *judgement) suffice() {
 			used++
 		}
 	}
-	peak := fmt.Sprintf("use peaked at %d of %s", j.Peak, counted(j.Seats, j.measure))
+	peak := fmt.Sprintf("use peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
 	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 && !x.Watched }); {
 	case used == 0:
 		j.say(HardlyUsed, "Nobody used it in %d days: %s.", j.Days, j.deeds())
@@ -202,7 +161,7 @@ func (j *judgement) suffice() {
 		j.say(Drop, "Its %s, and fewer would meet the target: %s.", peak, j.deeds())
 	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
 		j.say(Keep, "%s seats on only a few days: buy none.", named(short, "lacked", "lacked"))
-	case len(short) > 0:
+	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 && !x.Watched }):
 		j.say(Keep, "Today's %ss meet the target: buy none.", j.measure)
 	default:
 		j.say(Keep, "%s and %s: buy none.", j.nobodyLacked(), peak)

@@ -167,7 +167,8 @@ func (c *curve) fewest(t Target, guess int64) int64 {
 	return high
 }
 
-// floor is how many seats a pool keeps in any case: the reserved ones, and room for the largest request that it served.
+// floor is how many seats a pool keeps in any case: the reserved ones, those that were asked for by name, and
+// room for the largest request that it served.
 func (d *Demand) floor() (seats uint64) {
 	for _, x := range d.pool.Pool.Products {
 		if d.isFor(x.Name) {
@@ -177,9 +178,13 @@ func (d *Demand) floor() (seats uint64) {
 			}
 		}
 	}
+	named := map[uint32]bool{}
 	for _, n := range d.needs {
+		if n.ask.Seat != "" && len(n.numbers) > 0 {
+			named[n.numbers[0]] = true
+		}
 		if n.began != 0 && n.counted {
-			seats = max(seats, d.weigh(n.last().ask))
+			seats = max(seats, n.last().weight, uint64(len(named)))
 		}
 	}
 	return min(max(seats, 1), d.seats())
@@ -200,7 +205,7 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	if err := recorded.Add(d, until); err != nil || d.pool == nil {
 		return cmp.Or(err, ErrNoPool)
 	}
-	x.definition = d.pool
+	x.definition, x.Size = d.pool, min(x.Size, d.seats())
 	least := difference(d.floor(), d.seats())
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.True+count.Jobs > 0 {
@@ -253,7 +258,7 @@ func (x *poolUse) choose(today Scenario, best int64, target Target, length time.
 	case !target.allows(today.reserved+today.limited, today.Needs-today.Jobs), best > 0 && x.shortDays() >= leastShortDays:
 		x.hindered = true
 	case best > 0 || !x.mayShrink():
-	case length < x.covered-2*day:
+	case length < x.covered-2*day || x.inherited > 0:
 		x.Spare = min(uint64(-best), x.neverNeeded())
 	default:
 		x.Spare = min(uint64(-best), x.Size-1)

@@ -93,7 +93,7 @@ func TestVerdict(t *testing.T) {
 				r.site("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.work(21, 4, 2)
 			},
-			advice: report.Check, sentence: "Pool lyon has settings that keep people from seats which you own: change those, and drop 8.",
+			advice: report.Check, sentence: "Pool lyon has settings that keep people waiting: change those before you buy or drop any.",
 			sure: "medium", why: `The setting "reservations" of lyon held back 42 needs`,
 		},
 		"both are full": {

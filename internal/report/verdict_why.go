@@ -35,15 +35,28 @@ func (j *judgement) explain() {
 			j.because(medium, "There is no what-if for %s, because %s.", x.Pool, x.untried)
 		}
 		for _, setting := range slices.Sorted(maps.Keys(x.Held)) {
-			j.because(high, "The setting %q of %s held back %s, which is no lack of seats.", setting, x.Pool, counted(x.Held[setting], "need"))
+			j.because(medium, "The setting %q of %s held back %s, and the advice has no seats for those.", setting, x.Pool, counted(x.Held[setting], "need"))
 		}
 	}
 	if j.Unused > 0 && j.Price > 0 {
 		j.because(high, "You pay %s a year for %s that nobody used.", Money(j.UnusedCost, j.Currency), counted(j.Unused, j.measure))
 	}
 	j.weighGrowth()
+	j.weighOwned()
+}
+
+func (j *judgement) weighOwned() {
+	if j.gonePeak > 0 {
+		j.because(medium, "Pools that are gone had up to %d in use, and the others keep room for those people.", j.gonePeak)
+	}
+	if j.elsewhere > 0 {
+		j.because(medium, "To use your own seats, enlarge the pool, and add the contract that has them if its terms fit.")
+	}
+	if j.Drop > 0 && j.Owned > j.Seats {
+		j.because(high, "The pools have only %d of your %d.", j.Seats, j.Owned)
+	}
 	if j.Buy > 0 && j.unpooled == nil {
-		j.because(high, "Before you buy, check whether the contract has seats in no pool.")
+		j.because(medium, "Before you buy, check whether there are spare seats in no pool, or in pools that this report doesn't cover.")
 	}
 }
 
@@ -73,7 +86,11 @@ func (j *judgement) weighCurve(x *poolUse) {
 	switch {
 	case x.room > 0:
 		j.because(high, "The products of %s fill it together: cap each at the seats that it has, and raise the size to %d.", x.Pool, x.room)
+	case x.covered < sureDays*day && j.Days >= sureDays:
+		j.because(medium, "Pool %s is only %d days old.", x.Pool, x.covered/day)
 	case x.More == 0:
+	case pool.Linger > 0:
+		j.because(medium, "Returned seats linger in %s, so a shorter linger may help, too.", x.Pool)
 	case pool.Shared || len(pool.Products) > 1 && j.measure == "seat":
 		j.because(medium, "Pool %s shares its seats with other pools or products, so more for those may help, too.", x.Pool)
 	case t.Missed < 10 && t.At(0).Jobs == 0:
@@ -93,7 +110,7 @@ func (j *judgement) curveWords(x *poolUse) string {
 	}
 	switch served := difference(fewer.Unmet+fewer.reserved+fewer.JobsLost, advised.Unmet+advised.reserved+advised.JobsLost); {
 	case fewer.Size == 0 && advised.Size > 1:
-		words += " Its largest request or its reservations need that many."
+		words += " It keeps that many for its largest request, or for reserved or named seats."
 	case fewer.Size == 0:
 	case served > 0:
 		words += fmt.Sprintf(" The last %s serves %s%s.", j.measure, counted(int(served), "need"), j.priced(" for %s a year", j.Price))
@@ -108,8 +125,8 @@ func (x Scenario) words() string {
 	if x.Needs > x.Jobs {
 		parts = append(parts, fmt.Sprintf("people miss %d of %s", x.Unmet, counted(x.Needs-x.Jobs, "need")))
 	}
-	if x.reserved > 0 {
-		parts = append(parts, fmt.Sprintf("reserved seats keep out %d more", x.reserved))
+	if x.Held > 0 {
+		parts = append(parts, fmt.Sprintf("%d more for other reasons", x.Held))
 	}
 	if x.Jobs > 0 {
 		parts = append(parts, fmt.Sprintf("jobs wait %.1f minutes on average", x.JobWait/60))

@@ -126,8 +126,8 @@ func (x *poolUse) often(until time.Time) bool {
 // weighWatched says what a verdict on watched pools rests on.
 func (j *judgement) weighWatched() {
 	for _, x := range j.where(func(x *poolUse) bool { return x.Watched }) {
-		j.because(medium, "Pool %s is watched: licet has seen no refusals of the other server, so the verdict rests on full hours. It had %d.",
-			x.Pool, x.fullHours())
+		j.because(medium, "Pool %s is watched: licet has seen no refusals of the other server, so the verdict rests on its %s.",
+			x.Pool, counted(x.fullHours(), "full hour"))
 		if x.unknown >= time.Hour {
 			j.because(medium, "Its use is unknown for %s.", counted(int(x.unknown/time.Hour), "hour"))
 		}

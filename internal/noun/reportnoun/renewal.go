@@ -52,7 +52,7 @@ func PoolWords(x report.Verdict) (lines []string) {
 
 // PoolSentence says how often a pool was full, and what its seats come to.
 func PoolSentence(x report.PoolVerdict) string {
-	return fmt.Sprintf("Pool %s was %s. %s", x.Pool, either(x.FullDays == 0, "never full", "full on "+noun.Count(x.FullDays, "day")), x.Why)
+	return fmt.Sprintf("Pool %s %s. %s", x.Pool, either(x.FullDays == 0, "never reached its size", "was full on "+noun.Count(x.FullDays, "day")), x.Why)
 }
 
 // Aim says what verdicts aim at.

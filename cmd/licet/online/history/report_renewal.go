@@ -79,7 +79,7 @@ func seatHoursCommand() *cli.Command {
 			&cli.StringFlag{Name: "by", Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)"}, namesFlag()),
 		About: "Offered and lingering seats count. Groups and cost centres are those that the checkout named, and a seat of several\n" +
 			"groups is split evenly. A project's token counts for the user who opened the project. PERCENT is the share of the\n" +
-			"product's seat hours, and AMOUNT that share of what its seats cost, if it has a price.",
+			"product's seat hours, and AMOUNT the share of what each pool's seats cost, if they have a price.",
 	}.Command()
 }
 

@@ -1,0 +1,125 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+)
+
+// contracts are those that the pool draws on.
+func (x *poolUse) contracts() []string {
+	return append([]string{x.contract}, x.definition.GetPool().GetMoreContracts()...)
+}
+
+func (x *poolUse) shared() bool { return x.definition.GetPool().GetShared() }
+
+// countOwned finds out what the contracts of a product grant, and what of it is in no pool.
+func (r *reading) countOwned(p *productUse) {
+	if r.source.Unpooled == nil {
+		return
+	}
+	p.unpooled = map[string]uint64{}
+	for _, x := range p.pools {
+		for _, contract := range slices.DeleteFunc(x.contracts(), fsm.IsOwn) {
+			p.unpooled[contract] = r.source.Unpooled(contract, p.name)
+		}
+	}
+	// The state knows only the present.
+	if v := r.source.State; v != nil && !r.over(r.source.Now.Add(-day)) {
+		p.countBought(v)
+	}
+}
+
+// countBought includes the purchases that no pool has yet. It adds nothing up across customers.
+func (p *productUse) countBought(v *fsm.View) {
+	customers := map[string]bool{}
+	for contract := range p.unpooled {
+		if c, found := v.Contract(contract); found {
+			customers[c.Doc.Customer] = true
+		}
+	}
+	if len(customers) != 1 {
+		return
+	}
+	for _, c := range v.Contracts("", math.MaxInt) {
+		if c.Vendor == p.vendor && customers[c.Doc.Customer] && !c.Ended && !c.Doc.Start.After(v.Clock().Wall()) {
+			p.bought, p.overdraft = p.bought+c.Doc.Products[p.name].Quantity, p.overdraft+c.Doc.Products[p.name].Overdraft
+		}
+	}
+}
+
+// donor is a pool with spare seats, or the seats of a contract that are in no pool.
+type donor struct {
+	pool, contract string
+	seats          uint64
+}
+
+// donors lists the seats that can be spared. Seats in no pool come first, because nobody loses them, and then the
+// pools with the most.
+func (j *judgement) donors() (list []*donor) {
+	for _, x := range j.pools {
+		list = append(list, &donor{x.Pool, x.contract, x.Spare})
+	}
+	slices.SortStableFunc(list, func(a, b *donor) int { return cmp.Compare(b.seats, a.seats) })
+	for _, contract := range slices.Sorted(maps.Keys(j.unpooled)) {
+		// Shared pools live on the seats that are in no pool.
+		if !slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.shared() && slices.Contains(x.contracts(), contract) }) {
+			list = slices.Insert(list, 0, &donor{"", contract, j.unpooled[contract]})
+		}
+	}
+	return list
+}
+
+// distribute covers what pools need with spare seats of their contracts. It buys what is still lacking, and drops
+// what is left over.
+func (j *judgement) distribute() {
+	donors := j.donors()
+	for _, x := range j.pools {
+		lacks := x.More
+		for _, d := range donors {
+			if n := min(lacks, d.seats); n > 0 && slices.Contains(x.contracts(), d.contract) {
+				j.Moves = append(j.Moves, Transfer{d.pool, x.Pool, n})
+				lacks, d.seats, j.moved = lacks-n, d.seats-n, j.moved+n
+			}
+		}
+		j.Buy += lacks
+	}
+	for _, d := range donors {
+		j.Drop += d.seats
+	}
+	j.balance()
+	j.Cost, j.Saving, j.UnusedCost = j.cents*float64(j.Buy)/100, j.cents*float64(j.Drop)/100, j.cents*float64(j.Unused)/100
+}
+
+// balance holds what the pools need against all that was bought, which may be more or less than they have.
+func (j *judgement) balance() {
+	var promised, shared, sharedMore, used, denials uint64
+	for _, x := range j.pools {
+		needs := x.Size + x.More - x.Spare
+		if x.shared() {
+			needs, sharedMore = min(x.Size, x.Peak)+x.More, sharedMore+x.More
+			shared += needs
+		} else {
+			promised += needs
+		}
+		used, denials = used+max(needs, x.Peak), denials+x.denials
+	}
+	// Shared pools have their peaks at different times.
+	needed := max(promised+min(shared, j.Peak+sharedMore), j.Peak*one(j.gonePeak > 0))
+	if j.Unused = less(j.Owned, max(used, needed)); j.bought > 0 {
+		buy := max(min(j.Buy, less(needed, j.bought)), less(promised, j.bought+j.overdraft))
+		j.elsewhere, j.Buy, j.Drop = less(j.Buy, buy), buy, less(j.bought, needed)
+	}
+	switch {
+	case j.Peak == 0 && denials == 0:
+		j.Drop, j.Unused = j.Owned, j.Owned
+	case j.Drop > 0 && slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.hindered || x.unsolved() }):
+		j.because(medium, "As things are, %d could go, but those who were kept out may need them.", j.Drop)
+		j.Drop = 0
+	}
+}
+
+func less(a, b uint64) uint64 { return a - min(a, b) }
