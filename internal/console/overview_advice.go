@@ -16,15 +16,17 @@ import (
 )
 
 const (
-	// maxAdvised is for how many kinds of visitors a node keeps verdicts.
+	// maxAdvised bounds the advice that a node keeps.
 	maxAdvised = 1000
 	// adviceRest is how many times as long as verdicts took they are kept, unless what they rest on changes.
 	adviceRest = 200
+	// quickVerdict is up to which time a product's own page has its verdict made anew each time.
+	quickVerdict = 200 * time.Millisecond
 	// adviceTime bounds their making, and firstWait is how long the overview waits for them if they may be that quick.
 	adviceTime, firstWait = 30 * time.Minute, time.Second
 )
 
-// advice has the verdicts on all products for one kind of visitor. They take seconds, which the overview doesn't have.
+// advice has the verdicts on one product or all, for one kind of visitor. They can take seconds, which the overview doesn't have.
 type advice struct {
 	mu sync.Mutex
 	// basis is that of the options when they were made.
@@ -37,9 +39,10 @@ type advice struct {
 	done chan struct{}
 }
 
-// keptVerdicts returns the verdicts on all products. Unless the visitor is patient, they may be a little old, or not ready.
-func (v *visit) keptVerdicts(p *page, patient bool) []report.Verdict {
-	key, basis := fmt.Sprintln(v.who.Role, v.who.Site, "/", v.who.Customer, "/", v.who.Only, "/", v.who.Vendor), v.Basis()
+// keptVerdicts returns the verdicts on the products of a name, or on all.
+// Unless the visitor is patient, they may be a little old, or not ready.
+func (v *visit) keptVerdicts(p *page, name string, patient bool) []report.Verdict {
+	key, basis := fmt.Sprintln(v.who.Role, v.who.Site, "/", v.who.Customer, "/", v.who.Only, "/", v.who.Vendor, "/", name), v.Basis()
 	fresh := new(advice)
 	kept, _, _ := v.advised.PeekOrAdd(key, fresh)
 	x := cmp.Or(kept, fresh)
@@ -50,9 +53,9 @@ func (v *visit) keptVerdicts(p *page, patient bool) []report.Verdict {
 		v.allow(3 * reportTime)
 		x.await(v.ctx, reportTime)
 	}
-	if x.done == nil && (x.basis != basis || time.Now().After(x.until)) {
+	if x.done == nil && (x.basis != basis || !time.Now().Before(x.until)) {
 		x.done = make(chan struct{})
-		go x.renew(v, basis)
+		go x.renew(v, name, basis)
 		if patient || x.basis != basis && x.took < firstWait {
 			x.await(v.ctx, either(patient, reportTime, firstWait))
 		}
@@ -81,20 +84,22 @@ func (x *advice) await(ctx context.Context, most time.Duration) {
 	}
 }
 
-// renew goes on when the visitor has left. A node makes one such report at a time.
-func (x *advice) renew(v *visit, basis uint64) {
-	v.advising.Lock()
-	defer v.advising.Unlock()
+// renew goes on when the visitor has left. A node makes one report on all products at a time.
+func (x *advice) renew(v *visit, name string, basis uint64) {
+	if name == "" {
+		v.advising.Lock()
+		defer v.advising.Unlock()
+	}
 	ctx, cancel := v.untilStop(context.WithoutCancel(v.ctx), adviceTime)
 	defer cancel()
 	began := time.Now()
-	a, err := remote.Ask(ctx, v.api, report.Question{Kind: "verdict"}, func(int) {}, local)
+	a, err := remote.Ask(ctx, v.api, report.Question{Kind: "verdict", Span: report.Span{Product: name}}, func(int) {}, local)
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	close(x.done)
 	x.verdicts, x.basis, x.err, x.done = cmp.Or(a, new(report.Answer)).Verdicts, basis, err, nil
 	x.took = time.Since(began)
-	x.until = time.Now().Add(min(either(err == nil, adviceRest*x.took, x.took), day))
+	x.until = time.Now().Add(min(either(err == nil && (name == "" || x.took > quickVerdict), adviceRest*x.took, 0), day))
 }
 
 // noteAdvice names the products with too few or too many seats, and what could be saved.
@@ -102,7 +107,7 @@ func (v *visit) noteAdvice(p *page) error {
 	if !v.may(fsm.MayReport) {
 		return nil
 	}
-	list := slices.DeleteFunc(slices.Clone(v.keptVerdicts(p, false)), func(x report.Verdict) bool { return x.Advice == report.Keep || x.Advice == report.TooEarly })
+	list := slices.DeleteFunc(slices.Clone(v.keptVerdicts(p, "", false)), func(x report.Verdict) bool { return x.Advice == report.Keep || x.Advice == report.TooEarly })
 	if len(list) == 0 {
 		return nil
 	}

@@ -183,18 +183,6 @@ func (v *visit) catalogue(name string, judge func() []report.Verdict) ([]*produc
 	return list, nil
 }
 
-// verdicts is a judge for a catalogue. If there are none, a note on the page says why.
-func (v *visit) verdicts(p *page, name string) func() []report.Verdict {
-	return func() []report.Verdict {
-		a, err := (&reading{visit: v, Span: report.Span{Product: name}}).ask(report.Question{Kind: "verdict"})
-		if err != nil {
-			p.note("warn", nil, "There is no verdict at the moment. %s", say(err))
-			return nil
-		}
-		return a.Verdicts
-	}
-}
-
 // allPools returns the pools that the visitor may list.
 func (v *visit) allPools() (all []apiv1.Pool, err error) {
 	for page, more := (client.PoolPage{Limit: mostListed}), v.may(fsm.MayList); more; more = page.After != "" {
@@ -209,7 +197,7 @@ func (v *visit) allPools() (all []apiv1.Pool, err error) {
 
 func productsPage(v *visit) (*page, error) {
 	p := &page{Title: "Products", Lead: "What you have, what is in use, and whether it was enough in the last 12 months."}
-	all, err := v.catalogue("", func() []report.Verdict { return v.keptVerdicts(p, true) })
+	all, err := v.catalogue("", func() []report.Verdict { return v.keptVerdicts(p, "", true) })
 	if err != nil {
 		return nil, err
 	}
@@ -257,7 +245,7 @@ func productPage(v *visit) (*page, error) {
 		}
 		return p, nil
 	}
-	all, err := v.catalogue(name, v.verdicts(p, name))
+	all, err := v.catalogue(name, func() []report.Verdict { return v.keptVerdicts(p, name, true) })
 	if err != nil {
 		return nil, err
 	}
