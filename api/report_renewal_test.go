@@ -51,4 +51,9 @@ func TestPrices(t *testing.T) {
 	if put("cad", `{"cents":0}`).want(200); len(into[apiv1.PriceList](f.get("/v1/prices")).Prices) != 0 {
 		t.Error("the price has stayed")
 	}
+	f.do(request{method: "POST", path: "/v1/pools", body: `{"name":"bench","contract":"own:bench","size":1,"products":{"cad":{}}}`}).want(201)
+	put("cad", `{"cents":1}`).refused(apiv1.CodeProductAmbiguous)
+	if x := into[apiv1.Price](put("cad", `{"cents":1,"vendor":"own"}`).want(200)); x.Vendor != "own" {
+		t.Errorf("%+v", x)
+	}
 }

@@ -24,6 +24,8 @@ var rare = []string{
 	`licet_gossip_nodes{state="suspect"}`, `licet_gossip_nodes{state="dead"}`, `licet_gossip_nodes{state="left"}`,
 	`licet_gossip_messages_total{message="suspect"}`, `licet_gossip_messages_total{message="dead"}`,
 	`licet_http_requests_underway`, `licet_members{suffrage="nonvoter"}`, `licet_leader_contact_age_seconds`,
+	// Only the other pools are full.
+	`licet_pool_full{pool="cae.fem"}`,
 	// No site is cut off.
 	`licet_extensions_total`, `licet_riding_seats`,
 	// These may be 0 in a new cluster, or right after a write.

@@ -33,7 +33,7 @@ func TestManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	app := program().App(command.Streams{})
-	tables := map[string]string{"flags": flagTable(app.Flags), "writes": flagTable(command.WriteFlags()), "reads": flagTable(command.ViewFlags()), "codes": codeTable(), "reports": "Every report takes " + flagNames(history.ReportFlags(false)) + ".\n"}
+	tables := map[string]string{"flags": flagTable(app.Flags), "writes": flagTable(command.WriteFlags()), "reads": flagTable(command.ViewFlags()), "codes": codeTable(), "reports": "Every report takes " + flagNames(history.ReportFlags(false)) + ", but `verdict` takes no pool, and `renewal` only a vendor or a contract.\n"}
 	described := 0
 	for part, names := range parts {
 		tables[part] = "| command | does | flags |\n| --- | --- | --- |\n"
