@@ -73,6 +73,7 @@ var routes = []route{
 	{"POST", "/v1/cluster/gossip-key/rotate", "", false},
 	{"GET", "/v1/backup", "", false},
 	{"POST", "/v1/restore", "no backup", false},
+	{"GET", "/v1/cluster/exposure", "", false},
 	{"GET", "/v1/prices", "", false},
 	{"PUT", "/v1/prices/nothing", `{"cents": 100}`, false},
 	{"GET", "/v1/settings", "", false},

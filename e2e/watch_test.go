@@ -69,11 +69,12 @@ func TestWatching(t *testing.T) {
 	}
 	// Members are well once each has heard of the leader since it leads.
 	eventually(t, "a cluster that is well", func() error {
-		if code, out = doctor(first); code != 0 || !strings.Contains(out, " 0 warnings, 0 failed") {
+		if code, out = doctor(first); code != 0 || !strings.Contains(out, " 2 warnings, 0 failed") {
 			return fmt.Errorf("exit code %d:\n%s", code, out)
 		}
 		return nil
 	})
+	wants("what nobody has set up", out, "warn  backups       no node that answers copies", "warn  recovery")
 	wants("a cluster that is well", out, "ok    config", "ok    certificates", "ok    disk", "ok    space", fmt.Sprintf("node %s runs", first.id), "ok    quorum        3 voters are well; 1 may fail", "ok    versions", "ok    clocks")
 
 	// The leader reaches one member less; that member's own machine says what is to be done.

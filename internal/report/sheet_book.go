@@ -96,6 +96,10 @@ func (b *book) replay(from, to time.Time) (list []*sheet, err error) {
 		}
 		return err
 	})
+	if lacksRows(err) {
+		// The oldest save may be from a day before the oldest row.
+		return nil, nil
+	}
 	return list, err
 }
 
