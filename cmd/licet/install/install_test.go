@@ -397,3 +397,14 @@ auth: {operator_token_file: token}
 	s.want(0, "new authority", "shut-out", "--no-member", "--config", s.config())
 	check(t, s.handshake("balancer.example", ca))
 }
+
+// A node that has just started answers before it has elected itself.
+func TestJoinWaitsOutAnElection(t *testing.T) {
+	t.Parallel()
+	first := newSite(t, "bordeaux", new(clock))
+	token := first.found()
+	first.stop()
+	first.start()
+	eventually(t, "the node answers", func() error { return first.handshake("localhost", first.read("ca.pem")) })
+	newSite(t, "lyon", first.clock).join(token)
+}

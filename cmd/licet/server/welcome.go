@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/transport"
 )
 
@@ -52,7 +53,7 @@ func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.W
 }
 
 func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node, name string) error {
-	if err := node.Ready(); err != nil {
+	if err := awaitReady(ctx, node); err != nil {
 		return err
 	}
 	w.Cluster = node.View().ClusterID()
@@ -75,6 +76,17 @@ func (w *Welcome) fill(ctx context.Context, c config.Config, node *cluster.Node,
 		return err
 	}
 	return noteWelcome(ctx, node, name)
+}
+
+// awaitReady waits out an election, and leaves half of the handshake's time for the answer.
+func awaitReady(ctx context.Context, node *cluster.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for {
+		if err := node.Ready(); err == nil || !pace.Sleep(ctx, 50*time.Millisecond) {
+			return err
+		}
+	}
 }
 
 // noteWelcome writes the audit row without which no secret leaves (rule R2).
