@@ -26,7 +26,8 @@ const (
 	adviceTime, firstWait = 30 * time.Minute, time.Second
 )
 
-// advice has the verdicts on one product or all, for one kind of visitor. They can take seconds, which the overview doesn't have.
+// advice has the verdicts on one product or all, for one kind of visitor. They can take seconds, which the
+// overview doesn't have.
 type advice struct {
 	mu sync.Mutex
 	// basis is that of the options when they were made.

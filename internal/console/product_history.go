@@ -173,7 +173,8 @@ func (h *history) fullDays() map[string]int {
 	return full
 }
 
-// curve draws those of the verdict. It lists the numbers of the chosen pool, or else of the one that the verdict is about.
+// curve draws the verdict's curves. It lists the numbers of the chosen pool, or else of the one that the
+// verdict is about.
 func (h *history) curve() {
 	for _, pool := range h.curves(h.page, h.Pool) {
 		if pool.Pool != cmp.Or(h.Pool, h.neediest(), pool.Pool) {

@@ -42,7 +42,8 @@ func crowd(rt *rapid.T, c *cluster) {
 	}
 }
 
-// With today's seats, a replay misses what was missed. With any number, the plain desk decides as the state machine does.
+// With today's seats, a replay misses what was missed. With any number, the plain desk decides as the state
+// machine does.
 func TestReplaysAgree(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

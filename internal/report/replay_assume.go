@@ -31,8 +31,8 @@ func (d *Demand) assume() {
 	}
 }
 
-// experience returns the needs that have returned their seats, by the hour in which they asked and then for all hours, and
-// whether each user asked again when they were last refused.
+// experience returns the needs that have returned their seats, by the hour in which they asked and then for
+// all hours, and whether each user asked again when they were last refused.
 func (d *Demand) experience() (held map[string]*[25][]*need, habits map[string]bool) {
 	held, habits = map[string]*[25][]*need{}, map[string]bool{}
 	for product := range d.lines {

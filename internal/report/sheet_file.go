@@ -14,7 +14,8 @@ import (
 // Stored sheets spare a report the rows of whole days. They are derived from the rows
 // and last no longer, because they have names. A missing or damaged one only costs time.
 const (
-	// sheetDir is where 552d427 keeps its own format. Each version deletes what it can't read there, so no name stays behind.
+	// sheetDir is where 552d427 keeps its own format. Each version deletes what it can't read there, so no name
+	// stays behind.
 	sheetDir = "seat-hours"
 	// maxSheets bounds the files, also when a wrong clock jumps by years.
 	maxSheets = 5 * 366

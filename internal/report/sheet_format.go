@@ -89,7 +89,8 @@ func (x *sheet) write(path string) error {
 	return renameio.WriteFile(path, slices.Concat(head, index, pages), 0o600, renameio.WithTempDir(filepath.Dir(path)))
 }
 
-// openSheet reads the index of a file into a buffer, and keeps the pages that pass a filter. The caller closes the sheet.
+// openSheet reads the index of a file into a buffer, and keeps the pages that pass a filter. The caller closes
+// the sheet.
 func openSheet(path string, buffer *[]byte, wanted func(pool, products []byte, kind int) bool) (*sheet, error) {
 	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
 	if err != nil {

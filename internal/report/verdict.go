@@ -146,7 +146,8 @@ type poolUse struct {
 	hindered bool
 	// room is the size with which it would meet the target without further seats of any product, or 0.
 	room uint64
-	// denials counts refusals of all kinds. inherited is the peak of the product's pools that are gone, whose people may come here.
+	// denials counts refusals of all kinds. inherited is the peak of the product's pools that are gone, whose
+	// people may come here.
 	denials, inherited uint64
 }
 

@@ -82,8 +82,8 @@ func (b *backups) start(ctx context.Context, node *cluster.Node, tick time.Durat
 	}
 }
 
-// era changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing key. A node that
-// catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
+// era changes with all that makes earlier backups a poor way back: a restore, and a new or retired signing
+// key. A node that catches up from a snapshot can't tell whether it has missed a restore, so that counts too.
 type era struct {
 	countedAt uint64
 	keys      string
