@@ -247,6 +247,10 @@ func TestLeadershipIsHandedToWhoIsThere(t *testing.T) {
 			if err := list[0].node.Transfer(t.Context(), "bordeaux", byOperator); err != nil {
 				return err
 			}
+			// A transfer ends when the old leader steps down, and the election comes after that.
+			if role := list[0].node.Status().Role; role != cluster.Leader {
+				return fmt.Errorf("it is %s", role)
+			}
 			return nil
 		})
 		eventually(t, "bordeaux would hand over to "+to.options.ID, func() error {
