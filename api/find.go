@@ -145,7 +145,7 @@ func (f *finding) inHistory() {
 	}
 	others, own := f.since(false).UnixMilli(), f.since(true).UnixMilli()
 	note := func(a audit.Asker, ms int64) {
-		if ms < own || ms < others && !f.isSelf(a.User) {
+		if ms < own || ms < others && !f.isSelf(a.User) || f.predates(a.Pool, ms) {
 			return
 		}
 		if p := f.asker(a.User, a.Client, a.Pool); p != nil && (p.LastSeen == nil || p.LastSeen.UnixMilli() < ms) {
@@ -200,7 +200,7 @@ func (f *finding) listed(users []string) {
 }
 
 func (f *finding) inGroups() {
-	if f.may(fsm.MayRead) {
+	if f.may(fsm.MayReadGroups) {
 		for _, g := range f.view.Groups("", fsm.MaxGroups) {
 			f.listed(g.Members.GetUsers())
 		}

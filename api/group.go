@@ -57,6 +57,7 @@ func (s *service) deleteGroup(c *call) (*answer, error) {
 }
 
 func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (_ *answer, err error) {
+	command.Customer = c.customer
 	command.Group, err = groupName(c)
 	if err := cmp.Or(err, c.form.done()); err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func groupName(c *call) (string, error) {
 }
 
 func groupOf(v *fsm.View, g *fsm.Group) apiv1.Group {
-	return apiv1.Group{Name: g.Name, Size: g.Size(), Revision: g.Revision(), Pools: append([]string{}, v.PoolsNaming(g.Name)...)}
+	return apiv1.Group{Name: g.Name, Size: g.Size(), Revision: g.Revision(), Pools: append([]string{}, v.PoolsNaming(g)...)}
 }
 
 func membersOf(m *fsmpb.Members) *apiv1.GroupMembers {

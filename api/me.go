@@ -30,7 +30,7 @@ func (c *call) mustBePerson() error {
 // ownsIn reports whether the caller may manage their own seats in a pool. An OpenID Connect token
 // covers all pools, an API token only those in its scope.
 func (c *call) ownsIn(v *fsm.View, pool string) bool {
-	return c.principal.Person != "" || v.Lists(c.principal.Scope.Pools, pool)
+	return c.principal.Person != "" || v.Opens(c.principal.Scope, pool)
 }
 
 func (s *service) getMySeats(c *call) (*answer, error) {

@@ -2262,7 +2262,7 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [contract_elsewhere, contract_unbound, revision_conflict, revision_stale, vendor_key_limited, vendor_key_revoked, vendor_removed]
+        "409": [contract_elsewhere, contract_unbound, customer_differs, revision_conflict, revision_stale, vendor_key_limited, vendor_key_revoked, vendor_removed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [document_invalid, idempotency_mismatch, invalid]
@@ -3122,7 +3122,7 @@ paths:
     get:
       operationId: listGroups
       tags: [groups]
-      summary: Lists the groups that the cluster keeps, by name and without their members.
+      summary: Lists the groups of the cluster or of one customer, by name and without their members.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -3133,6 +3133,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/AfterGroup"}
         - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -3169,6 +3170,7 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - {$ref: "#/components/parameters/GroupName"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -3201,7 +3203,7 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [group_limit_reached]
+        "409": [customer_limit_reached, group_limit_reached]
         "412": [changed_meanwhile]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -3211,6 +3213,7 @@ paths:
         "504": [outcome_unknown, timeout]
       parameters:
         - {$ref: "#/components/parameters/GroupName"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -3254,7 +3257,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [group_not_found]
-        "409": [group_limit_reached]
+        "409": [customer_limit_reached, group_limit_reached]
         "412": [changed_meanwhile]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -3264,6 +3267,7 @@ paths:
         "504": [outcome_unknown, timeout]
       parameters:
         - {$ref: "#/components/parameters/GroupName"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -3316,6 +3320,7 @@ paths:
         "504": [outcome_unknown, timeout]
       parameters:
         - {$ref: "#/components/parameters/GroupName"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -4945,8 +4950,8 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "404": [contract_not_found]
-        "409": [contract_ambiguous, contract_ended, contract_exhausted, pool_exists, product_not_granted, share_exceeded, terms_exceeded]
+        "404": [contract_not_found, group_not_found]
+        "409": [contract_ambiguous, contract_ended, contract_exhausted, customer_differs, customer_limit_reached, pool_exists, pool_fixed, pool_name_taken, product_not_granted, share_exceeded, terms_exceeded]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -5048,8 +5053,8 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "404": [contract_not_found, pool_not_found]
-        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, pool_exists, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
+        "404": [contract_not_found, group_not_found, pool_not_found]
+        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, pool_exists, pool_fixed, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
         "412": [pool_changed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -5104,7 +5109,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [pool_not_found]
-        "409": [borrow_not_returnable, pool_in_use]
+        "409": [borrow_not_returnable, pool_fixed, pool_in_use]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
@@ -5232,7 +5237,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [pool_not_found, product_not_in_pool]
-        "409": [contract_exhausted, share_exceeded]
+        "409": [contract_exhausted, pool_fixed, share_exceeded]
         "412": [pool_changed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -6187,6 +6192,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/AfterToken"}
         - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - name: revoked
           in: query
           description: List revoked tokens instead.
@@ -6222,7 +6228,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [instance_not_found, pool_not_found, vendor_not_found]
-        "409": [person_has_role, token_expired, token_limit_reached, vendor_needed, vendor_removed]
+        "409": [customer_limit_reached, person_has_role, token_expired, token_limit_reached, vendor_needed, vendor_removed]
         "410": [instance_removed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -6963,6 +6969,11 @@ components:
       description: The group's name.
       schema: {$ref: "#/components/schemas/Name"}
       example: managers
+    OfCustomer:
+      name: customer
+      in: query
+      description: The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+      schema: {$ref: "#/components/schemas/Line"}
     AfterGroup:
       name: after
       in: query
@@ -9862,6 +9873,7 @@ components:
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats of all products can be in use at once; units, if they take those (rule U2)."}
         shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35}
+        fixed: {type: boolean, description: "Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.", x-go-type-skip-optional-pointer: true}
         note: {type: string, minLength: 1, maxLength: 500, description: One line for people., x-go-type-skip-optional-pointer: true}
         order: {type: integer, format: uint32, minimum: 0, maximum: 1000000, description: "Its place among the pools of a product, for requests that name no pool: 1 is tried first; 0, the default: after all that have a place (rule K8).", x-go-type-skip-optional-pointer: true}
@@ -10162,7 +10174,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line of the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: A Code.}
-    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_full, pool_in_use, pool_inactive, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

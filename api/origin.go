@@ -66,7 +66,7 @@ func (c *call) vouchedGroups(v *fsm.View, asks ...*fsmpb.Checkout) []string {
 		return p.Groups
 	}
 	// Somebody in hundreds of groups would bloat the log with those that decide nothing.
-	named := slices.DeleteFunc(slices.Clone(p.Groups), func(name string) bool { return len(v.PoolsNaming(name)) == 0 })
+	named := slices.DeleteFunc(slices.Clone(p.Groups), func(name string) bool { return !v.IsNamed(name) })
 	return named[:min(len(named), fsm.MaxVouched)]
 }
 

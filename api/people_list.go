@@ -24,7 +24,7 @@ func readPeople(v *fsm.View, body *fsmpb.Body) error {
 		}
 	case *fsmpb.Body_ChangeGroup:
 		given = k.ChangeGroup
-		if old, refused := v.Group(k.ChangeGroup.Group); refused == nil {
+		if old, refused := v.Of(k.ChangeGroup.Customer).Group(k.ChangeGroup.Group); refused == nil {
 			before = old.Members
 		}
 	case *fsmpb.Body_CreateAccount:

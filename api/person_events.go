@@ -63,11 +63,11 @@ func (s *chronicle) take(w *fsm.Write) {
 	list, _ := subject.Decisions(w) // a row that can't be read tells nothing
 	for _, d := range slices.Backward(list) {
 		ask := fsm.AskOf(d.Body, d.Outcome)
-		if ask != nil && d.Body.GetRenew() == nil && s.concerns(ask.User, ask.Pool) {
+		if ask != nil && d.Body.GetRenew() == nil && s.concerns(ask.User, ask.Pool, at) {
 			s.noteAsk(lastAsk{ask, d.Body.GetCheckout().GetChoice(), w.Actor()})
 		}
 		for _, seat := range slices.Backward(seatsOf(d)) {
-			if s.concerns(seat.User, seat.Pool) {
+			if s.concerns(seat.User, seat.Pool, at) {
 				e := apiv1.PersonEvent{Row: w.Seq, Time: at, Times: w.Times(), Seat: seat}
 				s.explain(&e, w, d)
 				s.add(e)
@@ -76,8 +76,8 @@ func (s *chronicle) take(w *fsm.Write) {
 	}
 }
 
-func (s *chronicle) concerns(user, pool string) bool {
-	return names.Key(user) == s.Name && s.sees(pool)
+func (s *chronicle) concerns(user, pool string, at time.Time) bool {
+	return names.Key(user) == s.Name && s.sees(pool) && !s.predates(pool, at.UnixMilli())
 }
 
 // seatsOf returns what a decision did to seats. Under earlier rules it tells only of requests.

@@ -90,7 +90,7 @@ func (x *summary) addSeats() {
 // addAccounts adds groups and accounts. Those who signed in with a company account see their own.
 func (x *summary) addAccounts() {
 	signedIn := x.own && x.call.principal.Person != ""
-	if signedIn || x.may(fsm.MayRead) {
+	if signedIn || x.may(fsm.MayReadGroups) {
 		x.Groups = x.view.GroupsOf(x.spellings)
 	}
 	for _, a := range x.view.AccountsOf(x.spellings) {
@@ -136,7 +136,9 @@ func (x *summary) addChances(product string) {
 // chanceOf explains a request in its own pool, and then in the others that the caller sees.
 func (x *summary) chanceOf(last lastAsk) apiv1.PersonChance {
 	out := apiv1.PersonChance{Product: last.Product, Client: last.Client, Project: last.Project, Count: last.Count, BorrowDays: last.BorrowDays}
-	pools := x.view.Candidates(&fsmpb.Checkout{Product: last.Product, Choice: cmp.Or(last.choice, new(fsmpb.Choice))})
+	choice := proto.CloneOf(cmp.Or(last.choice, new(fsmpb.Choice)))
+	choice.Customer = cmp.Or(x.call.customer, choice.Customer)
+	pools := x.view.Candidates(&fsmpb.Checkout{Product: last.Product, Choice: choice})
 	if last.Pool != "" {
 		pools = slices.Insert(slices.DeleteFunc(pools, func(name string) bool { return name == last.Pool }), 0, last.Pool)
 	}
@@ -171,7 +173,7 @@ func (x *summary) explainIn(pool string, last lastAsk) apiv1.Condition {
 	ask.Ip = cmp.Or(last.Ip, ask.Ip)
 	for _, name := range last.VouchedGroups {
 		// A row also records the cluster's own groups, whose members may have changed since.
-		if _, unknown := x.view.Group(name); unknown != nil {
+		if p := x.view.PoolDefinition(pool); p == nil || x.view.GroupIn(p, name) == nil {
 			ask.VouchedGroups = append(slices.Clip(ask.VouchedGroups), name)
 		}
 	}

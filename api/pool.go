@@ -94,6 +94,12 @@ func (s *service) createPool(c *call) (*answer, error) {
 		return nil, err
 	}
 	a, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	if err != nil && c.customer != "" && problemOf(err).code == apiv1.CodeForbidden {
+		// She may make pools, so it is no help to tell her that she lacks a right.
+		if v, name := s.latest(c), command.Pool.Name; v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {
+			err = refusal(fsm.NameTaken(name))
+		}
+	}
 	if err != nil || c.dryRun {
 		return a, err
 	}

@@ -128,6 +128,9 @@ type call struct {
 	// principal is the caller, and actor is the caller's name in the audit trail.
 	principal fsm.Principal
 	actor     string
+	// customer is whom the request is about: the caller's own, or the one that the query names. Its views list
+	// nothing of any other.
+	customer string
 	// skipCatchUp rejects an unknown token at once, without catching up with the leader first.
 	skipCatchUp bool
 	// personal means that the route also serves people who have no role.
@@ -217,6 +220,9 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
 func (s *service) checkAndHandle(w http.ResponseWriter, c *call, rt *route) (*answer, error) {
 	defer s.leaveRoom(c)
 	if err := s.check(w, c, rt); err != nil {
+		return nil, err
+	}
+	if err := c.readCustomer(); err != nil {
 		return nil, err
 	}
 	if err := s.resolveRequest(c, rt); err != nil {

@@ -42,6 +42,16 @@ func (x *sight) seesSeats(own bool, pool string) bool {
 	return x.helps && x.covers(pool) || own && (pool == "" || x.call.ownsIn(x.view, pool))
 }
 
+// predates reports whether something happened in an earlier pool of the same name. That may have been another
+// owner's, so it is not for a caller with a site or customer (rule M2).
+func (x *sight) predates(pool string, ms int64) bool {
+	if scope := x.call.principal.Scope; scope.Site == "" && scope.Customer == "" {
+		return false
+	}
+	p := x.view.PoolDefinition(pool)
+	return p != nil && ms < p.CreatedMs
+}
+
 func (x *sight) seesInstance(serial uint64) bool {
 	return x.view.MayReach(x.call.principal, fsm.Reach{Right: fsm.MayReadInstance, Instance: serial})
 }

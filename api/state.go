@@ -31,7 +31,7 @@ func (s *service) view(c *call) (*fsm.View, error) {
 	if v.ClusterID() == "" {
 		return nil, notInitialised()
 	}
-	return v, c.reached(v)
+	return v.Of(c.customer), c.reached(v)
 }
 
 // pageOf converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
@@ -149,6 +149,7 @@ func (s *service) prepare(c *call, requestKey string, body *fsmpb.Body) error {
 		}
 		c.prepared = v.Fork()
 	}
+	s.sign(c, command)
 	if refused := c.prepared.Step(command, body).Refusal; refused != nil {
 		return refusal(refused)
 	}
@@ -164,8 +165,21 @@ func (s *service) actorName(c *call) string {
 	return names.Person(c.principal.Person)
 }
 
-func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
+// sign adds to a command who sends it, as far as all nodes can read that. The rules of seats don't ask.
+func (s *service) sign(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
+	x := c.principal.Scope
+	if x.Customer+x.Site == "" || c.right == fsm.MayHaveSeats {
+		return
+	}
+	// A node that lags must not let the caller pass for an operator.
+	if s.Node.View().Follows(fsm.CustomersAreApart) || s.latest(c).Follows(fsm.CustomersAreApart) {
+		command.Customer, command.Site = x.Customer, x.Site
+	}
+}
+
+func (s *service) propose(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
+	s.sign(c, command)
 	if c.dryRun {
 		c.header.Set("Licet-Dry-Run", "true")
 		if c.prepared != nil {

@@ -101,23 +101,34 @@ func (s *service) createToken(c *call) (*answer, error) {
 	if command.MaxHeadStart = c.form.small("max_head_start", fsm.MaxTTL); command.MaxHeadStart != 0 && fsm.Role(command.Role) != fsm.OfClient {
 		c.form.fault("max_head_start", "max_head_start: the role %.40q does not take it", command.Role)
 	}
-	scope := fsm.ScopeFromProto(command.Scope)
-	command.Scope = scope.Proto()
-	if len(c.form.faults) == 0 {
-		if err := fsm.CheckRole(fsm.Role(command.Role), scope); err != nil {
-			c.form.fault("role", "%s", err.Error())
-		}
-		if err := fsm.CheckPersonRole(fsm.Role(command.Role)); err != nil && command.Person != "" {
-			c.form.fault("person", "%s", err.Error())
-		}
-	}
-	if err := c.form.done(); err != nil {
+	if err := c.settleScope(command); err != nil {
 		return nil, err
 	}
 	if err := s.tokenVendor(c, command); err != nil {
 		return nil, err
 	}
 	return s.makeToken(c, command)
+}
+
+// settleScope checks that a new token's scope suits its role. A customer's administrator makes tokens of her own
+// customer (rule M4).
+func (c *call) settleScope(command *fsmpb.CreateToken) error {
+	role, scope := fsm.Role(command.Role), fsm.ScopeFromProto(command.Scope)
+	scope.Customer = cmp.Or(scope.Customer, c.customer)
+	command.Scope = scope.Proto()
+	if len(c.form.faults) > 0 {
+		return c.form.done()
+	}
+	if c.customer != "" && !scope.FitsCustomer(role) {
+		return forbidden(c.principal, "such a token would reach beyond its customer")
+	}
+	if err := fsm.CheckRole(role, scope); err != nil {
+		c.form.fault("role", "%s", err.Error())
+	}
+	if err := fsm.CheckPersonRole(role); err != nil && command.Person != "" {
+		c.form.fault("person", "%s", err.Error())
+	}
+	return c.form.done()
 }
 
 func (s *service) bootstrapTokens(c *call) (*answer, error) {

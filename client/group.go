@@ -20,7 +20,7 @@ type GroupPage struct {
 func (c *Client) Groups(ctx context.Context, page GroupPage, options ...ReadOption) (*Answer[apiv1.GroupList], error) {
 	r := get("/v1/groups", append([]ReadOption{limit(page.Limit)}, options...))
 	r.set("after", page.After)
-	return call[apiv1.GroupList](ctx, c, r, nil)
+	return call[apiv1.GroupList](ctx, c, r.ofCustomer(ctx), nil)
 }
 
 // Group returns a group with its members.
@@ -28,7 +28,7 @@ func (c *Client) Group(ctx context.Context, name string, options ...ReadOption) 
 	if err := signed.CheckName("group", name); err != nil {
 		return nil, refused(err)
 	}
-	return call[apiv1.Group](ctx, c, get("/v1/groups/"+name, options), nil)
+	return call[apiv1.Group](ctx, c, get("/v1/groups/"+name, options).ofCustomer(ctx), nil)
 }
 
 // PutGroup creates a group, or replaces its members (rule W2).
@@ -51,7 +51,7 @@ func (c *Client) changeGroup(ctx context.Context, method, name string, body any)
 		return nil, refused(err)
 	}
 	r, err := write(ctx, method, "/v1/groups/"+name, body)
-	return call[apiv1.GroupChange](ctx, c, r, err)
+	return call[apiv1.GroupChange](ctx, c, r.ofCustomer(ctx), err)
 }
 
 // FromAddress makes Explain suppose that the request comes from this IP address (rule W1).

@@ -60,3 +60,19 @@ func Search(text string) ReadOption {
 
 // OnlyFull makes Pools list only pools that have no free seat of a product, or have waiting tickets.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
+
+type customerKey struct{}
+
+// WithCustomer returns a context in which an operator means a hosted customer's groups, list of tokens and people
+// (rule M1). Other calls ignore it, and a customer's own token needs none.
+func WithCustomer(ctx context.Context, customer string) context.Context {
+	return context.WithValue(ctx, customerKey{}, customer)
+}
+
+// ofCustomer adds the context's customer to a request, which may be nil.
+func (r *request) ofCustomer(ctx context.Context) *request {
+	if customer, _ := ctx.Value(customerKey{}).(string); r != nil {
+		r.set("customer", customer)
+	}
+	return r
+}

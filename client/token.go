@@ -43,7 +43,7 @@ func (c *Client) Token(ctx context.Context, id uint64, options ...ReadOption) (*
 
 // Tokens lists one page of tokens, in id order.
 func (c *Client) Tokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
-	return call[apiv1.TokenList](ctx, c, page.request("/v1/tokens", options), nil)
+	return call[apiv1.TokenList](ctx, c, page.request("/v1/tokens", options).ofCustomer(ctx), nil)
 }
 
 // Principal returns the identity and role that the cluster sees for this client.
@@ -53,7 +53,7 @@ func (c *Client) Principal(ctx context.Context, options ...ReadOption) (*Answer[
 
 // RevokedTokens lists one page of revoked tokens, in id order.
 func (c *Client) RevokedTokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
-	r := page.request("/v1/tokens", options)
+	r := page.request("/v1/tokens", options).ofCustomer(ctx)
 	r.query.Set("revoked", "true")
 	return call[apiv1.TokenList](ctx, c, r, nil)
 }

@@ -61,6 +61,10 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
 		case 10:
 			c.Away = n != 0
+		case 11:
+			c.Customer = text[from:to]
+		case 12:
+			c.Site = text[from:to]
 		case 15:
 			c.Expected = n
 		}

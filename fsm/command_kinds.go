@@ -53,7 +53,7 @@ func init() {
 	on((*body).GetObserve, (*State).observe).by(MayObserve, nil).since(RulesOfCounts)
 	// Judge asks about each pool of a MoveSeats.
 	on((*body).GetMoveSeats, (*State).moveSeats).since(RulesOfYears)
-	on((*body).GetChangeGroup, (*State).changeGroup).by(MayAdminister, nil).since(RulesOfYears).replaces(replacedGroup)
+	on((*body).GetChangeGroup, (*State).changeGroup).by(MayKeepGroups, reachGroup).needs(rulesForGroup).replaces(replacedGroup)
 	on((*body).GetPutShare, (*State).putShare).by(MayAdminister, nil).since(RulesOfPrivacy).replaces(replacedShare).tells(shareVersion)
 	on((*body).GetDeclareDark, (*State).declareDark).by(MayAdminister, nil).since(RulesOfYears)
 
@@ -68,9 +68,9 @@ func init() {
 	on((*body).GetRemoveVendor, (*State).removeVendor).by(MayAdminister, nil).since(RulesOfYears)
 
 	// Tokens, keys and people.
-	on((*body).GetCreateToken, (*State).createToken).by(MayMakeTokens, nil).needs(rulesForToken)
-	on((*body).GetRevokeToken, (*State).revokeToken).by(MayMakeTokens, nil)
-	on((*body).GetLimitToken, (*State).limitToken).by(MayMakeTokens, nil).needs(rulesForLimits).replaces(replacedToken).tells(tokenVersion)
+	on((*body).GetCreateToken, (*State).createToken).by(MayMakeTokens, reachNewToken).needs(rulesForToken)
+	on((*body).GetRevokeToken, (*State).revokeToken).by(MayMakeTokens, reachRevokedToken)
+	on((*body).GetLimitToken, (*State).limitToken).by(MayMakeTokens, reachLimitedToken).needs(rulesForLimits).replaces(replacedToken).tells(tokenVersion)
 	on((*body).GetAddSigningKey, (*State).addSigningKey).by(MayAdminister, nil)
 	on((*body).GetRetireSigningKey, (*State).retireSigningKey).by(MayAdminister, nil)
 	// ExportSigningKey exists only to leave an audit row.

@@ -252,6 +252,10 @@ func (s *State) admitRevision(present, next *Contract, overRevoked bool) (*Contr
 	if refusal == nil {
 		refusal = s.checkRevision(last, next, overRevoked)
 	}
+	// A revision for another customer would take the pools, people and history along (rule M2).
+	if refusal == nil && present != nil && s.parts(present.Doc.Customer, next.Doc.Customer) {
+		refusal = refuse(CustomerDiffers, "what", "Contract "+next.Key())
+	}
 	return last, refusal
 }
 
@@ -339,6 +343,9 @@ func (s *State) replaceContract(old, next *Contract) {
 	}
 	s.indexContract(next)
 	s.contracts.set(&s.digest, next.Key(), next)
+	if old != nil && old.Doc.Customer != next.Doc.Customer && s.customerGroups.groups > 0 {
+		s.rematch(s.contractPools(next.Key()), new(fsmpb.PoolChanged))
+	}
 	s.revisePools(next)
 	s.answerRequests(next)
 }
@@ -371,12 +378,14 @@ func documentFault(err error) string {
 }
 
 func (t *tables) indexContract(c *Contract) {
+	t.byCustomer.keys.Set(ownedName{c.Doc.Customer, c.Key()})
 	for _, d := range c.deadlines() {
 		t.due.keys.Set(d)
 	}
 }
 
 func (t *tables) unindexContract(c *Contract) {
+	t.byCustomer.keys.Delete(ownedName{c.Doc.Customer, c.Key()})
 	for _, d := range c.deadlines() {
 		t.due.keys.Delete(d)
 	}
@@ -487,8 +496,8 @@ func (v *View) Contracts(after string, limit int) []ContractStatus {
 	if limit <= 0 {
 		return nil
 	}
-	v.contracts.rows.Ascend(after, func(id string, c *Contract) bool {
-		if id != after && c.own == nil {
+	v.ascendContracts(after, func(c *Contract) bool {
+		if c.own == nil {
 			list = append(list, v.contractStatus(c))
 		}
 		return len(list) < limit

@@ -415,17 +415,8 @@ func (v *View) Instances(contract string, after uint64, limit int) []InstanceSta
 	if limit <= 0 || after >= v.counters.lastSerial {
 		return nil
 	}
-	if contract == "" {
-		v.instances.rows.Ascend(after+1, func(_ uint64, i *Instance) bool {
-			list = append(list, v.instanceStatus(i))
-			return len(list) < limit
-		})
-		return list
-	}
-	ownedBy(v.byContract, contract, after, func(serial uint64) bool {
-		i, _ := v.instances.get(serial)
+	for _, i := range rowsOfContract(v, v.instances, v.byContract, contract, after, limit) {
 		list = append(list, v.instanceStatus(i))
-		return len(list) < limit
-	})
+	}
 	return list
 }

@@ -223,23 +223,10 @@ func (r *LicenseRequest) StateName() string { return requestStateName(r.State) }
 // LicenseRequests returns up to limit requests of a contract in id order, starting after the given
 // id. An empty contract selects all contracts.
 func (v *View) LicenseRequests(contract string, after uint64, limit int) []*LicenseRequest {
-	var list []*LicenseRequest
-	if limit <= 0 || after >= v.counters.lastLicenseRequest {
+	if after >= v.counters.lastLicenseRequest {
 		return nil
 	}
-	if contract == "" {
-		v.requests.rows.Ascend(after+1, func(_ uint64, r *LicenseRequest) bool {
-			list = append(list, r)
-			return len(list) < limit
-		})
-		return list
-	}
-	ownedBy(v.byRequest, contract, after, func(id uint64) bool {
-		r, _ := v.requests.get(id)
-		list = append(list, r)
-		return len(list) < limit
-	})
-	return list
+	return rowsOfContract(v, v.requests, v.byRequest, contract, after, limit)
 }
 
 // LicenseRequest looks up a request by its id. It returns a refusal if there is none.

@@ -51,6 +51,8 @@ type Pool struct {
 	Stock *fsmpb.Stock
 	// Watch is nil unless the pool mirrors another server (rule O1).
 	Watch *fsmpb.Watch
+	// privateGroups are the groups that the pool's customer has named, sorted (rule M3).
+	privateGroups []string
 	// names is derived from the definition when the pool is stored.
 	names poolNames
 	hashed
@@ -59,7 +61,7 @@ type Pool struct {
 func (p *Pool) message(*encoder) (recordKind, message) { return 40, p.proto() }
 
 func (p *Pool) proto() *fsmpb.PoolRecord {
-	return &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active, Ended: p.Ended, CreatedMs: p.CreatedMs, Deleting: p.Deleting, Revision: p.Revision, Id: p.ID, Stock: p.Stock, Watch: p.Watch}
+	return &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active, Ended: p.Ended, CreatedMs: p.CreatedMs, Deleting: p.Deleting, Revision: p.Revision, Id: p.ID, Stock: p.Stock, Watch: p.Watch, PrivateGroups: p.privateGroups}
 }
 
 func (p *Pool) product(name string) *fsmpb.PoolProduct {
@@ -128,6 +130,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	if !exists {
 		s.counters.lastPool++
 		next.ID = s.counters.lastPool
+		s.freeName(next.Name)
 	}
 	next.Ended = next.ValidUntilMs != 0 && s.clock.WallMs >= next.ValidUntilMs
 	changed := new(fsmpb.PoolChanged)
@@ -172,16 +175,27 @@ func (s *State) poolRefusal(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal 
 	switch {
 	case !ok:
 		return refuse(ContractNotFound, "contract", spec.Contract)
-	case old != nil && old.Deleting && IsOwn(old.Contract) && s.follows(OwnSeatsAwaitHolders):
-		return refuse(PoolExists, "pool", spec.Name, "contract", old.Contract, "stopping", s.use(old).used)
 	case old != nil && (cmd.Create || old.Deleting):
-		return refuse(PoolExists, "pool", spec.Name, "contract", old.Contract)
+		return s.existsRefusal(old)
 	case old == nil && !cmd.Create:
 		return refuse(PoolNotFound, "pool", spec.Name)
 	case old != nil && cmd.Expected != 0 && cmd.Expected != old.Revision:
 		return refuse(PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
+	if refusal := s.ownerRefusal(old, next); refusal != nil {
+		return refusal
+	}
 	return s.supplyRefusal(c, old, next)
+}
+
+func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
+	switch customer := s.command.GetCustomer(); {
+	case customer != "" && customer != s.CustomerOf(p.Contract):
+		return NameTaken(p.Name)
+	case p.Deleting && IsOwn(p.Contract) && s.follows(OwnSeatsAwaitHolders):
+		return refuse(PoolExists, "pool", p.Name, "contract", p.Contract, "stopping", s.use(p).used)
+	}
+	return refuse(PoolExists, "pool", p.Name, "contract", p.Contract)
 }
 
 // supplyRefusal checks that the contracts can give what a pool asks of them. c is the first one.
@@ -301,6 +315,9 @@ func (s *State) activatePool(o *fsmpb.Outcome, cmd *fsmpb.ActivatePool) {
 // namedAtOnce of them at once, and later Expire commands end the rest.
 func (s *State) deletePool(o *fsmpb.Outcome, cmd *fsmpb.DeletePool) {
 	p, refusal := s.pool(cmd.Pool)
+	if refusal == nil && p.GetFixed() && !s.byOperator() {
+		refusal = refuse(PoolFixed, "pool", p.Name)
+	}
 	if refusal != nil {
 		o.Refusal = refusal
 		return
@@ -349,6 +366,7 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 		if p.Deleting && !s.hasLeases(p) {
 			s.revise(p.Contracts()...)
 			s.unindexPool(p)
+			s.retireName(p)
 			s.pools.delete(&s.digest, p.Name)
 			s.uses.Delete(p.ID)
 			s.paces.delete(&s.digest, p.ID)

@@ -39,7 +39,7 @@ func (s *State) setPool(p *Pool) {
 // used seats of a shared pool.
 func (t *tables) indexPool(p *Pool) {
 	for _, key := range p.Contracts() {
-		t.poolsOf.keys.Set(contractPool{key, p.Name})
+		t.poolsOf.keys.Set(ownedName{key, p.Name})
 	}
 	if p.ValidUntilMs != 0 && !p.Ended {
 		t.due.keys.Set(poolDeadline(p))
@@ -53,7 +53,7 @@ func (t *tables) indexPool(p *Pool) {
 
 func (t *tables) unindexPool(p *Pool) {
 	for _, key := range p.Contracts() {
-		t.poolsOf.keys.Delete(contractPool{key, p.Name})
+		t.poolsOf.keys.Delete(ownedName{key, p.Name})
 	}
 	t.due.keys.Delete(poolDeadline(p))
 	t.ending.Delete(p.Name)
@@ -97,26 +97,16 @@ func (t *tables) countPool(p *Pool, sign int64) {
 	}
 }
 
-// contractPool is the index key that lists pools by contract.
-type contractPool struct{ contract, pool string }
-
-func (a contractPool) less(b contractPool) bool {
-	if a.contract != b.contract {
-		return a.contract < b.contract
-	}
-	return a.pool < b.pool
-}
-
 // contractPools returns the pools of a contract, sorted by name.
 func (t *tables) contractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
 
-func (t *tables) poolsIn(x index[contractPool], contract string) (list []*Pool) {
-	x.keys.Ascend(contractPool{contract, ""}, func(k contractPool) bool {
-		if k.contract == contract {
-			p, _ := t.pools.get(k.pool)
+func (t *tables) poolsIn(x index[ownedName], contract string) (list []*Pool) {
+	x.keys.Ascend(ownedName{contract, ""}, func(k ownedName) bool {
+		if k.owner == contract {
+			p, _ := t.pools.get(k.name)
 			list = append(list, p)
 		}
-		return k.contract == contract
+		return k.owner == contract
 	})
 	return list
 }

@@ -28,6 +28,7 @@ func (s *State) moveSeats(o *fsmpb.Outcome, cmd *fsmpb.MoveSeats) {
 	}
 	// Whether a pool may grow depends on the changes before it, so try them all on a copy.
 	trial := s.View().Fork()
+	trial.command = s.command
 	for _, put := range puts {
 		tried := new(fsmpb.Outcome)
 		if trial.definePool(tried, put); tried.Refusal != nil {

@@ -79,20 +79,18 @@ func (v *View) Pools(contract, after string, limit int) []PoolStatus {
 		return nil
 	}
 	if contract == "" {
-		v.pools.rows.Ascend(after, func(name string, p *Pool) bool {
-			if name != after {
-				list = append(list, v.poolStatus(p))
-			}
+		v.ascendPools(after, func(p *Pool) bool {
+			list = append(list, v.poolStatus(p))
 			return len(list) < limit
 		})
 		return list
 	}
-	v.poolsOf.keys.Ascend(contractPool{contract, after}, func(k contractPool) bool {
-		if k.contract != contract {
+	v.poolsOf.keys.Ascend(ownedName{contract, after}, func(k ownedName) bool {
+		if k.owner != contract {
 			return false
 		}
-		if k.pool != after {
-			p, _ := v.pools.get(k.pool)
+		if k.name != after {
+			p, _ := v.pools.get(k.name)
 			list = append(list, v.poolStatus(p))
 		}
 		return len(list) < limit

@@ -79,9 +79,9 @@ func (t *tables) setQueues(p *Pool, waits bool) {
 	if waits {
 		d = comes
 	}
-	updateIndex(t.queues, d, contractPool{p.Contract, p.Name})
+	updateIndex(t.queues, d, ownedName{p.Contract, p.Name})
 	for _, key := range p.MoreContracts {
-		updateIndex(t.queues, d, contractPool{key, p.Name})
+		updateIndex(t.queues, d, ownedName{key, p.Name})
 	}
 }
 

@@ -65,13 +65,18 @@ func (p Principal) Lacks(r Right) string {
 	case r == MaySeeNames && p.Scope.Names:
 	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
 		return "it is for " + p.Scope.Only + " only"
-	case p.Scope.Customer != "" && slices.Contains(ofCustomer, r):
+	case p.administers(r):
 	case !p.Role.Has(r):
 		return lacks(r)
 	case p.Scope.ReadOnly && !slices.Contains(readOnly, r):
 		return "its token is read-only"
 	}
 	return ""
+}
+
+// administers reports whether the principal has a right as a customer's administrator.
+func (p Principal) administers(r Right) bool {
+	return p.Role == SiteOperator && p.Scope.Customer != "" && (slices.Contains(ofCustomer, r) || p.Scope.Site == "" && slices.Contains(ofWholeCustomer, r))
 }
 
 // tokenActor is the prefix of an API token's actor name. The token's id follows it.
@@ -161,6 +166,10 @@ type target struct {
 	// contract is the contract that the caller reads, makes a request about, or creates something
 	// in.
 	contract string
+	// customer owns the group or token. token is the id of one that exists, and made is the one that there would be.
+	customer string
+	token    uint64
+	made     *Token
 	// more holds the further contracts of a pool.
 	more []string
 	// document is the signed contract or statement that the command brings.
@@ -263,6 +272,9 @@ func (v *View) judge(p Principal, t target) (Verdict, string) {
 	case Vendor:
 		return v.judgeVendor(p, t)
 	}
+	if slices.Contains(ofWholeCustomer, t.right) {
+		return v.judgeOwn(p, t)
+	}
 	return v.judgeSite(p, t)
 }
 
@@ -282,7 +294,7 @@ func (v *View) judgeClient(p Principal, t target) (Verdict, string) {
 	switch {
 	case !seen && t.held:
 		return Granted, ""
-	case t.choice == nil && (!seen || !v.lists(p.Scope.Pools, pool)):
+	case t.choice == nil && (!seen || !v.Opens(p.Scope, pool)):
 		return Denied, "it is not one of its pools"
 	case p.Scope.User != "" && user != "" && lower(user) != lower(p.Scope.User) && !slices.Contains(p.Users, lower(user)):
 		return Denied, "it is for another user"

@@ -155,6 +155,14 @@ var (
 	PersonHasSeats = newCode("person_has_seats", 409, "This person still has {leases} lease{leases:s} and {tickets} ticket{tickets:s}; nothing was erased.", "`licet lease list` with --user shows the leases. Revoke them, or wait until they and the tickets end. An outside lease ends only at its own server.")
 )
 
+// The refusals that keep customers apart.
+var (
+	PoolNameTaken        = newCode("pool_name_taken", 409, "The name {pool} is taken: somebody else has a pool of that name, or had one.", "Choose another name, such as one that begins with your company's or site's.")
+	PoolFixed            = newCode("pool_fixed", 409, "Only an operator can fix pool {pool}, change its size or end while it is fixed, delete it, or add seats beside it.", "Ask whoever runs this cluster. `licet request open` asks the vendor for more seats.")
+	CustomerDiffers      = newCode("customer_differs", 409, "{what} belongs to one customer, and this would give it to another, with its people and their history.", "Make a new one for the other customer. If the company has only changed its name, keep the former name in its contracts.")
+	CustomerLimitReached = newCode("customer_limit_reached", 409, "With this, you would have {asked} {what}, and a customer's share is {max}.", "Remove what you no longer need, or ask whoever runs this cluster to do it for you.")
+)
+
 // The refusals of watched pools.
 var (
 	PoolStale      = newDenial("pool_stale", 409, notNow|queues, "Pool {pool} is stale: licet last saw it on server {server} at {seen}, and doesn't know what is free now.", "Wait in the queue (`licet checkout` with --queue). An operator should check that server, and the job that runs `licet observe {server}`.")

@@ -45,13 +45,16 @@ const (
 	MaySelf Right = "self"
 	// MayMeasure reads metrics.
 	MayMeasure Right = "measure"
-	// MayRead reads cluster-wide data: members, settings, the audit trail, notices, tokens and
-	// backups.
+	// MayRead reads cluster-wide data: members, settings, the audit trail, notices and backups.
 	MayRead Right = "read"
 	// MayAdminister changes cluster-wide data: members, settings, gossip keys and responsible
 	// addresses. It also restores backups and profiles a node.
 	MayAdminister Right = "administer"
-	// MayMakeTokens creates and revokes API tokens.
+	// MayReadGroups reads groups, and MayKeepGroups changes them (scoped).
+	MayReadGroups Right = "read-groups"
+	MayKeepGroups Right = "keep-groups"
+	// MayReadTokens lists API tokens, and MayMakeTokens creates and revokes them (scoped).
+	MayReadTokens Right = "read-tokens"
 	MayMakeTokens Right = "tokens"
 	// MayReadContracts reads contracts.
 	MayReadContracts Right = "read-contracts"
@@ -109,7 +112,7 @@ const (
 // rights lists the rights of each role. Root has all rights.
 var rights = map[Role][]Right{
 	Operator: {
-		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayObserve,
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayObserve, MayReadGroups, MayKeepGroups, MayReadTokens,
 		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayLoadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
 		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
@@ -119,7 +122,7 @@ var rights = map[Role][]Right{
 		MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	Auditor: {
-		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares,
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayReadGroups, MayReadTokens,
 		MaySelf, MayMeasure, MayRead, MayReadContracts, MayReadRequests, MayList, MayReadInstance, MayReadPermit, MayReadPool, MayReadUse, MayReadSeats,
 	},
 	OfInstance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnly...),
@@ -155,6 +158,9 @@ func RoleOfTask(task string) Role { return tasks[task].role }
 
 // ofCustomer lists the extra rights of a site-operator who is bound to a customer.
 var ofCustomer = []Right{MayReadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests}
+
+// ofWholeCustomer lists further rights that she has unless she is also bound to a site (rules M3, M4).
+var ofWholeCustomer = []Right{MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens}
 
 // Has reports whether the role has a right, within its scope.
 func (r Role) Has(x Right) bool { return r == Root || slices.Contains(rights[r], x) }

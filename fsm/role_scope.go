@@ -13,7 +13,7 @@ import (
 // be empty.
 type Scope struct {
 	// Site and Customer limit the instances and pools that a site-operator or report reader can
-	// access. Empty means any.
+	// access. Empty means any. Clients and instances can have a customer, too.
 	Site, Customer string
 	// Only limits the role to one task. It may be empty.
 	Only string
@@ -51,6 +51,11 @@ func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 	}
 }
 
+// FitsCustomer reports whether a role with this scope can be limited to a customer.
+func (x Scope) FitsCustomer(r Role) bool {
+	return r == SiteOperator || r == OfClient || r == OfInstance || x.Only == OnlyReports
+}
+
 // CheckRole checks that the role can be assigned and that the scope suits it.
 func CheckRole(r Role, x Scope) error {
 	if !slices.Contains(Roles(), r) {
@@ -67,7 +72,7 @@ func CheckRole(r Role, x Scope) error {
 	}
 	placed := r == SiteOperator || x.Only == OnlyReports
 	needs("site", x.Site != "", placed, r == SiteOperator && x.Customer+x.Only == "")
-	needs("customer", x.Customer != "", placed, false)
+	needs("customer", x.Customer != "", x.FitsCustomer(r), false)
 	needs("names", x.Names, placed && x.Only != OnlyHelpDesk, false)
 	needs("instance", x.Instance != 0, r == OfInstance, r == OfInstance)
 	needs("pools", len(x.Pools) > 0, r == OfClient, r == OfClient)

@@ -153,6 +153,9 @@ const (
 	OwnSeatsAwaitHolders RuleChange = RulesOfCounts
 )
 
+// CustomersAreApart gives each customer its own names, groups, tokens and shares of the cluster's limits (M1 to M6).
+const CustomersAreApart RuleChange = RulesOfCounts
+
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }
 
@@ -188,6 +191,13 @@ func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
 	return max(cmd.GetRules(), rulesForPool(cmd.GetPool()))
 }
 
+func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
+	if cmd.GetCustomer() != "" {
+		return RulesOfCounts
+	}
+	return RulesOfYears
+}
+
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 	if cmd.GetMaxHeadStart() != 0 || len(cmd.GetPools()) > 0 {
 		return RulesOfCounts
@@ -199,6 +209,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	if cmd.GetMaxHeadStart() != 0 || HasWildcard(cmd.GetScope().GetPools()) || cmd.GetScope().GetOnly() == OnlyObserve {
 		return RulesOfCounts
 	}
+	if role := Role(cmd.GetRole()); cmd.GetScope().GetCustomer() != "" && (role == OfClient || role == OfInstance) {
+		return RulesOfCounts
+	}
 	if len(cmd.GetScope().GetGroups()) > 0 || cmd.GetPerson() != "" {
 		return RulesOfYears
 	}
@@ -206,7 +219,7 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 }
 
 func rulesForPool(p *fsmpb.Pool) uint32 {
-	if len(p.GetSeats()) > 0 || p.GetMaxHeadStart() != 0 {
+	if len(p.GetSeats()) > 0 || p.GetMaxHeadStart() != 0 || p != nil && p.Fixed != nil {
 		return RulesOfCounts
 	}
 	if needsRulesOfWho(p) || p.GetOrder() != 0 || p.GetPassFor() != 0 || p.GetRideOut() != 0 {

@@ -19,19 +19,9 @@ const (
 	MaxOrder = 1_000_000
 )
 
-// productPool is the index key that lists pools by product.
-type productPool struct{ product, pool string }
-
-func (a productPool) less(b productPool) bool {
-	if a.product != b.product {
-		return a.product < b.product
-	}
-	return a.pool < b.pool
-}
-
 func (t *tables) indexProducts(d direction, p *Pool) {
 	for _, x := range p.Products {
-		updateIndex(t.byProduct, d, productPool{x.Name, p.Name})
+		updateIndex(t.byProduct, d, ownedName{x.Name, p.Name})
 	}
 }
 
@@ -66,7 +56,7 @@ func (p Principal) mayChoose(c *fsmpb.Choice) bool {
 	if p.Role != OfClient {
 		return c.Site == p.Scope.Site && c.Customer == p.Scope.Customer
 	}
-	return len(c.Pools) > 0 && !slices.ContainsFunc(c.Pools, func(name string) bool { return !slices.Contains(p.Scope.Pools, name) })
+	return c.Customer == p.Scope.Customer && len(c.Pools) > 0 && !slices.ContainsFunc(c.Pools, func(name string) bool { return !slices.Contains(p.Scope.Pools, name) })
 }
 
 // inOrder compares pools as licet tries them: by their place, then those that promise seats before
@@ -102,17 +92,19 @@ func (t *tables) candidates(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool)
 			list = append(list, p)
 		}
 	}
-	if len(c.Pools) > 0 && !HasWildcard(c.Pools) {
+	switch {
+	case len(c.Pools) > 0 && !HasWildcard(c.Pools):
 		for _, name := range c.Pools {
 			consider(name)
 		}
-	} else {
-		t.byProduct.keys.Ascend(productPool{product, ""}, func(k productPool) bool {
-			if k.product == product {
-				consider(k.pool)
-			}
-			return k.product == product
-		})
+	case c.Customer != "":
+		for _, p := range t.customerPools(c.Customer) {
+			consider(p.Name)
+		}
+	default:
+		for _, name := range namesIn(t.byProduct, product) {
+			consider(name)
+		}
 	}
 	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.proves) {
 		// The program would give back the seats of the other pools, and fail.

@@ -35,7 +35,7 @@ type seatIndexes struct {
 	waiters, waiterCounts index[waiter]
 	// choosers lists the tickets that named no pool, by vendor and product.
 	choosers  index[owned]
-	byProduct index[productPool]
+	byProduct index[ownedName]
 	// numbers holds the own seats that leases and offers have, and gaps each free one that follows such a seat.
 	numbers, gaps index[seatNumber]
 	// tokenLeases and tokenTickets count the leases and tickets of each API token with limits, by
@@ -60,7 +60,7 @@ func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 		keys("waiters", &x.waiters, waiter.less),
 		keys("waiterCounts", &x.waiterCounts, waiter.less),
 		keys("choosers", &x.choosers, owned.less),
-		keys("byProduct", &x.byProduct, productPool.less),
+		keys("byProduct", &x.byProduct, ownedName.less),
 		keys("numbers", &x.numbers, seatNumber.less),
 		keys("gaps", &x.gaps, seatNumber.less),
 		keys("anchored", &x.anchored, anchorKey.less),

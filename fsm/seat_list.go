@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -30,24 +31,49 @@ func (f *LeaseFilter) takes(l *Lease) bool {
 // scan of all leases fills a page quickly.
 const fewLeases = 10_000
 
-// ascendLeases visits in id order every lease that matches the filter. It may visit others too.
-func (v *View) ascendLeases(f *LeaseFilter, visit func(id uint64) bool) {
-	var ids []uint64
+// ascendLeases visits in id order the view's leases that match the filter.
+func (v *View) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
+	var pools []*Pool
+	most := fewLeases
 	if p, ok := v.pools.get(f.Pool); ok {
+		pools = []*Pool{p}
+	} else if v.customer != "" {
+		pools, most = v.PoolDefinitions(), math.MaxInt
+	}
+	var ids []uint64
+	for _, p := range pools {
 		v.byUser.keys.Ascend(userKey{pool: p.ID}, func(k userKey) bool {
 			if k.pool == p.ID {
 				ids = append(ids, k.id)
 			}
-			return k.pool == p.ID && len(ids) <= fewLeases
+			return k.pool == p.ID && len(ids) <= most
 		})
 	}
-	if f.Pool == "" || len(ids) > fewLeases {
-		v.leases.rows.Ascend(f.After+1, func(id uint64, l *Lease) bool { return !f.takes(l) || visit(id) })
+	if f.Pool+v.customer == "" || len(ids) > most {
+		v.leases.rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.takes(l) || visit(l) })
 		return
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		if !visit(id) {
+		if l, ok := v.leases.get(id); ok && f.takes(l) && !visit(l) {
+			return
+		}
+	}
+}
+
+// ascendTickets visits the view's tickets in id order.
+func (v *View) ascendTickets(visit func(*Ticket) bool) {
+	if v.customer == "" {
+		v.tickets.rows.Scan(func(_ uint64, t *Ticket) bool { return visit(t) })
+		return
+	}
+	var list []*Ticket
+	for _, p := range v.PoolDefinitions() {
+		list = append(list, slices.DeleteFunc(v.poolTickets(p, math.MaxInt), func(t *Ticket) bool { return t.pool != p.ID })...)
+	}
+	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })
+	for _, t := range list {
+		if !visit(t) {
 			return
 		}
 	}
@@ -76,7 +102,7 @@ func (v *View) Leases(f LeaseFilter) (list []*fsmpb.LeaseStatus) {
 	case f.Project != "":
 		v.leasesWith(f.Project, f.After, take)
 	default:
-		v.ascendLeases(&f, take)
+		v.ascendLeases(&f, func(l *Lease) bool { return take(l.ID) })
 	}
 	return list[:min(len(list), f.Limit)]
 }
@@ -85,15 +111,15 @@ func (v *View) Leases(f LeaseFilter) (list []*fsmpb.LeaseStatus) {
 // report can start from these without reading earlier audit rows.
 func (v *View) Seats(yield func(*fsmpb.Outcome) bool) {
 	more := true
-	v.pools.rows.Scan(func(_ string, p *Pool) bool {
+	v.ascendPools("", func(p *Pool) bool {
 		more = yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{Pool: p.proto()}}})
 		return more
 	})
-	v.leases.rows.Scan(func(_ uint64, l *Lease) bool {
+	v.ascendLeases(new(LeaseFilter), func(l *Lease) bool {
 		more = more && yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: v.statusOf(l)}})
 		return more
 	})
-	v.tickets.rows.Scan(func(_ uint64, t *Ticket) bool {
+	v.ascendTickets(func(t *Ticket) bool {
 		more = more && yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: v.ticketStatus(t)}})
 		return more
 	})

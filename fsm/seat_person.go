@@ -15,8 +15,8 @@ func (v *View) SeatsOf(users []string, counts func(pool string) bool, limit int)
 		_, refusal := v.lease(x.Lease.Id)
 		return refusal != nil
 	})
-	v.pools.rows.Scan(func(name string, p *Pool) bool {
-		if !counts(name) {
+	v.ascendPools("", func(p *Pool) bool {
+		if !counts(p.Name) {
 			return true
 		}
 

@@ -37,11 +37,12 @@ func (t *tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 func (v *View) Basis() uint64 {
 	const mix = 1099511628211
 	n := revisionOf(&fsmpb.Settings{Prices: v.meta.Prices.proto()}) + v.meta.Settings.Revision()
-	for _, p := range v.pools.rows.Values() {
+	for _, p := range v.PoolDefinitions() {
 		n = (n+p.Revision)*mix + p.Size
 	}
-	for _, c := range v.contracts.rows.Values() {
+	v.ascendContracts("", func(c *Contract) bool {
 		n = n*mix + c.Doc.Revision
-	}
+		return true
+	})
 	return max(n, 1)
 }

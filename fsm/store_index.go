@@ -1,6 +1,9 @@
 package fsm
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // index is an ordered set of composite keys, derived from primary tables.
 type index[T any] struct {
@@ -60,4 +63,43 @@ func (a owned) less(b owned) bool {
 // ownedBy visits the ids of an owner's rows in order, starting after the given id.
 func ownedBy(x index[owned], owner string, after uint64, visit func(id uint64) bool) {
 	x.keys.Ascend(owned{owner, after + 1}, func(k owned) bool { return k.owner == owner && visit(k.id) })
+}
+
+// rowsOwned returns up to limit rows of some owners in id order, starting after the given id.
+func rowsOwned[R row](t table[uint64, R], x index[owned], owners []string, after uint64, limit int) (list []R) {
+	var ids []uint64
+	for _, owner := range owners {
+		before := len(ids)
+		ownedBy(x, owner, after, func(id uint64) bool {
+			ids = append(ids, id)
+			return len(ids)-before < limit
+		})
+	}
+	slices.Sort(ids)
+	for _, id := range ids[:max(0, min(len(ids), limit))] {
+		r, _ := t.get(id)
+		list = append(list, r)
+	}
+	return list
+}
+
+// ownedName is an index key that lists names by their owner.
+type ownedName struct{ owner, name string }
+
+func (a ownedName) less(b ownedName) bool {
+	if a.owner != b.owner {
+		return a.owner < b.owner
+	}
+	return a.name < b.name
+}
+
+// namesIn returns an owner's names, sorted.
+func namesIn(x index[ownedName], owner string) (list []string) {
+	x.keys.Ascend(ownedName{owner, ""}, func(k ownedName) bool {
+		if k.owner == owner {
+			list = append(list, k.name)
+		}
+		return k.owner == owner
+	})
+	return list
 }

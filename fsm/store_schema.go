@@ -41,6 +41,7 @@ type tables struct {
 	shares       table[string, *Share]
 	revoked      table[uint64, *Token]
 	groups       table[string, *Group]
+	formerPools  table[string, *formerPool]
 	// backups and forgotten are keyed by the number of their audit row.
 	backups   table[uint64, *takenBackup]
 	forgotten table[uint64, *forgotten]
@@ -61,7 +62,10 @@ type tables struct {
 	staleDue index[leaseDeadline]
 	// ending holds the pools that have ended but still have leases or tickets.
 	ending  ordered[string, struct{}]
-	poolsOf index[contractPool]
+	poolsOf index[ownedName]
+	// byCustomer, formerPoolsOf and tokensOf list what belongs to a customer.
+	byCustomer, formerPoolsOf index[ownedName]
+	tokensOf                  index[owned]
 	// uses is keyed by pool id.
 	uses  ordered[uint64, *poolUse]
 	draws index[drawRow]
@@ -77,7 +81,7 @@ type tables struct {
 	dormancies  ordered[uint64, int64]
 	dormancyDue index[deadline]
 	// queues holds the pools with waiting tickets.
-	queues   index[contractPool]
+	queues   index[ownedName]
 	usageAge index[usageAge]
 	// answers maps an actor and request id to the audit row with the outcome.
 	answers ordered[string, uint64]
@@ -106,8 +110,10 @@ type totals struct {
 	openProjects int
 	// extraPlaces counts the entries of waiting that are for a ticket's other pools.
 	extraPlaces int
-	// groupMembers counts the members of all groups, and limits the limits of all pools.
-	groupMembers, limits int
+	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
+	clusterGroups, customerGroups groupCount
+	// limits counts the limits of all pools.
+	limits int
 	// dead is the number of deliveries that were given up.
 	dead       int
 	writeBytes uint64
@@ -121,7 +127,7 @@ func (t *tables) stored() []stored {
 		rows(&t.contracts), rows(&t.instances), rows(&t.groups), rows(&t.pools), rows(&t.leases), rows(&t.holdings), rows(&t.tickets),
 		rows(&t.usage), rows(&t.meters), rows(&t.paces), rows(&t.accounts), rows(&t.stages), rows(&t.requests), rows(&t.responsibles),
 		rows(&t.episodes), rows(&t.notices), rows(&t.tokens), rows(&t.webhooks), rows(&t.deliveries), rows(&t.sentNotices),
-		rows(&t.shares), rows(&t.revoked), rows(&t.backups), rows(&t.forgotten), rows(&t.endings), rows(&t.sightings),
+		rows(&t.shares), rows(&t.revoked), rows(&t.backups), rows(&t.forgotten), rows(&t.endings), rows(&t.sightings), rows(&t.formerPools),
 
 		rows(&t.restoration), rows(&t.writes),
 	}
@@ -140,12 +146,15 @@ func (t *tables) eachDerived(visit func(named)) {
 		keys("byContract", &t.byContract, owned.less),
 		keys("due", &t.due, deadline.less),
 		keys("staleDue", &t.staleDue, leaseDeadline.less),
-		keys("poolsOf", &t.poolsOf, contractPool.less),
+		keys("poolsOf", &t.poolsOf, ownedName.less),
+		keys("byCustomer", &t.byCustomer, ownedName.less),
+		keys("formerPoolsOf", &t.formerPoolsOf, ownedName.less),
+		keys("tokensOf", &t.tokensOf, owned.less),
 		keys("draws", &t.draws, drawRow.less),
 		keys("accountTerms", &t.accountTerms, accountTerm.less),
 		keys("dormancyDue", &t.dormancyDue, deadline.less),
 		values("dormancies", &t.dormancies),
-		keys("queues", &t.queues, contractPool.less),
+		keys("queues", &t.queues, ownedName.less),
 		keys("usageAge", &t.usageAge, usageAge.less),
 		keys("byRequest", &t.byRequest, owned.less),
 		keys("outbox", &t.outbox, owned.less),

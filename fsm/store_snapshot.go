@@ -222,6 +222,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		s.restoration.set(&s.digest, x.Part, &restorationPart{part: x.Part, stagedMs: x.StagedMs, data: x.Data})
 	case *fsmpb.Record_Sighting:
 		return s.loadSighting(k.Sighting)
+	case *fsmpb.Record_FormerPool:
+		s.keepName(k.FormerPool)
 	case *fsmpb.Record_Group:
 		s.setGroup(k.Group)
 	case *fsmpb.Record_Share:
@@ -287,7 +289,7 @@ func (s *State) loadInstance(r *fsmpb.InstanceRecord) error {
 }
 
 func (s *State) loadPool(r *fsmpb.PoolRecord) error {
-	p := &Pool{Pool: r.Pool, Active: r.Active, Ended: r.Ended, CreatedMs: r.CreatedMs, Deleting: r.Deleting, Revision: r.Revision, ID: r.Id, Stock: r.Stock, Watch: r.Watch}
+	p := &Pool{Pool: r.Pool, Active: r.Active, Ended: r.Ended, CreatedMs: r.CreatedMs, Deleting: r.Deleting, Revision: r.Revision, ID: r.Id, Stock: r.Stock, Watch: r.Watch, privateGroups: r.PrivateGroups}
 	if _, ok := s.contracts.get(p.GetContract()); !ok {
 		return damaged(fmt.Errorf("pool %q of an unknown contract %q", p.GetName(), p.GetContract()))
 	}

@@ -1,9 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -14,7 +16,7 @@ import (
 
 // Limits for API tokens.
 const (
-	// MaxTokens is the maximum number of API tokens.
+	// MaxTokens is the maximum number of API tokens, besides those of customers.
 	MaxTokens = 10_000
 	// MaxTokenPools is the maximum number of pools in a client token's scope.
 	MaxTokenPools = 64
@@ -110,7 +112,7 @@ func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
 		o.Refusal = invalid(err)
 		return
 	}
-	if o.Refusal = s.tokenRefusal(cmd); o.Refusal != nil {
+	if o.Refusal = cmp.Or(s.tokenRefusal(cmd), s.strayRefusal(scope)); o.Refusal != nil {
 		return
 	}
 	scope.Pools, _ = s.knownPools(scope.Pools)
@@ -131,11 +133,11 @@ func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
 }
 
 func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
-	switch {
+	switch full := s.tokensFull(cmd.GetScope().GetCustomer()); {
 	case cmd.Bootstrap && s.permanents() > 0:
 		return refuse(AlreadyBootstrapped, "operators", s.permanents())
-	case s.tokens.len() >= MaxTokens:
-		return refuse(TokenLimitReached, "max", uint64(MaxTokens))
+	case full != nil:
+		return full
 	case cmd.ExpiryMs != 0 && cmd.ExpiryMs <= s.clock.WallMs:
 		return refuse(TokenExpired, "expiry", time.UnixMilli(cmd.ExpiryMs).UTC().Format(time.RFC3339))
 	}
@@ -153,6 +155,24 @@ func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
 	return s.secondRole(cmd.Person)
 }
 
+// tokensFull refuses a token for which there is no room. Those of customers are counted apart, so that they can't
+// take the room of the vendor's (rule M6).
+func (s *State) tokensFull(customer string) *fsmpb.Refusal {
+	all, most := s.tokens.len(), MaxTokens
+	switch {
+	case !s.follows(CustomersAreApart):
+	case customer == "":
+		all -= s.tokensOf.keys.Len()
+	default:
+		all, most = s.tokensOf.keys.Len(), MaxCustomers*CustomerTokens
+	}
+	if all >= most {
+		return refuse(TokenLimitReached, "max", int64(most))
+	}
+	own := len(rowsOwned(s.tokens, s.tokensOf, []string{customer}, 0, math.MaxInt))
+	return s.beyondShare("tokens", own, own+1, CustomerTokens)
+}
+
 // permanents returns the number of operator tokens that never expire.
 func (t *tables) permanents() uint64 { return uint64(t.operators.Len()) } //nolint:gosec // G115: a count or a length is not negative
 
@@ -164,12 +184,20 @@ func tokenResult(x *Token) *fsmpb.Outcome_Token {
 }
 
 func (s *State) setToken(x *Token) {
-	s.tokens.set(&s.digest, x.ID, x)
+	s.indexToken(goes, s.tokens.set(&s.digest, x.ID, x))
+	s.indexToken(comes, x)
 	if x.permanent() {
 		s.operators.Set(x.ID, struct{}{})
 	}
 	if x.Person != "" {
 		s.personTokens.Set(lower(x.Person), x.ID)
+	}
+}
+
+// indexToken lists a token, which may be nil, with its customer.
+func (t *tables) indexToken(d direction, x *Token) {
+	if x != nil && x.Scope.Customer != "" {
+		updateIndex(t.tokensOf, d, owned{x.Scope.Customer, x.ID})
 	}
 }
 
@@ -252,7 +280,17 @@ func (v *View) Token(id uint64) *Token {
 func (v *View) LastToken() uint64 { return v.counters.lastToken }
 
 // Tokens returns up to limit tokens in id order, starting after the given id.
-func (v *View) Tokens(after uint64, limit int) []*Token { return rowsAfter(v.tokens, after, limit) }
+func (v *View) Tokens(after uint64, limit int) []*Token {
+	if v.customer != "" {
+		return rowsOwned(v.tokens, v.tokensOf, []string{v.customer}, after, limit)
+	}
+	return rowsAfter(v.tokens, after, limit)
+}
 
-// FindToken is like Token, but returns a refusal if there is no such token.
-func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) { return v.token(id) }
+// FindToken is like Token, but returns a refusal if the view's list has no such token.
+func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) {
+	if x := v.Token(id); x != nil && v.customer != "" && x.Scope.Customer != v.customer {
+		return nil, refuse(TokenNotFound, "token", id)
+	}
+	return v.token(id)
+}

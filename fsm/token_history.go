@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"crypto/sha256"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +23,14 @@ func (s *State) dropToken(x *Token) {
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id.
-func (v *View) RevokedTokens(after uint64, limit int) []*Token {
-	return rowsAfter(v.revoked, after, limit)
+func (v *View) RevokedTokens(after uint64, limit int) (list []*Token) {
+	v.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool {
+		if len(list) < limit && (v.customer == "" || x.Scope.Customer == v.customer) {
+			list = append(list, x)
+		}
+		return len(list) < limit
+	})
+	return list
 }
 
 // TokenOf returns the token behind an actor name, even a revoked one. It returns nil if the actor
@@ -34,13 +41,17 @@ func (v *View) TokenOf(actor string) *Token {
 		return nil
 	}
 	id, _ := strconv.ParseUint(number, 10, 64)
+	return v.tokenEver(id)
+}
+
+func (v *View) tokenEver(id uint64) *Token {
 	revoked, _ := v.revoked.get(id)
 	return cmp.Or(v.Token(id), revoked)
 }
 
 // MadeBy returns the unrevoked tokens that maker created, directly or through other tokens.
 func (v *View) MadeBy(maker *Token) (made []*Token) {
-	later := slices.Concat(v.Tokens(maker.ID, MaxTokens), v.RevokedTokens(maker.ID, MaxTokens))
+	later := slices.Concat(v.Tokens(maker.ID, math.MaxInt), v.RevokedTokens(maker.ID, MaxTokens))
 	slices.SortFunc(later, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	makers := map[string]bool{maker.Principal().Actor(): true}
 	for _, x := range later {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -135,7 +136,8 @@ func (s *State) limitToken(o *fsmpb.Outcome, cmd *fsmpb.LimitToken) {
 		return
 	}
 	if len(cmd.Pools) > 0 {
-		if x.Scope.Pools, o.Refusal = s.knownPools(x.Scope.Pools); o.Refusal != nil {
+		x.Scope.Pools, refusal = s.knownPools(x.Scope.Pools)
+		if o.Refusal = cmp.Or(refusal, s.strayRefusal(x.Scope)); o.Refusal != nil {
 			return
 		}
 	}

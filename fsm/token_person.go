@@ -49,7 +49,8 @@ func (t *tables) TokenOfPerson(name string) *Token {
 
 // removeToken takes a token out of the table and its indexes.
 func (s *State) removeToken(id uint64) {
-	if x, ok := s.tokens.get(id); ok && x.Person != "" {
+	x, ok := s.tokens.get(id)
+	if s.indexToken(goes, x); ok && x.Person != "" {
 		s.personTokens.Delete(lower(x.Person))
 	}
 	s.tokens.delete(&s.digest, id)

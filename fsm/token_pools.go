@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,17 +58,24 @@ func (t *tables) covers(pools []string, p *fsmpb.Pool) bool {
 	})
 }
 
-// Lists reports whether a client's list of pools covers a pool.
-func (v *View) Lists(pools []string, name string) bool { return v.lists(pools, name) }
+// Opens reports whether a client's scope covers a pool. With a customer, it covers only that customer's (rule M4).
+func (t *tables) Opens(x Scope, name string) bool {
+	if x.Customer != "" {
+		if p, ok := t.pools.get(name); !ok || t.CustomerOf(p.Contract) != x.Customer {
+			return false
+		}
+	}
+	return t.lists(x.Pools, name)
+}
 
 // PoolsListed returns the names of the first MaxTokenPools pools that a client's list covers.
 func (v *View) PoolsListed(pools []string) (names []string) {
 	if !HasWildcard(pools) {
 		return pools
 	}
-	v.pools.rows.Scan(func(name string, p *Pool) bool {
+	v.ascendPools("", func(p *Pool) bool {
 		if v.covers(pools, p.Pool) {
-			names = append(names, name)
+			names = append(names, p.Name)
 		}
 		return len(names) < MaxTokenPools
 	})
@@ -76,8 +84,9 @@ func (v *View) PoolsListed(pools []string) (names []string) {
 
 // HasClient reports whether a client's token that has not expired may use a pool, which need not exist yet.
 func (v *View) HasClient(p *fsmpb.Pool) (has bool) {
+	customer := v.CustomerOf(p.GetContract())
 	v.tokens.rows.Scan(func(_ uint64, x *Token) bool {
-		has = !x.Expired(v.clock.WallMs) && v.covers(x.Scope.Pools, p)
+		has = cmp.Or(x.Scope.Customer, customer) == customer && !x.Expired(v.clock.WallMs) && v.covers(x.Scope.Pools, p)
 		return !has
 	})
 	return has

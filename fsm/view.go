@@ -11,6 +11,9 @@ import (
 type View struct {
 	tables
 	fork sync.Mutex
+	// Of sets customer, and whole, the view with which this one shares its trees.
+	customer string
+	whole    *View
 }
 
 // Index returns the Raft index of the last entry in the view.
@@ -56,6 +59,9 @@ func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
 
 // Fork returns a new State that starts from the view. Changes to it don't affect the view.
 func (v *View) Fork() *State {
+	if v.whole != nil {
+		return v.whole.Fork()
+	}
 	// Copying a tree marks it as shared, which is a write and needs the lock.
 	v.fork.Lock()
 	defer v.fork.Unlock()

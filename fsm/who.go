@@ -176,8 +176,8 @@ func (a *asker) inGroup(name string) bool {
 	if slices.Contains(a.vouched, name) || a.p.TrustsCaller() && slices.Contains(a.said, name) {
 		return true
 	}
-	g, ok := a.t.groups.get(name)
-	return ok && a.matches(g.who())
+	g := a.t.GroupIn(a.p, name)
+	return g != nil && a.matches(g.who())
 }
 
 // host returns a machine's name without its domain.

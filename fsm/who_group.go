@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -24,6 +25,42 @@ type Group struct {
 }
 
 func (g *Group) message(*encoder) (recordKind, message) { return 160, g.GroupRecord }
+
+// groupKey puts the cluster's groups first, and then those of each customer (rule M3).
+func groupKey(customer, name string) string {
+	if customer == "" {
+		return name
+	}
+	return "~" + nameKey(customer, name)
+}
+
+// GroupIn returns the group that a pool means by a name, or nil: its customer's, or else the cluster's (rule M3).
+func (t *tables) GroupIn(p *Pool, name string) (g *Group) {
+	if t.customerGroups.groups > 0 {
+		g, _ = t.groups.get(groupKey(t.CustomerOf(p.Contract), name))
+	}
+	if g == nil && !contains(p.privateGroups, name) {
+		g, _ = t.groups.get(name)
+	}
+	return g
+}
+
+type groupCount struct{ groups, members int }
+
+// add counts a group, which may be nil.
+func (c *groupCount) add(d direction, g *Group) {
+	if g != nil {
+		c.groups, c.members = c.groups+int(d), c.members+int(d)*g.who().len()
+	}
+}
+
+// groupCount returns the count that has a customer's groups, and its bound.
+func (t *tables) groupCount(customer string) (count *groupCount, most groupCount) {
+	if customer == "" {
+		return &t.clusterGroups, groupCount{MaxGroups, MaxAllMembers}
+	}
+	return &t.customerGroups, groupCount{MaxCustomers * CustomerGroups, MaxCustomers * CustomerMembers}
+}
 
 // who returns the members. A nil group has none.
 func (g *Group) who() who {
@@ -74,7 +111,8 @@ func normalMembers(m *fsmpb.Members, with who) (who, error) {
 // changeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
 func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
-	old, _ := s.groups.get(cmd.Group)
+	key := groupKey(cmd.Customer, cmd.Group)
+	old, _ := s.groups.get(key)
 	kept := old.who()
 	if cmd.Replace || cmd.Delete {
 		kept = who{}
@@ -90,14 +128,16 @@ func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
 	}
 	if cmd.Delete {
 		next = who{}
-		s.groups.delete(&s.digest, cmd.Group)
-		s.groupMembers -= old.who().len()
+		s.groups.delete(&s.digest, key)
+		count, _ := s.groupCount(cmd.Customer)
+		count.add(goes, old)
 	} else {
-		s.setGroup(&fsmpb.GroupRecord{Name: cmd.Group, Members: next.members(MaxMembers)})
+		s.setGroup(&fsmpb.GroupRecord{Name: cmd.Group, Customer: cmd.Customer, Members: next.members(MaxMembers)})
 	}
 	added, removed, changed := next.without(old.who()), old.who().without(next), new(fsmpb.PoolChanged)
-	if added.len()+removed.len() > 0 {
-		s.rematch(s.poolsNaming(cmd.Group), changed)
+	// Even an empty group of a customer takes the place of the cluster's.
+	if g, ok := s.groups.get(key); ok && (added.len()+removed.len() > 0 || old == nil && cmd.Customer != "") {
+		s.rematch(s.poolsNaming(g), changed)
 	}
 	o.Result = &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
 		Group: cmd.Group, Size: sizeOf(next), Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
@@ -113,35 +153,45 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next who) *fsmp
 	}
 	if cmd.Delete {
 		// A pool that keeps the group out would silently let its members in.
-		if pools := s.poolsNaming(cmd.Group); len(pools) > 0 {
+		if pools := s.poolsNaming(old); len(pools) > 0 {
 			return refuse(GroupInUse, "group", cmd.Group, "pool", pools[0].Name, "pools", int64(len(pools)))
 		}
 		return nil
 	}
-	groups := s.groups.len()
-	if old == nil {
-		groups++
+	if cmd.Customer != "" && len(s.customerContracts(cmd.Customer)) == 0 {
+		return invalid(fmt.Errorf("customer: no contract is for %.80q", cmd.Customer))
 	}
+	more := groupCount{1, next.len()}
+	more.add(goes, old)
+	all, most := s.groupCount(cmd.Customer)
 	for _, x := range []struct {
 		what        string
 		asked, most int
 	}{
-		{"groups", groups, MaxGroups},
+		{"groups", all.groups + more.groups, most.groups},
 		{"members of one group", next.len(), MaxMembers},
 		{"networks of one group", len(next.networks), maxEntries},
-		{"members of all groups", s.groupMembers - old.who().len() + next.len(), MaxAllMembers},
+		{"members of all groups", all.members + more.members, most.members},
 	} {
 		if x.asked > x.most {
 			return refuse(GroupLimitReached, "group", cmd.Group, "what", x.what, "asked", int64(x.asked), "max", int64(x.most))
 		}
 	}
-	return nil
+	var own groupCount
+	if cmd.Customer != "" {
+		for _, g := range s.groupsOf(cmd.Customer, "", math.MaxInt) {
+			own.add(comes, g)
+		}
+	}
+	return cmp.Or(s.beyondShare("groups", own.groups, own.groups+more.groups, CustomerGroups),
+		s.beyondShare("members in all groups", own.members, own.members+more.members, CustomerMembers))
 }
 
 func (s *State) setGroup(r *fsmpb.GroupRecord) {
 	g := &Group{GroupRecord: r}
-	old := s.groups.set(&s.digest, r.Name, g)
-	s.groupMembers += g.who().len() - old.who().len()
+	count, _ := s.groupCount(r.Customer)
+	count.add(goes, s.groups.set(&s.digest, groupKey(r.Customer, r.Name), g))
+	count.add(comes, g)
 }
 
 // rematch applies to some pools that the members of groups have changed.
@@ -186,9 +236,14 @@ func (t *tables) indexRules(d direction, p *Pool) {
 	}
 }
 
-func (t *tables) poolsNaming(group string) (pools []*Pool) {
-	ownedBy(t.groupPools, group, 0, func(id uint64) bool {
-		pools = append(pools, t.poolNumbered(id))
+func (t *tables) poolsNaming(g *Group) (pools []*Pool) {
+	if g.Customer != "" {
+		return slices.DeleteFunc(t.customerPools(g.Customer), func(p *Pool) bool { return !contains(p.names.groups, g.Name) })
+	}
+	ownedBy(t.groupPools, g.Name, 0, func(id uint64) bool {
+		if p := t.poolNumbered(id); t.GroupIn(p, g.Name) == g {
+			pools = append(pools, p)
+		}
 		return true
 	})
 	return pools
@@ -200,8 +255,8 @@ func (f *forgetting) inGroups() {
 		w := g.who()
 		w.users = slices.DeleteFunc(slices.Clone(w.users), f.is)
 		if gone := g.who().without(w); gone.len() > 0 {
-			f.found = append(f.found, &fsmpb.GroupRecord{Name: g.Name, Members: gone.members(MaxMembers)})
-			f.setGroup(&fsmpb.GroupRecord{Name: g.Name, Members: w.members(MaxMembers)})
+			f.found = append(f.found, &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: gone.members(MaxMembers)})
+			f.setGroup(&fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: w.members(MaxMembers)})
 		}
 	}
 	// Somebody may hold seats or wait under the login of an address that was just erased.
@@ -210,32 +265,41 @@ func (f *forgetting) inGroups() {
 	}
 }
 
-// Group looks up a group by name. It returns a refusal if there is none.
+// Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is none.
 func (v *View) Group(name string) (*Group, *fsmpb.Refusal) {
-	if g, ok := v.groups.get(name); ok {
+	if g, ok := v.groups.get(groupKey(v.customer, name)); ok {
 		return g, nil
 	}
 	return nil, refuse(GroupNotFound, "group", fmt.Sprintf("%.64s", name))
 }
 
-// Groups returns up to limit groups in name order, starting after the given name.
-func (v *View) Groups(after string, limit int) (list []*Group) {
-	v.groups.rows.Ascend(after, func(name string, g *Group) bool {
-		if name != after && len(list) < limit {
+// Groups returns up to limit groups of the view's customer, or of the cluster if it has none. They are in name
+// order, starting after the given name.
+func (v *View) Groups(after string, limit int) []*Group { return v.groupsOf(v.customer, after, limit) }
+
+func (t *tables) groupsOf(customer, after string, limit int) (list []*Group) {
+	t.groups.rows.Ascend(groupKey(customer, after), func(_ string, g *Group) bool {
+		if g.Customer == customer && g.Name != after && len(list) < limit {
 			list = append(list, g)
 		}
-		return len(list) < limit
+		return g.Customer == customer && len(list) < limit
 	})
 	return list
 }
 
 // PoolsNaming returns the names of the pools whose rules name a group, sorted.
-func (v *View) PoolsNaming(group string) (names []string) {
-	for _, p := range v.poolsNaming(group) {
+func (v *View) PoolsNaming(g *Group) (names []string) {
+	for _, p := range v.poolsNaming(g) {
 		names = append(names, p.Name)
 	}
 	slices.Sort(names)
 	return names
+}
+
+// IsNamed reports whether the rules of any pool have a group of this name.
+func (v *View) IsNamed(group string) bool {
+	first, _ := v.groupPools.from(owned{owner: group})
+	return first.owner == group
 }
 
 // Size returns the number of members.

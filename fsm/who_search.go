@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -15,20 +16,31 @@ type SeatUser struct {
 // SeatUsers visits the users of all leases and tickets. It copies nothing, so that a search for a
 // part of a name is quick.
 func (v *View) SeatUsers(visit func(SeatUser)) {
-	v.leases.rows.Scan(func(_ uint64, l *Lease) bool {
+	v.ascendLeases(new(LeaseFilter), func(l *Lease) bool {
 		if !l.Lingering {
 			visit(SeatUser{User: l.User, Client: l.Client, Pool: l.Pool})
 		}
 		return true
 	})
-	v.tickets.rows.Scan(func(_ uint64, t *Ticket) bool {
+	v.ascendTickets(func(t *Ticket) bool {
 		visit(SeatUser{User: t.Ask.User, Client: t.Ask.Client, Pool: t.Ask.Pool, Waits: true})
 		return true
 	})
 }
 
 // PoolDefinitions returns all pools in name order, without working out their use.
-func (v *View) PoolDefinitions() []*Pool { return v.pools.rows.Values() }
+func (v *View) PoolDefinitions() []*Pool {
+	if v.customer != "" {
+		return v.customerPools(v.customer)
+	}
+	return v.pools.rows.Values()
+}
+
+// PoolDefinition returns a pool without working out its use, or nil.
+func (v *View) PoolDefinition(name string) *Pool {
+	p, _ := v.pools.get(name)
+	return p
+}
 
 // People returns the logins and addresses in a pool's restrictions, reservations and limits.
 func (p *Pool) People() (list []string) {
@@ -55,32 +67,30 @@ func (p *Pool) People() (list []string) {
 // login stands for its address, as in a pool without a login domain (rule W1).
 func (v *View) GroupsOf(spellings []string) (list []string) {
 	anywhere := &Pool{Pool: new(fsmpb.Pool)}
-	v.groups.rows.Scan(func(name string, g *Group) bool {
+	for _, g := range v.Groups("", math.MaxInt) {
 		if slices.ContainsFunc(spellings, func(user string) bool {
 			return (&asker{p: anywhere, user: user, logins: true}).isOneOf(g.Members.GetUsers())
 		}) {
-			list = append(list, name)
+			list = append(list, g.Name)
 		}
-		return true
-	})
+	}
 	return list
 }
 
 // AccountsOf returns the accounts that have one of these spellings as their name, or that alone
 // have it as an e-mail address.
 func (v *View) AccountsOf(spellings []string) (list []*Account) {
-	v.instances.rows.Scan(func(serial uint64, _ *Instance) bool {
+	for _, i := range rowsOfContract(v, v.instances, v.byContract, "", 0, math.MaxInt) {
 		for _, name := range spellings {
-			a, ok := v.accounts.get(accountKey(serial, name))
+			a, ok := v.accounts.get(accountKey(i.Serial, name))
 			if !ok {
-				a = v.onlyOneWith(serial, name)
+				a = v.onlyOneWith(i.Serial, name)
 			}
 			if a != nil {
 				list = append(list, a)
 				break
 			}
 		}
-		return true
-	})
+	}
 	return list
 }

@@ -110,6 +110,8 @@ const (
 	CodeContractNotStarted     Code = "contract_not_started"
 	CodeContractUnbound        Code = "contract_unbound"
 	CodeCountAboveLimit        Code = "count_above_limit"
+	CodeCustomerDiffers        Code = "customer_differs"
+	CodeCustomerLimitReached   Code = "customer_limit_reached"
 	CodeDeliveryNotFound       Code = "delivery_not_found"
 	CodeDocumentInvalid        Code = "document_invalid"
 	CodeForbidden              Code = "forbidden"
@@ -157,9 +159,11 @@ const (
 	CodePoolChanged            Code = "pool_changed"
 	CodePoolEnded              Code = "pool_ended"
 	CodePoolExists             Code = "pool_exists"
+	CodePoolFixed              Code = "pool_fixed"
 	CodePoolFull               Code = "pool_full"
 	CodePoolInUse              Code = "pool_in_use"
 	CodePoolInactive           Code = "pool_inactive"
+	CodePoolNameTaken          Code = "pool_name_taken"
 	CodePoolNotFound           Code = "pool_not_found"
 	CodePoolStale              Code = "pool_stale"
 	CodeProductAmbiguous       Code = "product_ambiguous"
@@ -311,6 +315,10 @@ func (e Code) Valid() bool {
 		return true
 	case CodeCountAboveLimit:
 		return true
+	case CodeCustomerDiffers:
+		return true
+	case CodeCustomerLimitReached:
+		return true
 	case CodeDeliveryNotFound:
 		return true
 	case CodeDocumentInvalid:
@@ -405,11 +413,15 @@ func (e Code) Valid() bool {
 		return true
 	case CodePoolExists:
 		return true
+	case CodePoolFixed:
+		return true
 	case CodePoolFull:
 		return true
 	case CodePoolInUse:
 		return true
 	case CodePoolInactive:
+		return true
+	case CodePoolNameTaken:
 		return true
 	case CodePoolNotFound:
 		return true
@@ -3129,6 +3141,9 @@ type PoolDefinition struct {
 	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
 	Contract ContractName `json:"contract"`
 
+	// Fixed Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool.
+	Fixed *bool `json:"fixed,omitempty"`
+
 	// IdleAfter How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 
@@ -4836,6 +4851,9 @@ type NameColumn = string
 // NoticeOfDelivery defines model for NoticeOfDelivery.
 type NoticeOfDelivery = uint64
 
+// OfCustomer A text of one line without control characters, at most 254 bytes of UTF-8.
+type OfCustomer = Line
+
 // OnlyFull defines model for OnlyFull.
 type OnlyFull = bool
 
@@ -5734,6 +5752,9 @@ type ListGroupsParams struct {
 	// Limit The maximum length of a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
 
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -5746,6 +5767,9 @@ type ListGroupsParams struct {
 
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
@@ -5761,6 +5785,9 @@ type DeleteGroupParams struct {
 
 // GetGroupParams defines parameters for GetGroup.
 type GetGroupParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -5773,6 +5800,9 @@ type GetGroupParams struct {
 
 // EditGroupParams defines parameters for EditGroup.
 type EditGroupParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
@@ -5788,6 +5818,9 @@ type EditGroupParams struct {
 
 // PutGroupParams defines parameters for PutGroup.
 type PutGroupParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
@@ -6915,6 +6948,9 @@ type ListTokensParams struct {
 
 	// Limit The maximum length of a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
 
 	// Revoked List revoked tokens instead.
 	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`

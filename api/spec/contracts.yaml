@@ -18,7 +18,7 @@ routes:
     body: {schema: ContractImport}
     responses:
       200: {description: The contract., schema: Contract}
-    problems: [vendor_removed, contract_elsewhere, contract_unbound, revision_conflict, revision_stale, vendor_key_limited, vendor_key_revoked, document_invalid]
+    problems: [customer_differs, vendor_removed, contract_elsewhere, contract_unbound, revision_conflict, revision_stale, vendor_key_limited, vendor_key_revoked, document_invalid]
 
   - route: GET /v1/contracts/{id}
     operationId: getContract

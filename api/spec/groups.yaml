@@ -1,47 +1,47 @@
 routes:
   - route: GET /v1/groups
     operationId: listGroups
-    kinds: [read, MayRead]
-    summary: Lists the groups that the cluster keeps, by name and without their members.
-    parameters: [AfterGroup, Limit]
+    kinds: [read, MayReadGroups]
+    summary: Lists the groups of the cluster or of one customer, by name and without their members.
+    parameters: [AfterGroup, Limit, OfCustomer]
     responses:
       200: {description: A page of groups., schema: GroupList}
 
   - route: GET /v1/groups/{group}
     operationId: getGroup
-    kinds: [read, MayRead]
+    kinds: [read, MayReadGroups]
     summary: Returns a group with its members.
-    parameters: [GroupName]
+    parameters: [GroupName, OfCustomer]
     responses:
       200: {description: The group., schema: Group, headers: [ETag]}
     problems: [group_not_found]
 
   - route: PUT /v1/groups/{group}
     operationId: putGroup
-    kinds: [replace, MayAdminister]
+    kinds: [replace, MayKeepGroups]
     summary: Creates a group, or replaces its members (rule W2).
     description: Holders keep their seats. Tickets that could never be served any more are dropped.
-    parameters: [GroupName]
+    parameters: [GroupName, OfCustomer]
     body: {schema: GroupMembers}
     responses:
       200: {description: What has changed., schema: GroupChange}
-    problems: [group_limit_reached]
+    problems: [group_limit_reached, customer_limit_reached]
 
   - route: PATCH /v1/groups/{group}
     operationId: editGroup
-    kinds: [replace, MayAdminister]
+    kinds: [replace, MayKeepGroups]
     summary: Removes members from a group, and then adds others.
-    parameters: [GroupName]
+    parameters: [GroupName, OfCustomer]
     body: {schema: GroupEdit}
     responses:
       200: {description: What has changed., schema: GroupChange}
-    problems: [group_not_found, group_limit_reached]
+    problems: [group_not_found, group_limit_reached, customer_limit_reached]
 
   - route: DELETE /v1/groups/{group}
     operationId: deleteGroup
-    kinds: [replace, MayAdminister]
+    kinds: [replace, MayKeepGroups]
     summary: Deletes a group that no pool names.
-    parameters: [GroupName]
+    parameters: [GroupName, OfCustomer]
     responses:
       200: {description: What has changed., schema: GroupChange}
     problems: [group_not_found, group_in_use]
@@ -54,6 +54,11 @@ parameters:
     description: The group's name.
     schema: Name
     example: managers
+  OfCustomer:
+    name: customer
+    in: query
+    description: The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+    schema: Line
   AfterGroup:
     name: after
     in: query

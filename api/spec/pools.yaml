@@ -19,7 +19,8 @@ routes:
     responses:
       200: {description: What a dry run would create., schema: PoolChange}
       201: {description: The pool; it is inactive (rule P6)., schema: PoolChange, headers: [Location]}
-    problems: [contract_ambiguous, contract_not_found, contract_ended, terms_exceeded, contract_exhausted, pool_exists, product_not_granted, share_exceeded]
+    problems: [contract_ambiguous, contract_not_found, contract_ended, terms_exceeded, contract_exhausted, pool_exists, product_not_granted, share_exceeded,
+      pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found]
 
   - route: GET /v1/pools/{pool}
     operationId: getPool
@@ -43,7 +44,7 @@ routes:
     responses:
       200: {description: "The pool, and what the change affects.", schema: PoolChange}
     problems: [vendor_differs, contract_ambiguous, contract_not_found, pool_not_found, contract_ended, terms_exceeded, contract_exhausted, contract_not_started, pool_exists, product_not_granted,
-      borrow_not_returnable, share_exceeded, contract_in_use, pool_changed, seat_name_in_use]
+      borrow_not_returnable, share_exceeded, contract_in_use, pool_changed, seat_name_in_use, pool_fixed, customer_differs, group_not_found]
 
   - route: DELETE /v1/pools/{pool}
     operationId: deletePool
@@ -53,7 +54,7 @@ routes:
     parameters: [PoolName, Force]
     responses:
       200: {description: "The pool as it was, and what was ended.", schema: PoolChange}
-    problems: [pool_not_found, borrow_not_returnable, pool_in_use]
+    problems: [pool_not_found, borrow_not_returnable, pool_in_use, pool_fixed]
 
   - route: POST /v1/pools/{pool}/activate
     operationId: activatePool
@@ -83,7 +84,7 @@ routes:
     body: {schema: SeatMoves}
     responses:
       200: {description: "The pools as they are afterwards, those that gave first.", schema: PoolList}
-    problems: [pool_not_found, product_not_in_pool, contract_exhausted, share_exceeded, pool_changed]
+    problems: [pool_not_found, product_not_in_pool, contract_exhausted, share_exceeded, pool_changed, pool_fixed]
 
   - route: GET /v1/pools/{pool}/usage
     operationId: getUsage
@@ -240,6 +241,8 @@ schemas:
         flag: "reserve no seats, but use those that the contract's other pools leave", label: Use only seats that other pools leave free}
       valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35,
         flag: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", label: Valid until, hint: Optional. The pool ends with its contract at the latest.}
+      fixed: {type: boolean, pointer: true, description: "Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool.",
+        flag: "only operators may change its size and end, or delete it"}
       site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.",
         flag: "`SITE` whose site-operators may change it; an empty SITE removes it", label: Site, hint: Optional. The people who look after this site may then change it.}
       note: {type: string, minLength: 1, maxLength: 500, description: One line for people.,

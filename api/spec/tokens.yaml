@@ -1,11 +1,12 @@
 routes:
   - route: GET /v1/tokens
     operationId: listTokens
-    kinds: [read, MayRead]
+    kinds: [read, MayReadTokens]
     summary: Lists the API tokens, by number.
     parameters:
       - AfterToken
       - Limit
+      - OfCustomer
       - {name: revoked, in: query, description: "List revoked tokens instead.", schema: {type: boolean, default: false}}
     responses:
       200: {description: "A page of tokens, without their secrets.", schema: TokenList}
@@ -22,11 +23,11 @@ routes:
       200: {description: "What a dry run would make, without `token`.", schema: Token}
       201: {description: The token. Only this answer shows its secret., schema: Token, headers: [Location]}
     problems: [vendor_needed, vendor_not_found, vendor_removed, instance_not_found, pool_not_found, token_expired, token_limit_reached, instance_removed,
-      person_has_role]
+      person_has_role, customer_limit_reached]
 
   - route: POST /v1/tokens/bootstrap
     operationId: bootstrapTokens
-    kinds: [write, MayMakeTokens]
+    kinds: [write, MayAdminister]
     summary: Makes the first operator's token, once.
     description: >-
       You need the token in a node's configuration or an operator's certificate. The request is refused once there is an operator's token that never
@@ -46,7 +47,7 @@ routes:
 
   - route: GET /v1/tokens/{token}
     operationId: getToken
-    kinds: [read, MayRead]
+    kinds: [read, MayReadTokens]
     summary: Returns a token, without its secret.
     parameters: [TokenID]
     responses:

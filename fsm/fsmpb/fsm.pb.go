@@ -138,7 +138,11 @@ type Command struct {
 	// The ids of the keys that must be able to check that proof, if the checkout names them beside its pool.
 	TrustedKeys []string `protobuf:"bytes,9,rep,name=trusted_keys,json=trustedKeys,proto3" json:"trusted_keys,omitempty"`
 	// The caller is at another site than the anchor (rule S6). Nodes set it only under revision 5 of the rules.
-	Away          bool `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
+	Away bool `protobuf:"varint,10,opt,name=away,proto3" json:"away,omitempty"`
+	// The customer and the site to which the caller is limited (rule M1). They are no part of the fingerprint. Nodes
+	// set them only under revision 5 of the rules, and not on commands for seats.
+	Customer      string `protobuf:"bytes,11,opt,name=customer,proto3" json:"customer,omitempty"`
+	Site          string `protobuf:"bytes,12,opt,name=site,proto3" json:"site,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -248,6 +252,20 @@ func (x *Command) GetAway() bool {
 		return x.Away
 	}
 	return false
+}
+
+func (x *Command) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *Command) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
 }
 
 type Body struct {
@@ -3839,6 +3857,7 @@ type Record struct {
 	//	*Record_Meter
 	//	*Record_Ending
 	//	*Record_Sighting
+	//	*Record_FormerPool
 	//	*Record_Token
 	//	*Record_Delivery
 	//	*Record_Webhook
@@ -4073,6 +4092,15 @@ func (x *Record) GetSighting() *SightingRecord {
 	return nil
 }
 
+func (x *Record) GetFormerPool() *FormerPoolRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_FormerPool); ok {
+			return x.FormerPool
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetToken() *TokenRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Token); ok {
@@ -4265,6 +4293,10 @@ type Record_Sighting struct {
 	Sighting *SightingRecord `protobuf:"bytes,48,opt,name=sighting,proto3,oneof"`
 }
 
+type Record_FormerPool struct {
+	FormerPool *FormerPoolRecord `protobuf:"bytes,49,opt,name=former_pool,json=formerPool,proto3,oneof"`
+}
+
 type Record_Token struct {
 	Token *TokenRecord `protobuf:"bytes,60,opt,name=token,proto3,oneof"`
 }
@@ -4353,6 +4385,8 @@ func (*Record_Meter) isRecord_Kind() {}
 func (*Record_Ending) isRecord_Kind() {}
 
 func (*Record_Sighting) isRecord_Kind() {}
+
+func (*Record_FormerPool) isRecord_Kind() {}
 
 func (*Record_Token) isRecord_Kind() {}
 
@@ -5346,7 +5380,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x121\n" +
-	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\x9a\x02\n" +
+	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\xca\x02\n" +
 	"\aCommand\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
@@ -5361,7 +5395,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05proof\x18\b \x01(\bR\x05proof\x12!\n" +
 	"\ftrusted_keys\x18\t \x03(\tR\vtrustedKeys\x12\x12\n" +
 	"\x04away\x18\n" +
-	" \x01(\bR\x04away\"\xdd$\n" +
+	" \x01(\bR\x04away\x12\x1a\n" +
+	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
+	"\x04site\x18\f \x01(\tR\x04site\"\xdd$\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -5637,7 +5673,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\arenewed\x18\a \x03(\tR\arenewed\x12\x14\n" +
 	"\x05lines\x18\b \x03(\tR\x05lines\x127\n" +
 	"\adormant\x18\t \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\adormant\x12\x14\n" +
-	"\x05moved\x182 \x01(\x04R\x05moved\"\xbb\x0e\n" +
+	"\x05moved\x182 \x01(\x04R\x05moved\"\xfe\x0e\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -5658,7 +5694,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04pace\x18- \x01(\v2\x18.licet.fsm.v1.PaceRecordH\x00R\x04pace\x121\n" +
 	"\x05meter\x18. \x01(\v2\x19.licet.fsm.v1.MeterRecordH\x00R\x05meter\x124\n" +
 	"\x06ending\x18/ \x01(\v2\x1a.licet.fsm.v1.EndingRecordH\x00R\x06ending\x12:\n" +
-	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x121\n" +
+	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
+	"\vformer_pool\x181 \x01(\v2\x1e.licet.fsm.v1.FormerPoolRecordH\x00R\n" +
+	"formerPool\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12:\n" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12.\n" +
@@ -5935,16 +5973,17 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*MeterRecord)(nil),           // 130: licet.fsm.v1.MeterRecord
 	(*EndingRecord)(nil),          // 131: licet.fsm.v1.EndingRecord
 	(*SightingRecord)(nil),        // 132: licet.fsm.v1.SightingRecord
-	(*ToldRecord)(nil),            // 133: licet.fsm.v1.ToldRecord
-	(*RestorationPartRecord)(nil), // 134: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 135: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 136: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 137: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 138: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 139: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 140: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 141: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 142: licet.fsm.v1.OwnSeats
+	(*FormerPoolRecord)(nil),      // 133: licet.fsm.v1.FormerPoolRecord
+	(*ToldRecord)(nil),            // 134: licet.fsm.v1.ToldRecord
+	(*RestorationPartRecord)(nil), // 135: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 136: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 137: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 138: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 139: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 140: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 141: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 142: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 143: licet.fsm.v1.OwnSeats
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -6099,34 +6138,35 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	130, // 149: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
 	131, // 150: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
 	132, // 151: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	110, // 152: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	113, // 153: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	114, // 154: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	133, // 155: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	134, // 156: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	116, // 157: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	110, // 158: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	135, // 159: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	136, // 160: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	137, // 161: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	138, // 162: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	31,  // 163: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	17,  // 164: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	139, // 165: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	29,  // 166: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	140, // 167: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	141, // 168: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	31,  // 169: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	142, // 170: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	31,  // 171: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	93,  // 172: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	93,  // 173: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	93,  // 174: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	175, // [175:175] is the sub-list for method output_type
-	175, // [175:175] is the sub-list for method input_type
-	175, // [175:175] is the sub-list for extension type_name
-	175, // [175:175] is the sub-list for extension extendee
-	0,   // [0:175] is the sub-list for field type_name
+	133, // 152: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	110, // 153: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	113, // 154: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	114, // 155: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	134, // 156: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	135, // 157: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	116, // 158: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	110, // 159: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	136, // 160: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	137, // 161: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	138, // 162: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	139, // 163: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	31,  // 164: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	17,  // 165: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	140, // 166: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	29,  // 167: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	141, // 168: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	142, // 169: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	31,  // 170: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	143, // 171: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	31,  // 172: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	93,  // 173: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	93,  // 174: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	93,  // 175: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	176, // [176:176] is the sub-list for method output_type
+	176, // [176:176] is the sub-list for method input_type
+	176, // [176:176] is the sub-list for extension type_name
+	176, // [176:176] is the sub-list for extension extendee
+	0,   // [0:176] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -6293,6 +6333,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Meter)(nil),
 		(*Record_Ending)(nil),
 		(*Record_Sighting)(nil),
+		(*Record_FormerPool)(nil),
 		(*Record_Token)(nil),
 		(*Record_Delivery)(nil),
 		(*Record_Webhook)(nil),

@@ -89,8 +89,10 @@ type ChangeGroup struct {
 	Add    *Members               `protobuf:"bytes,2,opt,name=add,proto3" json:"add,omitempty"`
 	Remove *Members               `protobuf:"bytes,3,opt,name=remove,proto3" json:"remove,omitempty"`
 	// Start from an empty group, which need not exist yet.
-	Replace       bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
-	Delete        bool `protobuf:"varint,5,opt,name=delete,proto3" json:"delete,omitempty"`
+	Replace bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
+	Delete  bool `protobuf:"varint,5,opt,name=delete,proto3" json:"delete,omitempty"`
+	// Whose group it is. Empty means the cluster's (rule M3).
+	Customer      string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -160,10 +162,18 @@ func (x *ChangeGroup) GetDelete() bool {
 	return false
 }
 
+func (x *ChangeGroup) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
 type GroupRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Members       *Members               `protobuf:"bytes,2,opt,name=members,proto3" json:"members,omitempty"`
+	Customer      string                 `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +220,13 @@ func (x *GroupRecord) GetMembers() *Members {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *GroupRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
 }
 
 // GroupChanged is the result of a change to a group. Each list holds at most 1,000 entries.
@@ -323,16 +340,18 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\aMembers\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\tR\x05users\x12\x1a\n" +
 	"\bmachines\x18\x02 \x03(\tR\bmachines\x12\x1a\n" +
-	"\bnetworks\x18\x03 \x03(\tR\bnetworks\"\xad\x01\n" +
+	"\bnetworks\x18\x03 \x03(\tR\bnetworks\"\xc9\x01\n" +
 	"\vChangeGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12'\n" +
 	"\x03add\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\x03add\x12-\n" +
 	"\x06remove\x18\x03 \x01(\v2\x15.licet.fsm.v1.MembersR\x06remove\x12\x18\n" +
 	"\areplace\x18\x04 \x01(\bR\areplace\x12\x16\n" +
-	"\x06delete\x18\x05 \x01(\bR\x06delete\"R\n" +
+	"\x06delete\x18\x05 \x01(\bR\x06delete\x12\x1a\n" +
+	"\bcustomer\x18\x06 \x01(\tR\bcustomer\"n\n" +
 	"\vGroupRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
-	"\amembers\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\amembers\"\x9b\x02\n" +
+	"\amembers\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\amembers\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\x9b\x02\n" +
 	"\fGroupChanged\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12+\n" +

@@ -390,7 +390,9 @@ type Pool struct {
 	// Further contracts of the same vendor, whose seats add to those of the first (rule U1).
 	MoreContracts []string `protobuf:"bytes,50,rep,name=more_contracts,json=moreContracts,proto3" json:"more_contracts,omitempty"`
 	// For how many seconds a node that is cut off may extend leases, or 0 (rule S1).
-	RideOut       uint32 `protobuf:"varint,70,opt,name=ride_out,json=rideOut,proto3" json:"ride_out,omitempty"`
+	RideOut uint32 `protobuf:"varint,70,opt,name=ride_out,json=rideOut,proto3" json:"ride_out,omitempty"`
+	// Only operators may change its size and end (rule M5). Absent in a command: an existing pool keeps its value.
+	Fixed         *bool `protobuf:"varint,71,opt,name=fixed,proto3,oneof" json:"fixed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -626,6 +628,13 @@ func (x *Pool) GetRideOut() uint32 {
 		return x.RideOut
 	}
 	return 0
+}
+
+func (x *Pool) GetFixed() bool {
+	if x != nil && x.Fixed != nil {
+		return *x.Fixed
+	}
+	return false
 }
 
 // OwnSeat is one of the company's own seats (rules V6, V7).
@@ -1482,9 +1491,11 @@ type PoolRecord struct {
 	// The number of the audit row that last changed the pool's definition.
 	Revision uint64 `protobuf:"varint,6,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Ids are never reused, not even for a later pool with the same name.
-	Id            uint64 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`
-	Stock         *Stock `protobuf:"bytes,50,opt,name=stock,proto3" json:"stock,omitempty"`
-	Watch         *Watch `protobuf:"bytes,51,opt,name=watch,proto3" json:"watch,omitempty"`
+	Id    uint64 `protobuf:"varint,7,opt,name=id,proto3" json:"id,omitempty"`
+	Stock *Stock `protobuf:"bytes,50,opt,name=stock,proto3" json:"stock,omitempty"`
+	Watch *Watch `protobuf:"bytes,51,opt,name=watch,proto3" json:"watch,omitempty"`
+	// The groups that a customer's administrator has named, sorted. They never mean the cluster's (rule M3).
+	PrivateGroups []string `protobuf:"bytes,52,rep,name=private_groups,json=privateGroups,proto3" json:"private_groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1582,6 +1593,91 @@ func (x *PoolRecord) GetWatch() *Watch {
 	return nil
 }
 
+func (x *PoolRecord) GetPrivateGroups() []string {
+	if x != nil {
+		return x.PrivateGroups
+	}
+	return nil
+}
+
+// FormerPoolRecord keeps the name of a deleted pool for its owner (rule M2).
+type FormerPoolRecord struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Customer string                 `protobuf:"bytes,2,opt,name=customer,proto3" json:"customer,omitempty"`
+	Site     string                 `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
+	Vendor   string                 `protobuf:"bytes,4,opt,name=vendor,proto3" json:"vendor,omitempty"`
+	// The number of the audit row at which the pool went.
+	Row           uint64 `protobuf:"varint,5,opt,name=row,proto3" json:"row,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerPoolRecord) Reset() {
+	*x = FormerPoolRecord{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerPoolRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerPoolRecord) ProtoMessage() {}
+
+func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerPoolRecord.ProtoReflect.Descriptor instead.
+func (*FormerPoolRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *FormerPoolRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FormerPoolRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *FormerPoolRecord) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *FormerPoolRecord) GetVendor() string {
+	if x != nil {
+		return x.Vendor
+	}
+	return ""
+}
+
+func (x *FormerPoolRecord) GetRow() uint64 {
+	if x != nil {
+		return x.Row
+	}
+	return 0
+}
+
 // UsageRecord is the use of a product in a pool during one hour. Hours without a change have no
 // row.
 type UsageRecord struct {
@@ -1602,7 +1698,7 @@ type UsageRecord struct {
 
 func (x *UsageRecord) Reset() {
 	*x = UsageRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1710,7 @@ func (x *UsageRecord) String() string {
 func (*UsageRecord) ProtoMessage() {}
 
 func (x *UsageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1723,7 @@ func (x *UsageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRecord.ProtoReflect.Descriptor instead.
 func (*UsageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UsageRecord) GetPool() string {
@@ -1701,7 +1797,7 @@ type MeterRecord struct {
 
 func (x *MeterRecord) Reset() {
 	*x = MeterRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1809,7 @@ func (x *MeterRecord) String() string {
 func (*MeterRecord) ProtoMessage() {}
 
 func (x *MeterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1822,7 @@ func (x *MeterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRecord.ProtoReflect.Descriptor instead.
 func (*MeterRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MeterRecord) GetContract() string {
@@ -1825,7 +1921,7 @@ type PutShare struct {
 
 func (x *PutShare) Reset() {
 	*x = PutShare{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1933,7 @@ func (x *PutShare) String() string {
 func (*PutShare) ProtoMessage() {}
 
 func (x *PutShare) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1946,7 @@ func (x *PutShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
 func (*PutShare) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PutShare) GetShare() *ShareRecord {
@@ -1879,7 +1975,7 @@ type ShareRecord struct {
 
 func (x *ShareRecord) Reset() {
 	*x = ShareRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1987,7 @@ func (x *ShareRecord) String() string {
 func (*ShareRecord) ProtoMessage() {}
 
 func (x *ShareRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2000,7 @@ func (x *ShareRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
 func (*ShareRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ShareRecord) GetContract() string {
@@ -1961,7 +2057,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\n" +
 	"DeletePool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force\"\xdb\a\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\x80\b\n" +
 	"\x04Pool\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -1998,8 +2094,10 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x13trust_caller_groups\x18= \x01(\bH\x00R\x11trustCallerGroups\x88\x01\x01\x12!\n" +
 	"\flogin_domain\x18> \x01(\tR\vloginDomain\x12%\n" +
 	"\x0emore_contracts\x182 \x03(\tR\rmoreContracts\x12\x19\n" +
-	"\bride_out\x18F \x01(\rR\arideOutB\x16\n" +
-	"\x14_trust_caller_groups\"\xa4\x01\n" +
+	"\bride_out\x18F \x01(\rR\arideOut\x12\x19\n" +
+	"\x05fixed\x18G \x01(\bH\x01R\x05fixed\x88\x01\x01B\x16\n" +
+	"\x14_trust_caller_groupsB\b\n" +
+	"\x06_fixed\"\xa4\x01\n" +
 	"\aOwnSeat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12/\n" +
@@ -2075,7 +2173,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x18\n" +
 	"\aoffered\x18\x03 \x01(\x04R\aoffered\x12\x1a\n" +
 	"\bborrowed\x18\x04 \x01(\x04R\bborrowed\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\x9f\x02\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xc6\x02\n" +
 	"\n" +
 	"PoolRecord\x12&\n" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
@@ -2087,7 +2185,14 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\brevision\x18\x06 \x01(\x04R\brevision\x12\x0e\n" +
 	"\x02id\x18\a \x01(\x04R\x02id\x12)\n" +
 	"\x05stock\x182 \x01(\v2\x13.licet.fsm.v1.StockR\x05stock\x12)\n" +
-	"\x05watch\x183 \x01(\v2\x13.licet.fsm.v1.WatchR\x05watch\"\xb4\x01\n" +
+	"\x05watch\x183 \x01(\v2\x13.licet.fsm.v1.WatchR\x05watch\x12%\n" +
+	"\x0eprivate_groups\x184 \x03(\tR\rprivateGroups\"\x80\x01\n" +
+	"\x10FormerPoolRecord\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\x12\x16\n" +
+	"\x06vendor\x18\x04 \x01(\tR\x06vendor\x12\x10\n" +
+	"\x03row\x18\x05 \x01(\x04R\x03row\"\xb4\x01\n" +
 	"\vUsageRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -2132,31 +2237,32 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
-	(*PutPool)(nil),      // 0: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil), // 1: licet.fsm.v1.ActivatePool
-	(*MoveSeats)(nil),    // 2: licet.fsm.v1.MoveSeats
-	(*SeatMove)(nil),     // 3: licet.fsm.v1.SeatMove
-	(*DeletePool)(nil),   // 4: licet.fsm.v1.DeletePool
-	(*Pool)(nil),         // 5: licet.fsm.v1.Pool
-	(*OwnSeat)(nil),      // 6: licet.fsm.v1.OwnSeat
-	(*SeatValue)(nil),    // 7: licet.fsm.v1.SeatValue
-	(*PoolProduct)(nil),  // 8: licet.fsm.v1.PoolProduct
-	(*Restriction)(nil),  // 9: licet.fsm.v1.Restriction
-	(*Reservation)(nil),  // 10: licet.fsm.v1.Reservation
-	(*Limit)(nil),        // 11: licet.fsm.v1.Limit
-	(*PoolChanged)(nil),  // 12: licet.fsm.v1.PoolChanged
-	(*PoolUse)(nil),      // 13: licet.fsm.v1.PoolUse
-	(*ProductUse)(nil),   // 14: licet.fsm.v1.ProductUse
-	(*PoolRecord)(nil),   // 15: licet.fsm.v1.PoolRecord
-	(*UsageRecord)(nil),  // 16: licet.fsm.v1.UsageRecord
-	(*MeterRecord)(nil),  // 17: licet.fsm.v1.MeterRecord
-	(*PutShare)(nil),     // 18: licet.fsm.v1.PutShare
-	(*ShareRecord)(nil),  // 19: licet.fsm.v1.ShareRecord
-	(*Stock)(nil),        // 20: licet.fsm.v1.Stock
-	(*Watch)(nil),        // 21: licet.fsm.v1.Watch
-	(*Quantity)(nil),     // 22: licet.fsm.v1.Quantity
+	(*PutPool)(nil),          // 0: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),     // 1: licet.fsm.v1.ActivatePool
+	(*MoveSeats)(nil),        // 2: licet.fsm.v1.MoveSeats
+	(*SeatMove)(nil),         // 3: licet.fsm.v1.SeatMove
+	(*DeletePool)(nil),       // 4: licet.fsm.v1.DeletePool
+	(*Pool)(nil),             // 5: licet.fsm.v1.Pool
+	(*OwnSeat)(nil),          // 6: licet.fsm.v1.OwnSeat
+	(*SeatValue)(nil),        // 7: licet.fsm.v1.SeatValue
+	(*PoolProduct)(nil),      // 8: licet.fsm.v1.PoolProduct
+	(*Restriction)(nil),      // 9: licet.fsm.v1.Restriction
+	(*Reservation)(nil),      // 10: licet.fsm.v1.Reservation
+	(*Limit)(nil),            // 11: licet.fsm.v1.Limit
+	(*PoolChanged)(nil),      // 12: licet.fsm.v1.PoolChanged
+	(*PoolUse)(nil),          // 13: licet.fsm.v1.PoolUse
+	(*ProductUse)(nil),       // 14: licet.fsm.v1.ProductUse
+	(*PoolRecord)(nil),       // 15: licet.fsm.v1.PoolRecord
+	(*FormerPoolRecord)(nil), // 16: licet.fsm.v1.FormerPoolRecord
+	(*UsageRecord)(nil),      // 17: licet.fsm.v1.UsageRecord
+	(*MeterRecord)(nil),      // 18: licet.fsm.v1.MeterRecord
+	(*PutShare)(nil),         // 19: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),      // 20: licet.fsm.v1.ShareRecord
+	(*Stock)(nil),            // 21: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 22: licet.fsm.v1.Watch
+	(*Quantity)(nil),         // 23: licet.fsm.v1.Quantity
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	5,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
@@ -2173,12 +2279,12 @@ var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	13, // 11: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
 	14, // 12: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
 	5,  // 13: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	20, // 14: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	21, // 15: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	22, // 16: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	19, // 17: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	22, // 18: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	22, // 19: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	21, // 14: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	22, // 15: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	23, // 16: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	20, // 17: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	23, // 18: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	23, // 19: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
 	20, // [20:20] is the sub-list for method output_type
 	20, // [20:20] is the sub-list for method input_type
 	20, // [20:20] is the sub-list for extension type_name
@@ -2202,7 +2308,7 @@ func file_fsm_fsmpb_pool_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

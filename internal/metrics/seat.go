@@ -172,7 +172,7 @@ func (e emitter) pool(v *fsm.View, p fsm.PoolStatus) {
 }
 
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
-	for _, x := range v.Tokens(0, fsm.MaxTokens) {
+	for _, x := range v.Tokens(0, fsm.MaxTokens+fsm.MaxCustomers*fsm.CustomerTokens) {
 		if from, warns := x.WarnsFrom(); warns && nowMs >= from && !x.Expired(nowMs) {
 			endMs = min(cmp.Or(endMs, x.ExpiryMs), x.ExpiryMs)
 		}

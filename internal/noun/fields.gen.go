@@ -102,6 +102,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "`N` seats at a time", Label: "Seats", Hint: "How many can be in use at once, of all products together. Units, if the products cost those.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
 	{Name: "shared", Kind: KindBool, Flag: "reserve no seats, but use those that the contract's other pools leave", Label: "Use only seats that other pools leave free"},
 	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool ends with its contract at the latest."},
+	{Name: "fixed", Kind: KindBool, Flag: "only operators may change its size and end, or delete it"},
 	{Name: "site", Kind: KindName, Min: 1, Max: 64, Flag: "`SITE` whose site-operators may change it; an empty SITE removes it", Label: "Site", Hint: "Optional. The people who look after this site may then change it."},
 	{Name: "note", Kind: KindNote, Min: 1, Max: 500, Flag: "one line of `TEXT` for people; an empty TEXT removes it", Label: "Note"},
 	{Name: "order", Kind: KindNumber, Min: 0, Max: 1000000, Flag: "requests without a pool try it in place `N`, 1 first; 0 is last", Label: "Place in the order of pools", Hint: "For programs that name no pool: 1 is tried first. Empty: last."},

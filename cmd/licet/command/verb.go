@@ -60,6 +60,20 @@ func (v Verb) Command() *cli.Command {
 	}
 }
 
+// OfCustomer gives the verb the flag with which an operator means what a hosted customer has.
+func (v Verb) OfCustomer() Verb {
+	run := v.Run
+	v.Flags = append([]cli.Flag{&cli.StringFlag{Name: "customer", Usage: "the hosted `CUSTOMER` that you mean, as its contracts name it"}}, v.Flags...)
+	v.Run = func(s *Session) error {
+		if s.IsSet("customer") && s.String("customer") == "" {
+			return s.Usagef("--customer is empty")
+		}
+		s.Context.Context = client.WithCustomer(s.Ctx(), s.String("customer"))
+		return run(s)
+	}
+	return v
+}
+
 func (v Verb) check(s *Session) error {
 	open := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
 	for i, name := range v.Args {

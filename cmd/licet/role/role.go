@@ -21,7 +21,7 @@ func Flags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "role", Usage: "`ROLE`, see above"},
 		&cli.StringFlag{Name: "site", Usage: "`SITE` of a site-operator, or of who only reads reports"},
-		&cli.StringFlag{Name: "customer", Usage: "like --site: only the contracts of `CUSTOMER`, as they name it"},
+		&cli.StringFlag{Name: "customer", Usage: "only what belongs to `CUSTOMER`, as its contracts name it"},
 		&cli.StringFlag{Name: "only", Usage: "cut the role down to a `TASK`: reports for an auditor, help-desk for a site-operator, observe for an operator"},
 		&cli.BoolFlag{Name: "names", Usage: "for a site-operator, or with --only reports: may see names in reports"},
 		&cli.StringFlag{Name: "instance", Usage: "`SERIAL` number of the instance"},

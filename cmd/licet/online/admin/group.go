@@ -31,20 +31,20 @@ func Group() *cli.Command {
 	}
 	name := []string{"GROUP"}
 	return command.Group("group", "groups of people and machines that pools can name",
-		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.Command(),
-		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.Command(),
+		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
+		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.OfCustomer().Command(),
 		command.Verb{
 			Name: "set", Usage: "create a group, or replace its members", Args: name, Flags: members(), Run: groupSet,
 			About: "Holders keep their seats. --dry-run shows who would come and go, and which tickets would be dropped.",
-		}.Command(),
-		command.Verb{Name: "add", Usage: "add members to a group", Args: name, Flags: members(), Run: groupEdit(true)}.Command(),
-		command.Verb{Name: "remove", Usage: "remove members from a group", Args: name, Flags: members(), Run: groupEdit(false)}.Command(),
+		}.OfCustomer().Command(),
+		command.Verb{Name: "add", Usage: "add members to a group", Args: name, Flags: members(), Run: groupEdit(true)}.OfCustomer().Command(),
+		command.Verb{Name: "remove", Usage: "remove members from a group", Args: name, Flags: members(), Run: groupEdit(false)}.OfCustomer().Command(),
 		command.Verb{
 			Name: "import", Usage: "set all groups of a file", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: groupImport,
 			About: "FILE is YAML, such as `groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}`.\n" +
 				"The groups are set one after the other; others stay. You can repeat the command.",
-		}.Command(),
-		command.Verb{Name: "delete", Usage: "delete a group that no pool names", Args: name, Flags: command.ReplaceFlags("group show --output json"), Run: groupDelete}.Command(),
+		}.OfCustomer().Command(),
+		command.Verb{Name: "delete", Usage: "delete a group that no pool names", Args: name, Flags: command.ReplaceFlags("group show --output json"), Run: groupDelete}.OfCustomer().Command(),
 	)
 }
 

@@ -50,7 +50,7 @@ func Token() *cli.Command {
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
 			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
 			About: "The last use of a token is exact to the hour.",
-		}.Command(),
+		}.OfCustomer().Command(),
 		command.Verb{
 			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"}, Flags: command.ViewFlags(), Run: tokenShow,
 		}.Command(),

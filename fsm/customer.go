@@ -1,0 +1,122 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// A customer is the name in a contract. Pools and instances belong to the customer of their contract, and tokens
+// and groups name theirs (rule M1).
+
+// What a customer's own people may make (rule M6). An operator can make more for them.
+const (
+	CustomerPools   = 100
+	CustomerTokens  = 100
+	CustomerGroups  = 100
+	CustomerMembers = 5000
+	// MaxCustomers is how many customers can all have their whole share.
+	MaxCustomers = 1000
+)
+
+// CustomerOf returns the customer of a contract, or "" if there is no such contract.
+func (t *tables) CustomerOf(contract string) string {
+	if c, ok := t.contracts.get(contract); ok {
+		return c.Doc.Customer
+	}
+	return ""
+}
+
+// Hosts reports whether the cluster keeps a customer apart from all others. The name alone doesn't tell, because each
+// vendor spells a company in its own way. A customer is hosted while it has a group, or a token that is for no site.
+func (t *tables) Hosts(customer string) (hosted bool) {
+	ownedBy(t.tokensOf, customer, 0, func(id uint64) bool {
+		x, _ := t.tokens.get(id)
+		hosted = x.Scope.Site == ""
+		return !hosted
+	})
+	return hosted || customer != "" && len(t.groupsOf(customer, "", 1)) > 0
+}
+
+// parts reports whether nothing may pass between two customers in the current command.
+func (s *State) parts(a, b string) bool {
+	return a != b && s.follows(CustomersAreApart) && (s.command.GetCustomer() != "" || s.Hosts(a) || s.Hosts(b))
+}
+
+// beyondShare refuses a customer's own command that would raise a number above the customer's share.
+func (s *State) beyondShare(what string, has, asked, most int) *fsmpb.Refusal {
+	if s.command.GetCustomer() == "" || asked <= max(has, most) {
+		return nil
+	}
+	return refuse(CustomerLimitReached, "what", what, "asked", int64(asked), "max", int64(most))
+}
+
+// Of returns a view whose lists have only what belongs to a customer, and cost no more than that. An empty customer
+// stands for all. Looking something up by its name or number works as before, so rights still have to be checked.
+func (v *View) Of(customer string) *View {
+	if customer == v.customer {
+		return v
+	}
+	return &View{tables: v.tables, customer: customer, whole: cmp.Or(v.whole, v)}
+}
+
+// Customer returns the customer to whom the view's lists are limited, or "".
+func (v *View) Customer() string { return v.customer }
+
+// customerContracts returns a customer's contracts, sorted by key.
+func (t *tables) customerContracts(customer string) (list []*Contract) {
+	for _, key := range namesIn(t.byCustomer, customer) {
+		c, _ := t.contracts.get(key)
+		list = append(list, c)
+	}
+	return list
+}
+
+// customerPools returns a customer's pools, sorted by name.
+func (t *tables) customerPools(customer string) (list []*Pool) {
+	for _, key := range namesIn(t.byCustomer, customer) {
+		list = append(list, slices.DeleteFunc(t.contractPools(key), func(p *Pool) bool { return p.Contract != key })...)
+	}
+	slices.SortFunc(list, func(a, b *Pool) int { return strings.Compare(a.Name, b.Name) })
+	return list
+}
+
+// ascendPools visits the view's pools that come after a name.
+func (v *View) ascendPools(after string, visit func(*Pool) bool) {
+	if v.customer == "" {
+		v.pools.rows.Ascend(after, func(name string, p *Pool) bool { return name == after || visit(p) })
+		return
+	}
+	for _, p := range v.customerPools(v.customer) {
+		if p.Name > after && !visit(p) {
+			return
+		}
+	}
+}
+
+// ascendContracts visits the view's contracts that come after a key.
+func (v *View) ascendContracts(after string, visit func(*Contract) bool) {
+	if v.customer == "" {
+		v.contracts.rows.Ascend(after, func(key string, c *Contract) bool { return key == after || visit(c) })
+		return
+	}
+	for _, c := range v.customerContracts(v.customer) {
+		if c.Key() > after && !visit(c) {
+			return
+		}
+	}
+}
+
+// rowsOfContract returns a page of the rows that an index lists for a contract. An empty contract stands for all
+// those of the view.
+func rowsOfContract[R row](v *View, t table[uint64, R], x index[owned], contract string, after uint64, limit int) []R {
+	switch {
+	case contract != "":
+		return rowsOwned(t, x, []string{contract}, after, limit)
+	case v.customer != "":
+		return rowsOwned(t, x, namesIn(v.byCustomer, v.customer), after, limit)
+	}
+	return rowsAfter(t, after, limit)
+}

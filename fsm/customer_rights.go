@@ -1,0 +1,79 @@
+package fsm
+
+import (
+	"fmt"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// judgeOwn keeps a customer's administrator to her own groups and tokens (rules M3, M4).
+func (v *View) judgeOwn(p Principal, t target) (Verdict, string) {
+	const foreign = "it is not there, or not of its customer"
+	switch {
+	case !v.follows(CustomersAreApart):
+		return Unseen, "the cluster has not adopted this version's rules yet"
+	case t.token > v.counters.lastToken:
+		return Unseen, foreign
+	case t.customer != p.Scope.Customer:
+		return Denied, foreign
+	case t.made == nil:
+		return Granted, ""
+	case t.made.Person != "":
+		// That would replace the role that the person has, perhaps with another customer.
+		return Denied, "only operators give a role to a person's account"
+	case t.made.Scope.Names && !p.Scope.Names:
+		return Denied, "it sees no names in reports itself"
+	}
+	if stray := v.strayOf(t.made.Scope); stray != "" {
+		return Unseen, stray + " is not there, or not of its customer"
+	}
+	// The state machine refuses the roles that can't be limited to a customer.
+	return Granted, ""
+}
+
+// strayOf names a pool or instance in a scope that is not of the scope's customer, or returns "".
+func (t *tables) strayOf(x Scope) string {
+	if x.Customer == "" {
+		return ""
+	}
+	for _, name := range x.Pools {
+		if !isWildcard(name) && !t.Opens(x, name) {
+			return fmt.Sprintf("pool %.64s", name)
+		}
+	}
+	if i, ok := t.instances.get(x.Instance); x.Instance != 0 && (!ok || t.CustomerOf(i.Contract) != x.Customer) {
+		return fmt.Sprintf("instance %d", x.Instance)
+	}
+	return ""
+}
+
+func (t *tables) strayRefusal(x Scope) *fsmpb.Refusal {
+	if stray := t.strayOf(x); stray != "" {
+		return invalid(fmt.Errorf("customer: %s does not belong to %s", stray, x.Customer))
+	}
+	return nil
+}
+
+func reachGroup(_ *View, cmd *fsmpb.ChangeGroup) target { return target{customer: cmd.GetCustomer()} }
+
+func reachNewToken(_ *View, cmd *fsmpb.CreateToken) target {
+	scope := ScopeFromProto(cmd.GetScope())
+	return target{customer: scope.Customer, made: &Token{Scope: scope, Person: cmd.GetPerson()}}
+}
+
+// reachToken also finds a revoked token, so that its revocation can be repeated (rule E1).
+func (v *View) reachToken(id uint64) target {
+	t := target{token: id}
+	if x := v.tokenEver(id); x != nil {
+		t.customer = x.Scope.Customer
+	}
+	return t
+}
+
+func reachRevokedToken(v *View, cmd *fsmpb.RevokeToken) target { return v.reachToken(cmd.GetToken()) }
+
+func reachLimitedToken(v *View, cmd *fsmpb.LimitToken) target {
+	t := v.reachToken(cmd.GetToken())
+	t.made = &Token{Scope: Scope{Customer: t.customer, Pools: cmd.GetPools()}}
+	return t
+}
