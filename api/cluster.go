@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/noun"
 )
 
 // maxNodeID is the maximum length of a node id, in bytes.
@@ -117,7 +118,19 @@ func done(err error) (*answer, error) {
 }
 
 func (s *service) getStatus(c *call) (*answer, error) {
-	return ok(s.Node.Status(c.ctx)), nil
+	x := s.Node.Status(c.ctx)
+	if c.customer == "" {
+		return ok(x), nil
+	}
+	// A customer learns whether the node serves, and where to go on. The rest is the vendor's business (rule M7).
+	shown := apiv1.NodeStatus{
+		ID: x.ID, Version: x.Version, Cluster: x.Cluster, Role: x.Role, Ready: x.Ready, HTTP: x.HTTP, Leader: x.Leader, LeaderHTTP: x.LeaderHTTP,
+		State: apiv1.StateSummary{Index: x.State.Index, Term: x.State.Term, Digest: x.State.Digest, Clock: x.State.Clock}, Brief: true,
+	}
+	if !noun.CanRideOut(x) {
+		shown.History = &apiv1.HistoryReach{KeepsRenewals: true}
+	}
+	return ok(shown), nil
 }
 
 func (s *service) getHealth(c *call) (*answer, error) {

@@ -27,11 +27,23 @@ func (c *call) mustBePerson() error {
 	return p
 }
 
-// ownsIn reports whether the caller may manage their own seats in a pool. An OpenID Connect token
-// covers all pools, an API token only those in its scope.
+// ownsIn reports whether the caller may manage their own seats in a pool. An API token covers only the pools in its
+// scope, and an OpenID Connect token all that its person may know of (rule M7).
 func (c *call) ownsIn(v *fsm.View, pool string) bool {
-	return c.principal.Person != "" || v.Opens(c.principal.Scope, pool)
+	switch p := c.principal; {
+	case v.Opens(p.Scope, pool):
+		return true
+	case p.Person == "":
+		return false
+	case p.Scope.Customer != "":
+		return v.CustomerOf(v.ContractOfPool(pool)) == p.Scope.Customer
+	default:
+		return v.MayReach(p, fsm.Reach{Right: fsm.MayReadPool, Pool: pool}) || v.KnowsOf(names.Spellings(p.Person), pool)
+	}
 }
+
+// ownsEverywhere reports whether all that bears the caller's name is theirs, whichever customer has it.
+func (c *call) ownsEverywhere(v *fsm.View) bool { return c.customer == "" && v.IsOnePerson(c.person()) }
 
 func (s *service) getMySeats(c *call) (*answer, error) {
 	v, err := s.view(c)

@@ -9335,6 +9335,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
         ready: {type: boolean}
         not_ready: {type: string, description: Why the node is not ready., x-go-type-skip-optional-pointer: true}
+        brief: {type: boolean, description: "The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7).", x-go-type-skip-optional-pointer: true}
         lost_data: {type: boolean, description: "The node has no data, but the name of a present or former member. It waits to be replaced.", x-go-type-skip-optional-pointer: true}
         leader: {type: string, description: The id of the leader as this node sees it; absent if it sees none., x-go-type-skip-optional-pointer: true}
         leader_http: {type: string, description: Where the leader serves this interface., x-go-type-skip-optional-pointer: true}

@@ -89,7 +89,7 @@ func (x *summary) addSeats() {
 
 // addAccounts adds groups and accounts. Those who signed in with a company account see their own.
 func (x *summary) addAccounts() {
-	signedIn := x.own && x.call.principal.Person != ""
+	signedIn := x.own && x.call.principal.Person != "" && (x.call.customer != "" || x.call.ownsEverywhere(x.view))
 	if signedIn || x.may(fsm.MayReadGroups) {
 		x.Groups = x.view.GroupsOf(x.spellings)
 	}

@@ -56,9 +56,9 @@ var access = map[string]string{
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
-	"listGroups": "oa", "getGroup": "oa", "putGroup": "o", "editGroup": "o", "deleteGroup": "o", "declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
-	"limitToken": "o", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "o", "getReport": "osuar",
-	"listTokens": "oa", "getToken": "oa", "createToken": "o", "bootstrapTokens": "o", "revokeToken": "o",
+	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou", "declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
+	"limitToken": "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "o", "getReport": "osuar",
+	"listTokens": "oua", "getToken": "oua", "createToken": "ou", "bootstrapTokens": "o", "revokeToken": "ou",
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav", "getResponsible": "ouav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
 	"logIn": "osui", "getPermit": "osuai", "addReported": "osui", "forgetReport": "osui",
@@ -82,7 +82,7 @@ var access = map[string]string{
 var unscoped = []string{"getStatus", "getKeys", "getPrincipal"}
 
 // filtered lists the operations that return only the items within the caller's scope.
-var filtered = []string{"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson"}
+var filtered = []string{"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens"}
 
 // proofs are the ways in which a caller can authenticate with a role.
 var proofs = []fsm.Proof{fsm.ByToken, fsm.ByIssuer}
@@ -172,6 +172,12 @@ func (f *fixture) checkRole(op operation, sample request, x holder, proof fsm.Pr
 		sample.body = `{"as":"rejected"}`
 		f.do(bearer(sample, own)).want(403)
 		sample.body = `{"as":"withdrawn"}`
+	case x.letter == "u" && op.Tags[0] == "groups":
+		// The other customer would mean groups of its own.
+		f.do(request{method: "PUT", path: "/v1/groups/staff?customer=Acme+SA", body: `{}`}).want(200)
+		sample.path = strings.Split(sample.path, "?")[0] + "?customer=Acme+SA"
+	case x.letter == "u" && sample.path == "/v1/tokens/1":
+		sample.path = fmt.Sprint("/v1/tokens/", f.token(`"name":"hers","role":"client","pools":["*"],"customer":"Acme SA"`).ID)
 	case x.role == fsm.Vendor:
 		// To the other vendor, a bare id would mean a contract of its own.
 		sample.path = strings.NewReplacer("contracts/acme", "contracts/first:acme", "contract=acme", "contract=first:acme").Replace(sample.path)

@@ -44,6 +44,9 @@ func (s *service) getToken(c *call) (*answer, error) {
 		return nil, err
 	}
 	x, refused := v.FindToken(id)
+	if c.customer != "" && (x == nil || x.Scope.Customer != c.customer) {
+		return nil, forbidden(c.principal, "it is not there, or not of its customer")
+	}
 	if refused != nil {
 		return nil, refusal(refused)
 	}

@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -24,31 +26,32 @@ func (v *View) judgeOwn(p Principal, t target) (Verdict, string) {
 	case t.made.Scope.Names && !p.Scope.Names:
 		return Denied, "it sees no names in reports itself"
 	}
-	if stray := v.strayOf(t.made.Scope); stray != "" {
-		return Unseen, stray + " is not there, or not of its customer"
+	if stray, exists := v.strayOf(t.made.Scope); stray != "" {
+		verdict, _ := sited(exists, false, false)
+		return verdict, stray + " is not there, or not of its customer"
 	}
 	// The state machine refuses the roles that can't be limited to a customer.
 	return Granted, ""
 }
 
 // strayOf names a pool or instance in a scope that is not of the scope's customer, or returns "".
-func (t *tables) strayOf(x Scope) string {
+func (t *tables) strayOf(x Scope) (stray string, exists bool) {
 	if x.Customer == "" {
-		return ""
+		return "", false
 	}
 	for _, name := range x.Pools {
-		if !isWildcard(name) && !t.Opens(x, name) {
-			return fmt.Sprintf("pool %.64s", name)
+		if _, ok := t.pools.get(name); !isWildcard(name) && !t.Opens(x, name) {
+			return fmt.Sprintf("pool %.64s", name), ok
 		}
 	}
 	if i, ok := t.instances.get(x.Instance); x.Instance != 0 && (!ok || t.CustomerOf(i.Contract) != x.Customer) {
-		return fmt.Sprintf("instance %d", x.Instance)
+		return fmt.Sprintf("instance %d", x.Instance), ok
 	}
-	return ""
+	return "", false
 }
 
 func (t *tables) strayRefusal(x Scope) *fsmpb.Refusal {
-	if stray := t.strayOf(x); stray != "" {
+	if stray, _ := t.strayOf(x); stray != "" {
 		return invalid(fmt.Errorf("customer: %s does not belong to %s", stray, x.Customer))
 	}
 	return nil
@@ -76,4 +79,34 @@ func reachLimitedToken(v *View, cmd *fsmpb.LimitToken) target {
 	t := v.reachToken(cmd.GetToken())
 	t.made = &Token{Scope: Scope{Customer: t.customer, Pools: cmd.GetPools()}}
 	return t
+}
+
+// hostsSeveral reports whether the cluster hosts at least two customers with tokens.
+func (t *tables) hostsSeveral() bool {
+	hosted := 0
+	for k, ok := t.tokensOf.keys.Min(); ok && hosted < 2; k, ok = t.tokensOf.from(owned{owner: k.owner + "\x00"}) {
+		if t.Hosts(k.owner) {
+			hosted++
+		}
+	}
+	return hosted == 2
+}
+
+// IsOnePerson reports whether a user's name can mean only one person. Two customers may both have a jdoe, but an
+// address is the same person everywhere (rule M7).
+func (v *View) IsOnePerson(name string) bool { return strings.Contains(name, "@") || !v.hostsSeveral() }
+
+// KnowsOf reports whether somebody who has signed in may know of a pool without a role for it. users holds the
+// spellings of their name. Among customers, the pool must name them, or they must have a seat or ticket there (rule M7).
+func (v *View) KnowsOf(users []string, pool string) bool {
+	p, ok := v.pools.get(pool)
+	if !v.hostsSeveral() && (!ok || !v.Hosts(v.CustomerOf(p.Contract))) {
+		return true
+	}
+	return ok && slices.ContainsFunc(normalList(users), func(user string) bool {
+		a := &asker{t: &v.tables, p: p, user: user, logins: p.LoginDomain != ""}
+		names := func(r *fsmpb.Restriction) bool { return a.isOneOf(r.GetIncludeEmails()) || a.matches(included(r)) }
+		return v.IsOnePerson(user) && (names(p.Restriction) || slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return names(x.Restriction) }) ||
+			len(v.Leases(LeaseFilter{Pool: pool, Users: []string{user}, Limit: 1}))+len(v.ticketsOfUser(p, user, 1)) > 0)
+	})
 }

@@ -118,7 +118,11 @@ func (m *mixedRun) changePool(t *rapid.T) {
 		m.step(poolBody(p, false))
 	default:
 		worldOf(t, m.now).Change(p, seatmix.Settings)
-		m.step(poolBody(p, false))
+		c := mustCommand(t, "", poolBody(p, false))
+		if m.s.follows(CustomersAreApart) && oneIn(t, 4, "by the customer") {
+			c.Customer = "ACME"
+		}
+		m.command(c)
 	}
 }
 
@@ -229,7 +233,9 @@ func (m *mixedRun) administer(t *rapid.T) {
 			m.step(body)
 		}
 	default:
-		m.step(groupBody(drawGroupChange(t)))
+		change := drawGroupChange(t)
+		change.Customer = pick(t, "whose", "", "ACME")
+		m.step(groupBody(change))
 	}
 }
 

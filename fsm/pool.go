@@ -130,7 +130,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 	if !exists {
 		s.counters.lastPool++
 		next.ID = s.counters.lastPool
-		s.freeName(next.Name)
+		s.takeName(next)
 	}
 	next.Ended = next.ValidUntilMs != 0 && s.clock.WallMs >= next.ValidUntilMs
 	changed := new(fsmpb.PoolChanged)

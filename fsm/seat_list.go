@@ -102,7 +102,10 @@ func (v *View) Leases(f LeaseFilter) (list []*fsmpb.LeaseStatus) {
 	case f.Project != "":
 		v.leasesWith(f.Project, f.After, take)
 	default:
-		v.ascendLeases(&f, func(l *Lease) bool { return take(l.ID) })
+		v.ascendLeases(&f, func(l *Lease) bool {
+			list = append(list, v.statusOf(l))
+			return len(list) < full
+		})
 	}
 	return list[:min(len(list), f.Limit)]
 }

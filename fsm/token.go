@@ -287,10 +287,5 @@ func (v *View) Tokens(after uint64, limit int) []*Token {
 	return rowsAfter(v.tokens, after, limit)
 }
 
-// FindToken is like Token, but returns a refusal if the view's list has no such token.
-func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) {
-	if x := v.Token(id); x != nil && v.customer != "" && x.Scope.Customer != v.customer {
-		return nil, refuse(TokenNotFound, "token", id)
-	}
-	return v.token(id)
-}
+// FindToken is like Token, but returns a refusal if there is no such token.
+func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) { return v.token(id) }

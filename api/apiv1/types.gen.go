@@ -2596,6 +2596,9 @@ type NodeStatus struct {
 	// AloneSeconds For how long the node has known no leader; absent below 10 seconds.
 	AloneSeconds uint64 `json:"alone_seconds,omitempty"`
 
+	// Brief The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7).
+	Brief bool `json:"brief,omitempty"`
+
 	// CertificateEnds When its certificate for other nodes expires, or one in its chain.
 	CertificateEnds *time.Time `json:"certificate_ends,omitempty"`
 

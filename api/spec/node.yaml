@@ -116,6 +116,7 @@ schemas:
       role: Role
       ready: {type: boolean}
       not_ready: {type: string, description: Why the node is not ready.}
+      brief: {type: boolean, description: "The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7)."}
       lost_data: {type: boolean, description: "The node has no data, but the name of a present or former member. It waits to be replaced."}
       leader: {type: string, description: The id of the leader as this node sees it; absent if it sees none.}
       leader_http: {type: string, description: Where the leader serves this interface.}

@@ -117,6 +117,11 @@ var elsewhere = map[string]string{
 	"vendor_not_found": "TestVendorRefusals", "vendor_exists": "TestVendorRefusals", "vendor_removed": "TestVendorRefusals", "vendor_in_use": "TestVendorRefusals",
 	"vendor_name_fixed": "TestVendorRefusals", "vendor_needed": "TestVendorRefusals", "vendor_differs": "TestVendorRefusals", "vendor_key_taken": "TestVendorRefusals",
 	"vendor_limit_reached": "TestVendorRefusals", "contract_ambiguous": "TestAmbiguousContract", "product_ambiguous": "e2e/testdata/three-vendors.txtar",
+	// Nor for customers.
+	"M1": "TestNoRouteCrossesCustomers", "M2": "TestNamesStayWithTheirOwners", "M3": "TestGroupsOfCustomers", "M4": "TestTokensOfCustomers",
+	"M5": "TestFixedPool", "M6": "TestCustomerStaysWithinHerShare", "M7": "TestPeopleWithoutARoleAmongCustomers",
+	"pool_name_taken": "TestNamesStayWithTheirOwners", "customer_differs": "TestNothingPassesToAnotherCustomer", "pool_fixed": "TestFixedPool",
+	"customer_limit_reached": "TestCustomerStaysWithinHerShare",
 	// Nor for cuts.
 	"S2": "TestExtensions and TestAnchorRidesOutTheLossOfTheMajority", "S3": "TestExtendOrConfirm", "S5": "TestDarkSite", "nothing_anchored": "TestDarkSite",
 	// Nor for deliveries.

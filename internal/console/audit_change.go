@@ -20,7 +20,7 @@ var fieldWords = map[string]string{
 	"linger": "time that a seat is kept ready", "idle_after": "time after which a seat is idle", "idle_always": "taking idle seats back while nobody waits",
 	"queue_limit": "requests that may wait", "queue_limit_each": "places in the queue for one person", "offer_ttl": "time to take an offered seat",
 	"ticket_ttl": "time that a silent program keeps its place", "mail_offers": "mail about offers", "pass_for": "time that small requests may pass",
-	"max_head_start": "longest head start in the queue", "observed": "status at the server", "server": "server",
+	"max_head_start": "longest head start in the queue", "observed": "status at the server", "server": "server", "fixed": "size and end fixed",
 	"ride_out": "time that seats outlast a cut", "trust_caller_groups": "believing the groups that programs name", "login_domain": "domain of logins",
 	"products": "products", "cap": "most seats", "max_checkout_days": "longest borrowing", "low_water": "seats that can't be borrowed",
 	"seat": "what shares a seat", "sessions": "sessions on one seat", "reservations": "reservations", "limits": "limits", "seats": "seats",

@@ -15,7 +15,7 @@ const (
 	theInstance = "{instance:serial|result.serial|result.instance.serial|result.account.serial}"
 	theAccount  = "the account of {person:name|result.account.name} on " + theInstance
 	theContract = "{contract:contract|result.contract}"
-	theGroup    = "{group:group|result.group}"
+	theGroup    = "{group:group|result.group}[ of customer {customer}]"
 	members     = "[, adding {result.added|add}][, removing {result.removed|remove}]"
 	theRole     = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
 

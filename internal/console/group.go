@@ -13,7 +13,7 @@ import (
 
 func groupsPage(v *visit) (*page, error) {
 	p := &page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
-	p.Actions = v.offer(fsm.MayAdminister, link{Text: "Create a group", To: "/new/group", Main: true})
+	p.Actions = v.offer(fsm.MayKeepGroups, link{Text: "Create a group", To: "/new/group", Main: true})
 	s := p.table("All groups", "There is no group yet.", noun.Groups.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Groups(v.ctx, client.GroupPage{After: after, Limit: limit}, local)
@@ -35,7 +35,7 @@ func groupPage(v *visit) (*page, error) {
 	}
 	x, here := a.Value, address("groups", a.Value.Name)
 	p := &page{Title: "Group " + x.Name, Lead: either(len(x.Pools) == 0, "No pool uses this group yet. To use it, open a pool and choose “Who may use it”.", "")}
-	p.Actions = v.offer(fsm.MayAdminister, link{Text: "Change", To: here + "/change", Main: true}, link{Text: "Delete", To: here + "/delete"})
+	p.Actions = v.offer(fsm.MayKeepGroups, link{Text: "Change", To: here + "/change", Main: true}, link{Text: "Delete", To: here + "/delete"})
 	if len(x.Pools) > 0 {
 		s := p.table("Pools that name it", "", "Pool")
 		for _, pool := range x.Pools {

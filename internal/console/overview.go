@@ -29,8 +29,11 @@ func overview(v *visit) (*page, error) {
 	}
 	p := &page{Live: true}
 	checks := []func(*page) error{v.noteStatus, v.noteAdvice, v.noteFullPools, v.noteSupplies, v.noteInstances}
+	if v.may(fsm.MayReadContracts) {
+		checks = slices.Insert(checks, 1, v.noteContracts)
+	}
 	if v.may(fsm.MayRead) {
-		checks = append(slices.Insert(checks, 1, v.noteContracts), v.noteDeliveries)
+		checks = append(checks, v.noteDeliveries)
 	}
 	for _, check := range checks {
 		if err := check(p); err != nil {

@@ -15,8 +15,10 @@ import (
 
 func poolsPage(v *visit) (*page, error) {
 	p := &page{Title: "Pools", Lead: "A pool lends a contract's seats to people while they use a program.", Filter: v.finder("Find a pool"), Live: true}
-	p.Actions = v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + asking("contract", v.query.Get("contract"))},
-		link{Text: "Share your own seats", To: "/new/own-pool"})
+	p.Actions = v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + asking("contract", v.query.Get("contract"))})
+	if v.who.Customer == "" {
+		p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Share your own seats", To: "/new/own-pool"})...)
+	}
 	p.Actions = append(p.Actions, v.offer(fsm.MayReadSeats, link{Text: "Which pool serves a product?", To: "/choice"})...)
 	v.poolTable(p, pageRows).Title = noun.Joined(" of ", either(v.query.Has("full"), "Pools without a free seat, or with a queue", "All pools"), v.query.Get("contract"))
 	return p, nil
@@ -148,7 +150,8 @@ func poolPage(v *visit) (*page, error) {
 	}
 	p.Lead = fmt.Sprintf("%d of %s in use, %s. %s", x.Use.Used, noun.Count(noun.Has(*x), noun.Measure(*x)), from, d.Note)
 	p.Actions = slices.Concat(v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/change"}), []link{{Text: "Who may use it", To: here + "/access"}},
-		v.offer(fsm.MayRead, link{Text: "Its use over time", To: "/reports/usage" + asking("pool", d.Name)}, link{Text: "Who was refused", To: "/audit" + asking("pool", d.Name, "show", refusals)}))
+		v.offer(fsm.MayReport, link{Text: "Its use over time", To: "/reports/usage" + asking("pool", d.Name)}),
+		v.offer(fsm.MayRead, link{Text: "Who was refused", To: "/audit" + asking("pool", d.Name, "show", refusals)}))
 	switch x.State {
 	case apiv1.PoolStateActive:
 		p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Stop giving out seats", To: here + "/stop"})...)

@@ -20,7 +20,7 @@ func accessPage(v *visit) (*page, error) {
 	}
 	d, here := x.Definition, address("pools", x.Definition.Name)
 	p := &page{Title: "Who may use pool " + d.Name, Lead: accessRule, Actions: []link{{Text: "Back to the pool", To: here}}}
-	p.Actions = slices.Concat(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Logins and groups", To: here + "/trust"}), v.offer(fsm.MayRead, link{Text: "Groups", To: "/groups"}))
+	p.Actions = slices.Concat(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Logins and groups", To: here + "/trust"}), v.offer(fsm.MayReadGroups, link{Text: "Groups", To: "/groups"}))
 	if noun.TrustsCaller(d) && len(noun.GroupsOf(d)) > 0 {
 		p.note("warn", nil, "This pool believes anybody who says that they are in a group.")
 	}

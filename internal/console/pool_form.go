@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/noun"
 )
 
@@ -21,7 +22,7 @@ func createPool(v *visit) (*form, error) {
 	d := &apiv1.PoolDefinition{Contract: c.ID, Site: v.who.Site, RideOut: ride}
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
 	f.Lead = noun.Joined(" ", "It gets its seats from contract "+c.ID+", and gives none out until you start it.", price)
-	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists)
+	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	in := v.poolFields(f, c, d)
 	var losses []string
 	f.check = func() error {
@@ -118,7 +119,19 @@ func changePool(v *visit) (*form, error) {
 	f := &form{Title: "Change pool " + x.Definition.Name, Back: address("pools", x.Definition.Name)}
 	in := v.poolFields(f, c, &x.Definition)
 	f.check = in.contradictions
-	return v.replacing(f, x, func() error { return nil }), nil
+	fixed := noun.Fixed(x.Definition)
+	if v.may(fsm.MayAdminister) {
+		f.tick("fixed", "Only operators may change its size and end", &fixed)
+	} else if fixed {
+		f.Lead = "Whoever runs this license server has fixed its size and end. You can change the rest."
+	}
+	return v.replacing(f, x, func() error {
+		// Saying it needs the newest rules, and would close the way back from an upgrade.
+		if fixed != noun.Fixed(x.Definition) {
+			x.Definition.Fixed = &fixed
+		}
+		return nil
+	}), nil
 }
 
 // replacing has a form save a pool's definition, into which collect puts what was typed. It overwrites no change that a colleague made meanwhile.

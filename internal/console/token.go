@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -51,7 +52,14 @@ func createToken(v *visit) (*form, error) {
 		f.Lead = "All is filled in for jobs that take seats from your pool. The next page has the connection file."
 	}
 	f.name("name", "Name", &x.Name)
-	f.choice("role", "Role", (*string)(&x.Role), "client", "instance", fsm.OnlyHelpDesk, "site-operator", fsm.OnlyReports, "auditor", "operator", "vendor", fsm.OnlyObserve).Words = tokenKinds
+	kinds, words := []string{"client", "instance", fsm.OnlyHelpDesk, "site-operator", fsm.OnlyReports}, maps.Clone(tokenKinds)
+	if v.who.Customer == "" {
+		kinds = append(kinds, "auditor", "operator", "vendor", fsm.OnlyObserve)
+	} else {
+		words["site-operator"] = "Site operator: an administrator like you"
+		f.Lead = "A client's token opens all your pools, unless you name some. The next page has the connection file for your desktops."
+	}
+	f.choice("role", "Role", (*string)(&x.Role), kinds...).Words = words
 	f.lastDay("expires", "Valid until", v.zone, &x.Expires).hint("Empty: it does not end.")
 	f.fold("For a client")
 	f.tokenPools(&x.Pools)
@@ -62,13 +70,18 @@ func createToken(v *visit) (*form, error) {
 	f.tick("read_only", "It may only read", &x.ReadOnly)
 	f.fold("For a site operator, a help desk or a reader of reports")
 	f.line("site", "Site", &x.Site).proposing()
-	f.line("customer", "Customer", &x.Customer).hint("As the contracts name it.")
 	f.tick("names", "It may see people in reports", &x.Names)
-	f.fold("For a vendor")
-	f.line("vendor", "Vendor", &x.Vendor).about(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).hint("Empty: the only one.")
+	if v.who.Customer == "" {
+		f.fold("For a customer or a vendor")
+		f.line("customer", "Customer", &x.Customer).hint("As the contracts name it. The token then reaches nothing of any other.")
+		f.line("vendor", "Vendor", &x.Vendor).about(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).hint("Empty: the only one.")
+	}
 	f.do = func(ctx context.Context) (string, error) {
 		if role := fsm.RoleOfTask(string(x.Role)); role != "" {
 			x.Role, x.Only = apiv1.AccessRole(role), string(x.Role)
+		}
+		if v.who.Customer != "" && x.Role == "client" && len(x.Pools) == 0 {
+			x.Pools = []string{fsm.AllPools}
 		}
 		a, err := v.api.CreateToken(ctx, x)
 		if err != nil {

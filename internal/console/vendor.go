@@ -161,7 +161,7 @@ func createOwnPool(v *visit) (*form, error) {
 		seats uint64
 	)
 	f := &form{Title: "Share your own seats", Lead: "For test rigs, or a tool's licenses that jobs share. You need no contract.", Verb: "Create the pool", Back: either(v.guided(), "/", "/pools")}
-	f.name("name", "Name", &name).about(apiv1.CodePoolExists)
+	f.name("name", "Name", &name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	number(f, "size", "Seats", &seats).required()
 	f.do = func(ctx context.Context) (string, error) {
 		d := client.OwnPool(name, seats)

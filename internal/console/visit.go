@@ -109,7 +109,7 @@ func (v *visit) askWho(options ...client.ReadOption) error {
 }
 
 func (v *visit) may(right fsm.Right) bool {
-	p := fsm.Principal{Role: fsm.Role(v.who.Role), Scope: fsm.Scope{Customer: v.who.Customer, Only: v.who.Only, Names: v.who.Names, ReadOnly: v.who.Token != nil && v.who.Token.ReadOnly}}
+	p := fsm.Principal{Role: fsm.Role(v.who.Role), Scope: fsm.Scope{Site: v.who.Site, Customer: v.who.Customer, Only: v.who.Only, Names: v.who.Names, ReadOnly: v.who.Token != nil && v.who.Token.ReadOnly}}
 	return p.Lacks(right) == ""
 }
 

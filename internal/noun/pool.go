@@ -39,6 +39,7 @@ var Pools = Table[pool]{
 	{"order", inBoth, "Order", func(x pool) any { return only(x.Definition.Order != 0, x.Definition.Order) }},
 	{"watches", inDetails, "", watchedServer},
 	{"last seen", inBoth | ifUsed, "", lastSeen},
+	{"fixed", inDetails, "", func(x pool) any { return only(Fixed(x.Definition), "only operators change its size and end") }},
 	{"ttl", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d s (%d to %d s)", x.Definition.TTLDefault, x.Definition.TTLMin, x.Definition.TTLMax)
 	}},
@@ -67,6 +68,9 @@ var Pools = Table[pool]{
 		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, Amount(x, Has(x)), x.Use.Offered)
 	}},
 }
+
+// Fixed reports whether only operators may change a pool's size and end (rule M5).
+func Fixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
 
 // idleSeats says when a pool takes idle seats back.
 func idleSeats(d apiv1.PoolDefinition) string {

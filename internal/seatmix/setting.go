@@ -159,6 +159,9 @@ var Settings = []Setting{
 	{"trust", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
 		p.TrustCallerGroups = Pick(w.Dice, "trust", new(false), new(true), nil)
 	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetTrustCallerGroups() }},
+	{"fixed", func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {
+		p.Fixed = Pick(w.Dice, "fixed", nil, new(true), nil, new(false), nil)
+	}, func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return p.GetFixed() }},
 }
 
 // Without returns the settings except the named ones.

@@ -31,6 +31,7 @@ restriction:                    # for the pool, or for a product; e-mail rules o
 #  - {name: students, seats: 2, product: cad, groups: [students]}
 #login_domain: acme.example     # the login ann is the person ann@acme.example
 #trust_caller_groups: true      # believe --groups; otherwise only `licet group`, tokens and logins give groups
+#fixed: true                    # only operators may change its size and end, or delete it
 # Times are in seconds.
 ttl_min: 30                     # how long a lease lasts without a renewal: limits and default
 ttl_max: 86400

@@ -169,7 +169,9 @@ func (d *doctor) examineCluster(o client.Options) {
 	} else {
 		d.ok("cluster", "%s", whole.summary)
 	}
-	d.examineParts(c, nodes, members)
+	if brief(nodes) == "" {
+		d.examineParts(c, nodes, members)
+	}
 }
 
 // examineParts looks at each node that was asked, at the members, and at what the cluster holds.

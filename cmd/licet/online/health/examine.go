@@ -58,6 +58,15 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 	f.quorum(members)
 	f.clocks(allowedSkew(nodes), members)
 	f.clusterTime(nodes)
+	f.conclude(nodes, answered, leader, contradictions)
+	if words := brief(nodes); words != "" {
+		f.summary, f.next = words, "Try again in a minute, and then tell the vendor."
+	}
+	return f
+}
+
+// conclude sets the summary and the exit code.
+func (f *findings) conclude(nodes []Asked, answered int, leader string, contradictions bool) {
 	refusal := turnedAway(nodes)
 	switch {
 	case refusal != nil:
@@ -71,7 +80,6 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 	default:
 		f.summary = fmt.Sprintf("%d of %d nodes answered; %s leads.", answered, len(nodes), leader)
 	}
-	return f
 }
 
 // readiness reports why a node does not serve, if so.

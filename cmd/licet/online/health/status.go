@@ -4,6 +4,7 @@ package health
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -155,7 +156,20 @@ func unasked(nodes []Asked, members []apiv1.Member) []string {
 	return more
 }
 
+// brief says how many nodes serve if that is all that they tell the caller, and is empty otherwise (rule M7).
+func brief(nodes []Asked) string {
+	if !slices.ContainsFunc(nodes, func(x Asked) bool { return x.Value != nil && x.Value.Brief }) {
+		return ""
+	}
+	ready := slices.DeleteFunc(slices.Clone(nodes), func(x Asked) bool { return x.Value == nil || !x.Value.Ready })
+	return fmt.Sprintf("The license server is ready at %d of its %d addresses. Only those who run it see more.", len(ready), len(nodes))
+}
+
 func showNodes(p *command.Page, nodes []Asked, found findings) {
+	if brief(nodes) != "" {
+		p.Line("%s", found.summary)
+		return
+	}
 	var rows [][]string
 	for _, x := range nodes {
 		if x.Value == nil {
