@@ -21,7 +21,7 @@ import (
 )
 
 // ErrNoProducts says that a page for a renewal would be empty.
-var ErrNoProducts = errors.New("there is no product of that vendor and contract that you may see")
+var ErrNoProducts = errors.New("there is no product to renew among those that you have chosen and may see")
 
 var renewalLink = link{Text: "Prepare the renewal", To: "/reports/renewal"}
 
@@ -78,7 +78,9 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 		return cmp.Or(err, ErrNoProducts)
 	}
 	p.Title = noun.Joined(" with ", noun.Joined(" of contract ", "Renewal", contract), either(vendor == "", "", all[0].maker()))
-	if len(a.Verdicts) > 0 {
+	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
+		p.Lead = "A node of an earlier version has answered, which names no seats to drop. Make this page again after the upgrade."
+	} else if len(a.Verdicts) > 0 {
 		p.Lead = fmt.Sprintf("This advice rests on the use from %s to %s. %s", noun.FirstDay(a.From.Truncate(day)), noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Lead = noted(r.notes)
@@ -96,6 +98,11 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 		x.curves(p, "")
 	}
 	return nil
+}
+
+// lacksCurves reports whether a verdict comes from a version that knew neither targets nor curves.
+func lacksCurves(x report.Verdict) bool {
+	return x.Target == report.Target{} && x.Advice != report.TooEarly && x.Advice != report.Check && len(reportnoun.PoolWords(x)) == 0
 }
 
 // isRenewedWith leaves out the products that take another's units. Without contracts and pools, only the verdict's

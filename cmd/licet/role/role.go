@@ -53,7 +53,8 @@ func Read(s *command.Session) (role fsm.Role, x fsm.Scope, err error) {
 		}
 	}
 	if err := fsm.CheckRole(role, x); err != nil {
-		return "", x, s.Usagef("--%s", strings.ReplaceAll(err.Error(), "\n", "; --"))
+		words := strings.NewReplacer("\n", "; --", "site-operator needs one", "site-operator needs one, or --customer")
+		return "", x, s.Usagef("--%s", words.Replace(err.Error()))
 	}
 	return role, x, nil
 }
