@@ -36,6 +36,18 @@ func (v *View) PoolDefinitions() []*Pool {
 	return v.pools.rows.Values()
 }
 
+// OwnPools returns the sorted names of a customer's pools. It is nil only if the view is of all customers.
+func (v *View) OwnPools() []string {
+	if v.customer == "" {
+		return nil
+	}
+	names := []string{}
+	for _, p := range v.PoolDefinitions() {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
 // PoolDefinition returns a pool without working out its use, or nil.
 func (v *View) PoolDefinition(name string) *Pool {
 	p, _ := v.pools.get(name)

@@ -22,7 +22,8 @@ type Source struct {
 	Setbacks fsm.ClockSetbacks
 	// Figures are those of such a node. They make reports of the last hours fast.
 	Figures *Figures
-	// State is such a node's. It knows the last renewals, which the trail may have folded.
+	// State is such a node's. It knows the last renewals, which the trail may have folded. If it is one
+	// customer's view, the report reads only her pools.
 	State *fsm.View
 	// Covers reports whether the reader may see a pool, as it was defined at a time. If the rows don't tell how, it
 	// has a name alone.
@@ -35,6 +36,8 @@ type Source struct {
 	Name func(what, name string, at time.Time) string
 	// Yield is called between small steps, with how much is read. Its error ends the report.
 	Yield func(percent int) error
+
+	own ownPools
 }
 
 // YearBefore is where advice begins to look, unless somebody chooses.
@@ -42,6 +45,7 @@ func YearBefore(end time.Time) time.Time { return end.UTC().AddDate(-1, 0, 0).Tr
 
 // Answer makes a report. Its errors are a *Fault, or those of Yield.
 func (s Source) Answer(q Question) (*Answer, error) {
+	s.own = ownPoolsOf(s.State)
 	hide := s.Name
 	s.Name = func(what, name string, at time.Time) string {
 		if hide == nil || name == fsm.Unnamed {
@@ -70,7 +74,7 @@ func (s Source) Answer(q Question) (*Answer, error) {
 	if _, known := errors.AsType[*Fault](err); err != nil && !known {
 		err = faultf(Unreadable, "licet could not read the trail: %v", err)
 	}
-	return &r.Answer, cmp.Or(r.stopped, err)
+	return &r.Answer, cmp.Or(r.stopped, r.keepApart(err))
 }
 
 func (r *reading) usage() (err error) {
@@ -131,7 +135,11 @@ func (r *reading) holders() error {
 		return err
 	}
 	h := &Holders{Span: r.q.Span, Idle: r.q.Idle}
-	if err := r.read(r.onlyCovered(h.Take)); err != nil {
+	read := r.read
+	if r.source.own != nil && !r.over(r.source.Now) {
+		read = r.readOwnSeats
+	}
+	if err := read(r.onlyCovered(h.Take)); err != nil {
 		return err
 	}
 	r.hearHolders()

@@ -36,6 +36,11 @@ type Figures struct {
 	row, needed atomic.Uint64
 	sheets      atomic.Pointer[latestSheets]
 	levels      *lru.Cache[levelOf, *storedDay]
+	// runs counts those in levels.
+	runs  atomic.Int64
+	parts atomic.Pointer[lru.Cache[partOfDay, *keptPart]]
+	// hosts is true once a customer has asked for today's sheet.
+	hosts atomic.Bool
 
 	mu sync.Mutex
 	// rows is nil before the first update and after an error.
@@ -49,8 +54,11 @@ type Figures struct {
 
 // NewFigures returns the figures of a trail's directory.
 func NewFigures(trail string) *Figures {
-	levels, _ := lru.New[levelOf, *storedDay](keptLevels) // it fails only for sizes below one
-	return &Figures{trail: trail, levels: levels}
+	f := &Figures{trail: trail}
+	// It fails only for sizes below one.
+	f.levels, _ = lru.NewWithEvict(keptLevels, func(_ levelOf, d *storedDay) { f.runs.Add(-int64(len(d.runs))) })
+	f.Release()
+	return f
 }
 
 // NeedsSave returns a row if the figures can't go on until the seats are saved at or after it.
@@ -137,7 +145,7 @@ func (f *Figures) load(setbacks fsm.ClockSetbacks) error {
 		}
 	}
 	for _, date := range slices.Backward(storedDays(f.trail)) {
-		d, err := f.readDay(f.trail, date, allLevels, func(*Label) bool { return true })
+		d, err := f.readDay(f.trail, date, allLevels, nil, func(*Label) bool { return true })
 		if err != nil {
 			continue // the day is counted again if its rows are still there
 		}
@@ -245,7 +253,7 @@ func (f *Figures) save() error {
 // recentOf returns the latest changes of a pool, or of all, up to the source's last row at least.
 // It returns nil if the figures are not that far. f may be nil.
 func (f *Figures) recentOf(s Source, pool string) *recentChanges {
-	if f == nil || s.Last > f.row.Load()+maxLag || f.Update(s.State, s.Last, s.Setbacks, func() error { return nil }) != nil {
+	if f == nil || s.Last > f.row.Load()+maxLag || f.Update(s.wholeState(), s.Last, s.Setbacks, func() error { return nil }) != nil {
 		return nil // the node's upkeep logs the error
 	}
 	f.mu.Lock()
@@ -253,7 +261,7 @@ func (f *Figures) recentOf(s Source, pool string) *recentChanges {
 	if f.rows == nil || f.row.Load() < s.Last {
 		return nil
 	}
-	recent := f.recent.of(pool)
+	recent := f.recent.of(pool, s.own)
 	recent.remarks = slices.Clone(f.rows.remarks)
 	return recent
 }

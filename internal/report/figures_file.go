@@ -10,6 +10,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/renameio/v2"
@@ -29,6 +31,9 @@ const (
 	maxMember = 256 << 20
 	// A node keeps two levels of a year unpacked, unless they have more runs than this. That is 100 MB at most.
 	keptLevels, maxKeptRuns = 2 * 370, 400
+	// Customers each want a few runs of the same levels, so larger ones stay for them, up to so many runs in all.
+	// That is 250 MB at most.
+	maxHostedRuns = 750_000
 )
 
 var errDamaged = errors.New("the file is damaged")
@@ -169,21 +174,22 @@ type storedDay struct {
 }
 
 // readDay returns the runs of some levels that pass a filter. f may be nil.
-func (f *Figures) readDay(trail string, date time.Time, levels Level, keep func(*Label) bool) (*storedDay, error) {
+func (f *Figures) readDay(trail string, date time.Time, levels Level, own ownPools, keep func(*Label) bool) (*storedDay, error) {
 	info, err := os.Stat(dayPath(trail, date))
 	if err != nil {
 		return nil, err
 	}
 	d := new(storedDay)
 	for l := range levels.each {
-		x, err := f.unpacked(levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l})
+		x, err := f.unpacked(levelOf{trail, date.Unix(), info.ModTime().UnixNano(), info.Size(), l}, own != nil)
 		if err != nil {
 			return nil, err
 		}
 		d.dayHeader = x.dayHeader
-		for i := range x.runs {
-			if keep(&x.runs[i].Label) {
-				d.runs = append(d.runs, x.runs[i])
+		runs := own.runs(x.runs)
+		for i := range runs {
+			if keep(&runs[i].Label) {
+				d.runs = append(d.runs, runs[i])
 			}
 		}
 	}
@@ -198,7 +204,7 @@ type levelOf struct {
 }
 
 // unpacked keeps the levels that were read last, because a product's page reads each day four times.
-func (f *Figures) unpacked(of levelOf) (*storedDay, error) {
+func (f *Figures) unpacked(of levelOf, hosted bool) (*storedDay, error) {
 	if f == nil {
 		return of.read()
 	}
@@ -206,8 +212,11 @@ func (f *Figures) unpacked(of levelOf) (*storedDay, error) {
 		return d, nil
 	}
 	d, err := of.read()
-	if err == nil && len(d.runs) <= maxKeptRuns {
-		f.levels.Add(of, d)
+	// Reports read the days in order, so making room would drop the very day that the next one begins with.
+	if err == nil && (len(d.runs) <= maxKeptRuns || hosted && f.runs.Load()+int64(len(d.runs)) <= maxHostedRuns) {
+		if known, _ := f.levels.ContainsOrAdd(of, d); !known {
+			f.runs.Add(int64(len(d.runs)))
+		}
 	}
 	return d, err
 }
@@ -240,6 +249,7 @@ func (of levelOf) read() (*storedDay, error) {
 	if in.damaged {
 		return nil, errDamaged
 	}
+	slices.SortStableFunc(d.runs, func(a, b run) int { return strings.Compare(a.Pool, b.Pool) })
 	return d, err
 }
 

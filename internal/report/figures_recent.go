@@ -81,11 +81,11 @@ func sumUp(list []numbered) (sum []numbered) {
 	return sum
 }
 
-// of returns a copy with one pool, or with all if pool is empty.
-func (r *recentChanges) of(pool string) *recentChanges {
+// of returns a copy with one pool, or with all the reader's if pool is empty.
+func (r *recentChanges) of(pool string, own ownPools) *recentChanges {
 	c := *r
 	if c.pools = (map[string][]numbered{pool: r.pools[pool]}); pool == "" {
-		c.pools = maps.Clone(r.pools)
+		c.pools = maps.Collect(among(own, r.pools))
 	}
 	return &c
 }

@@ -85,6 +85,23 @@ func (h *Holders) List(l *Ledger, at time.Time) []Holder {
 	return slices.Clip(list)
 }
 
+// readOwnSeats takes a customer's seats from the state, and her recent checkouts from the sheets. Saves and rows have
+// those of all customers.
+func (r *reading) readOwnSeats(take func(*Event)) error {
+	r.Until = later(r.source.Now, r.source.State.Clock().Wall()).UTC()
+	r.ledger = NewLedger(take)
+	r.ledger.End = r.Until
+	for o := range r.source.State.Seats {
+		r.ledger.takeSaved(o)
+	}
+	r.found = r.ledger.pools[r.q.Pool] != nil
+	return r.part(Span{Pool: r.q.Pool, Product: r.q.Product, From: r.Until.Add(-r.q.Idle)}, 100, func(part *reading) error {
+		return part.withBook(requests, func(b *book) error {
+			return b.eachPool(false, func(pool string) error { return b.events(pool, take) })
+		})
+	})
+}
+
 // hearHolders corrects the last signs of leases whose renewals are folded. If the state no longer
 // knows a sign, the report says so.
 func (r *reading) hearHolders() {

@@ -238,12 +238,12 @@ var errMixed = errors.New("the sum includes other pools")
 // readDay reads the runs that belong in the report. A reader with a scope gets a sum only if it may
 // see all pools in it.
 func (h *hourReader) readDay(date time.Time) (*storedDay, error) {
-	levels, covers := h.stored, h.source.Covers
+	levels, covers, own := h.stored, h.source.Covers, h.source.own
 	if covers != nil && levels&sums != 0 {
-		levels |= PerPool | PerPoolProduct
+		levels, own = levels|PerPool|PerPoolProduct, nil
 	}
 	scope := sumScope{covers, map[Label]bool{}, map[Label]bool{}}
-	d, err := h.source.Figures.readDay(h.source.Path, date, levels, func(l *Label) bool {
+	d, err := h.source.Figures.readDay(h.source.Path, date, levels, own, func(l *Label) bool {
 		if h.q.Pool != "" && l.Pool != h.q.Pool {
 			return false
 		}

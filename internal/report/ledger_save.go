@@ -20,16 +20,21 @@ func (l *Ledger) Open(save audit.Save, yield func() error) error {
 		return err
 	}
 	return save.Read(func(o *fsmpb.Outcome) error {
-		switch x := o.GetLease(); {
-		case o.GetPool().GetPool().GetPool() != nil:
-			l.define(o.GetPool().Pool, false)
-		case o.GetTicket().GetTicket().GetAsk() != nil:
-			l.ticketIs(o.GetTicket())
-		case x.GetLease().GetPool() != "" && l.leases[x.Lease.Id] == nil:
-			l.leaseIs(x, fsm.AskOf(nil, o))
-		}
+		l.takeSaved(o)
 		return yield()
 	})
+}
+
+// takeSaved adds a pool, ticket or lease as fsm.View.Seats yields it.
+func (l *Ledger) takeSaved(o *fsmpb.Outcome) {
+	switch x := o.GetLease(); {
+	case o.GetPool().GetPool().GetPool() != nil:
+		l.define(o.GetPool().Pool, false)
+	case o.GetTicket().GetTicket().GetAsk() != nil:
+		l.ticketIs(o.GetTicket())
+	case x.GetLease().GetPool() != "" && l.leases[x.Lease.Id] == nil:
+		l.leaseIs(x, fsm.AskOf(nil, o))
+	}
 }
 
 // leaseIs adds a lease of a save.

@@ -61,7 +61,7 @@ func (k *timekeeper) follow() error {
 }
 
 func (k *timekeeper) take(e *Event) {
-	if e.Pool == "" || cmp.Or(k.q.Pool, e.Pool) != e.Pool {
+	if e.Pool == "" || cmp.Or(k.q.Pool, e.Pool) != e.Pool || !k.source.own.has([]byte(e.Pool)) {
 		return
 	}
 	k.advance(k.ledger.End)
@@ -185,7 +185,11 @@ func (k *timekeeper) open(at time.Time) {
 func (k *timekeeper) sheet(until time.Time, b *book) *sheet {
 	x := &sheet{day: k.day, after: k.after, pages: map[pageOf]page{}}
 	x.unusual = slices.ContainsFunc(k.remarks, func(r remark) bool { return r.overlaps(k.day, until) })
-	for name, p := range k.pools {
+	var own ownPools
+	if b != nil {
+		own = b.source.own
+	}
+	for name, p := range among(own, k.pools) {
 		if b != nil && b.q.Product != "" && !p.products[b.q.Product] {
 			continue
 		}

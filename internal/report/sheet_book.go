@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -17,6 +16,8 @@ type book struct {
 	kind   int
 	start  time.Time
 	sheets []*sheet
+	// founded is the time of row 1, if the trail still has it.
+	founded time.Time
 	// product is the question's, as a page lists it.
 	product []byte
 	buffer  []byte
@@ -30,6 +31,9 @@ func (r *reading) withBook(kind int, read func(*book) error) error {
 		return err
 	}
 	b := &book{reading: r, kind: kind, start: r.From, product: []byte(" " + r.q.Product + " ")}
+	if oldest.after == 0 {
+		b.founded = oldest.From
+	}
 	if kind == requests {
 		b.start = later(r.From.Truncate(day).Add(-day), oldest.From)
 	}
@@ -48,7 +52,7 @@ func (b *book) wants(pool, products []byte, kind int) bool {
 	if b.q.Pool != "" {
 		return kind == b.kind && string(pool) == b.q.Pool
 	}
-	return kind == b.kind && (b.q.Product == "" || bytes.Contains(products, b.product))
+	return kind == b.kind && b.source.own.has(pool) && (b.q.Product == "" || bytes.Contains(products, b.product))
 }
 
 func (b *book) collect() error {
@@ -70,6 +74,18 @@ func (b *book) collect() error {
 			return cmp.Or(err, b.stopped)
 		}
 	}
+	return b.collectRest(next)
+}
+
+// collectRest adds what follows the stored sheets.
+func (b *book) collectRest(next time.Time) error {
+	// The trail, or a day in the reader's time zone, may begin before today's sheet does.
+	if midnight := next.Add(day - 1).Truncate(day); !b.over(midnight) && b.shares(next, midnight) {
+		before, err := b.replay(next, midnight)
+		if b.sheets, next = append(b.sheets, before...), midnight; err != nil {
+			return err
+		}
+	}
 	if !b.over(b.source.Now) && b.source.Figures.addLatest(b, next) {
 		return b.stopped
 	}
@@ -84,21 +100,32 @@ func (b *book) replay(from, to time.Time) (list []*sheet, err error) {
 		return nil, nil
 	}
 	err = b.part(Span{Pool: b.q.Pool, From: from, To: to}, b.percent+(50-min(b.percent, 50))/2, func(part *reading) error {
-		k, err := part.newTimekeeper(func(x *sheet) error {
-			list = append(list, x)
-			return nil
-		})
-		if err == nil {
-			err = k.follow()
+		if b.shares(from, to) {
+			list, err = b.source.Figures.replayOnce(part)
+		} else {
+			list, err = part.makeSheets(b)
 		}
-		if b.Until = later(b.Until, part.Until); err == nil && !k.day.IsZero() && !k.day.Equal(to) {
-			list = append(list, k.sheet(part.Until, b))
-		}
+		b.Until = later(b.Until, part.Until)
 		return err
 	})
 	if lacksRows(err) {
 		// The oldest save may be from a day before the oldest row.
 		return nil, nil
+	}
+	return list, err
+}
+
+// makeSheets reads the rows of the reading's time. b is as for timekeeper.sheet.
+func (r *reading) makeSheets(b *book) (list []*sheet, err error) {
+	k, err := r.newTimekeeper(func(x *sheet) error {
+		list = append(list, x)
+		return nil
+	})
+	if err == nil {
+		err = k.follow()
+	}
+	if err == nil && !k.day.IsZero() && !k.day.Equal(r.q.To) {
+		list = append(list, k.sheet(r.Until, b))
 	}
 	return list, err
 }
@@ -157,56 +184,4 @@ func (b *book) unpack(i int, of pageOf) (err error) {
 	b.sheets[i] = again[0]
 	b.buffer, err = again[0].unpack(of, nil)
 	return err
-}
-
-// latestSheets goes on from where the last report stopped, so that a node reads today's rows only once.
-type latestSheets struct {
-	sync.Mutex
-	from     time.Time
-	setbacks int
-	keeper   *timekeeper
-	closed   []*sheet
-}
-
-// Release frees what reports have left in memory for the next one. Today's sheet has names.
-func (f *Figures) Release() {
-	f.sheets.Store(nil)
-	f.levels.Purge()
-}
-
-// addLatest adds the sheets from a recent midnight on to a book, and reports whether it could. f may be nil.
-func (f *Figures) addLatest(b *book, from time.Time) bool {
-	if f == nil || !from.Equal(from.Truncate(day)) || from.After(b.source.Now) || b.source.Now.Sub(from) > 2*day {
-		return false
-	}
-	x := f.sheets.Load()
-	if x == nil || !x.from.Equal(from) || x.setbacks != len(b.source.Setbacks) {
-		x = &latestSheets{from: from, setbacks: len(b.source.Setbacks)}
-		f.sheets.Store(x)
-	}
-	if !x.TryLock() {
-		return false // the other report may be waiting for its reader
-	}
-	defer x.Unlock()
-	if !x.follow(Source{Path: b.source.Path, Last: b.source.Last, Now: b.source.Now, Setbacks: b.source.Setbacks, Yield: func(int) error { return b.yield() }}) {
-		x.keeper, x.closed = nil, nil
-		return false
-	}
-	k := x.keeper
-	b.sheets, b.Until, b.Rows = append(append(b.sheets, x.closed...), k.sheet(k.Until, b)), k.Until, b.Rows+k.Rows
-	k.Rows, k.source = 0, Source{}
-	return true
-}
-
-// follow reports false after an error or a remark. The report then reads the rows itself, and tells of it.
-func (x *latestSheets) follow(s Source) bool {
-	var err error
-	if x.keeper == nil {
-		x.keeper, err = (&reading{source: s, q: Question{Span: Span{From: x.from}}}).newTimekeeper(func(day *sheet) error {
-			x.closed = append(x.closed, day)
-			return nil
-		})
-	}
-	x.keeper.source = s
-	return err == nil && x.keeper.follow() == nil && len(x.keeper.remarks) == 0
 }

@@ -21,8 +21,10 @@ func (r *reading) notePools(l *Ledger) {
 	if r.unitPools == nil {
 		return
 	}
-	for name, p := range l.pools {
-		if p.Stock.GetUnits() != "" && !p.deleted {
+	for name, p := range among(r.source.own, l.pools) {
+		// An earlier pool of this name may have been another customer's.
+		foreign := r.source.own != nil && r.source.State.CustomerOf(p.Pool.Contract) != r.source.State.Customer()
+		if p.Stock.GetUnits() != "" && !p.deleted && !foreign {
 			r.unitPools[name] = p.Stock
 		}
 		if p.Watch != nil && r.sights != nil && r.source.State == nil {

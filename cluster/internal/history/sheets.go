@@ -23,16 +23,21 @@ func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	last, _, _ := v.Chain()
 	now := time.UnixMilli(v.Clock().WallMs)
 	due := sheetsDue{now.Unix() / 3600, v.Erased(), len(v.ClockSetbacks())}
-	if due == k.history.sheets || !v.Follows(fsm.HistoryIsPacked) || k.Last() < last || k.Erased() != v.Erased() {
+	if !v.Follows(fsm.HistoryIsPacked) || k.Last() < last || k.Erased() != v.Erased() {
 		return nil
 	}
-	err := report.KeepSheets(report.Source{Path: k.dir, Last: last, Now: now, Setbacks: v.ClockSetbacks(), Yield: func(int) error {
+	source := report.Source{Path: k.dir, Last: last, Now: now, Setbacks: v.ClockSetbacks(), Yield: func(int) error {
 		// A year takes a while. The days that are done stay, and a later round does the rest.
 		if node.View().Erased() != due.erased {
 			return errErasureWaits
 		}
 		return yield()
-	}})
+	}}
+	if due == k.history.sheets {
+		k.history.figures.KeepToday(source)
+		return nil
+	}
+	err := report.KeepSheets(source)
 	if errors.Is(err, errErasureWaits) {
 		return nil
 	}

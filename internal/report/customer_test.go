@@ -1,0 +1,163 @@
+package report_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/report"
+)
+
+// hosting is a node on which Acme and so many others have the same people, who do the same.
+func hosting(t *testing.T, others, days int) *node {
+	t.Helper()
+	c, _ := office(t, 90)
+	files, _, err := audit.Open(audit.Options{Dir: t.TempDir(), Node: "lyon", FileBytes: 1 << 26, TotalBytes: 1 << 30})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { files.Close() })
+	n, pools := &node{recorded: recorded{c, files}}, []string{"hers"}
+	n.restart()
+	n.pool(sited("hers", "", 3))
+	for i := range others {
+		p := sited(fmt.Sprint("other-", i), "", 3)
+		p.Contract, p.Products, pools = p.Name, p.Products[:1], append(pools, p.Name)
+		document, err := (&signed.Contract{
+			ID: p.Name, Revision: 1, Customer: p.Name, Email: "it@example.com", Start: epoch, Expiry: epoch.AddDate(1, 0, 0),
+			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 3}},
+		}).Sign(vendor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		n.pool(p)
+	}
+	for i := range days {
+		n.wait(time.Duration(min(i, 1)) * day)
+		for _, pool := range pools {
+			n.take(pool, "ann", 2)
+			n.take(pool, "bob", 2)
+		}
+		// Only the history tells that ann has been at another machine since.
+		n.wait(time.Minute)
+		elsewhere := checkout(&fsmpb.Checkout{Pool: "hers", Product: "cad", User: "ann"})
+		elsewhere.GetCheckout().Client = "laptop"
+		n.do(checkIn(n.do(elsewhere).GetLease().GetLease().GetId()))
+		n.upkeep()
+	}
+	if err := report.KeepSheets(n.source()); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func (n *node) sourceOf(customer string) report.Source {
+	s, v := n.source(), n.state.View().Of(customer)
+	pools := v.OwnPools()
+	s.State, s.Covers = v, func(p *fsmpb.Pool, _ time.Time) bool { return slices.Contains(pools, p.Name) }
+	return s
+}
+
+var herQuestions = []report.Question{
+	{Kind: "usage", By: "all"},
+	{Kind: "usage", By: "hour", Per: "total", Span: report.Span{Product: "cad"}},
+	{Kind: "week"},
+	{Kind: "forecast"},
+	{Kind: "verdict"},
+	{Kind: "denials", By: "user"},
+	{Kind: "holders"},
+	{Kind: "seat-hours", By: "user"},
+	{Kind: "what-if", Span: report.Span{Pool: "hers"}},
+}
+
+func differ(a, b *report.Answer) string {
+	return cmp.Diff(a, b, cmpopts.IgnoreFields(report.Holder{}, "Lease"),
+		cmpopts.IgnoreUnexported(report.DenialCount{}, report.Scenario{}), cmpopts.EquateApprox(0, 1e-9))
+}
+
+// M1. It counts allocations, so it must not run beside other tests.
+func TestHerReportsAreAsIfSheWereAlone(t *testing.T) {
+	for _, days := range []int{1, 4} {
+		alone, among := hosting(t, 0, days).sourceOf("Acme"), hosting(t, 410, days).sourceOf("Acme")
+		unaided := alone
+		unaided.State, unaided.Figures = alone.State.Of(""), nil
+		questions := herQuestions
+		if days > 1 {
+			// Today, east of Greenwich.
+			questions = append(slices.Clip(questions), report.Question{Kind: "seat-hours", By: "user", Span: report.Span{From: alone.Now.Truncate(day).Add(-time.Hour)}})
+		}
+		for _, q := range questions {
+			want := answer(t, unaided, q)
+			want.Rows = 0
+			if diff := differ(want, answer(t, among, q)); diff != "" {
+				t.Errorf("%d days, %+v: %s", days, q, diff)
+			}
+			cost := func(s report.Source) float64 { return testing.AllocsPerRun(2, func() { answer(t, s, q) }) }
+			if a, b := cost(alone), cost(among); b > 1.2*a+100 {
+				t.Errorf("%d days, %+v: %.0f allocations alone, and %.0f among others", days, q, a, b)
+			}
+		}
+	}
+}
+
+// Her report is the first after a start, so it fills all that the node keeps for the next.
+func TestHerReportLeavesTheOthersWhole(t *testing.T) {
+	n := hosting(t, 2, 4)
+	for _, q := range herQuestions {
+		n.restart()
+		answer(t, n.sourceOf("Acme"), q)
+		q.Pool = strings.Replace(q.Pool, "hers", "other-1", 1)
+		for _, s := range []report.Source{n.sourceOf("other-1"), n.source()} {
+			got := answer(t, s, q)
+			s.Figures = nil
+			want := answer(t, s, q)
+			if want.Rows = got.Rows; differ(want, got) != "" {
+				t.Errorf("%+v: %s", q, differ(want, got))
+			}
+		}
+	}
+}
+
+func TestTheNodeReadsTodaysRowsForItsCustomers(t *testing.T) {
+	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
+	q.From = n.now.Truncate(day)
+	for _, hosts := range []bool{false, true} {
+		n.take("other-0", "eve", 3)
+		n.upkeep()
+		n.figures.KeepToday(n.source())
+		if rows := answer(t, n.source(), q).Rows; (rows == 0) != hosts {
+			t.Errorf("a customer has asked: %v; the report read %d rows", hosts, rows)
+		}
+		answer(t, n.sourceOf("Acme"), q)
+	}
+}
+
+func TestHerReportTellsOfNoRowsOrFiles(t *testing.T) {
+	n := &node{recorded: record(t, 1<<30)}
+	n.hours(3, true)
+	n.hours(5, false)
+	n.hours(3, true)
+	if a := answer(t, n.sourceOf("Acme"), report.Question{}); a.Rows != 0 || !strings.HasPrefix(fmt.Sprint(a.Notes), "[rows are missing from") {
+		t.Errorf("%d rows; %q", a.Rows, a.Notes)
+	}
+	saves, _ := filepath.Glob(filepath.Join(n.files.Dir, "seats-*"))
+	for _, path := range saves {
+		if err := os.Truncate(path, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := n.sourceOf("Acme").Answer(report.Question{Kind: "usage"}); err == nil || strings.Contains(err.Error(), "seats-") {
+		t.Error(err)
+	}
+}

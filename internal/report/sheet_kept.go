@@ -1,0 +1,169 @@
+package report
+
+import (
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+)
+
+const (
+	// keptParts is how many parts of days a node keeps the sheets of.
+	keptParts = 16
+	// A customer's report waits for today's sheet so many times for so long, and yields in between.
+	sheetWaits, sheetWait = 300, 100 * time.Millisecond
+)
+
+// Release frees what reports have left in memory for the next one. Sheets have names.
+func (f *Figures) Release() {
+	parts, _ := lru.New[partOfDay, *keptPart](keptParts) // it fails only for sizes below one
+	// A replay that is under way adds to the old cache, so erased names don't come back.
+	f.parts.Store(parts)
+	f.sheets.Store(nil)
+	f.levels.Purge()
+}
+
+// partOfDay is a past time that no stored sheet serves: the trail's first day, one with a gap, or one that a time zone
+// cuts. Many customers ask for the same ones.
+type partOfDay struct {
+	fromMs, toMs int64
+	setbacks     int
+}
+
+type keptPart struct {
+	sheets  []*sheet
+	remarks []remark
+	until   time.Time
+}
+
+// shares reports whether the sheets of a time are made once for all customers.
+func (b *book) shares(from, to time.Time) bool {
+	s := b.source
+	return s.own != nil && s.Figures != nil && from.Before(to) && to.Sub(from) <= 2*day && to.Before(s.State.Clock().Wall())
+}
+
+// replayOnce returns the sheets of a part's time, with the pages of all pools.
+func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
+	kept, key := f.parts.Load(), partOfDay{part.q.From.UnixMilli(), part.q.To.UnixMilli(), len(part.source.Setbacks)}
+	x, known := kept.Get(key)
+	if !known {
+		all := &reading{source: part.source.forAll(part.yield), q: Question{Span: Span{From: part.q.From, To: part.q.To}}}
+		list, err := all.makeSheets(nil)
+		if err != nil {
+			return nil, err
+		}
+		x = &keptPart{list, all.remarks, all.Until}
+		kept.Add(key, x)
+	}
+	part.remarks, part.Until = x.remarks, x.until
+	return x.sheets, nil
+}
+
+// forAll returns the source without anything that depends on its reader.
+func (s Source) forAll(yield func() error) Source {
+	return Source{Path: s.Path, Last: s.Last, Now: s.Now, Setbacks: s.Setbacks, Yield: func(int) error { return yield() }}
+}
+
+// latestSheets goes on from where the last report stopped, so that a node reads today's rows only once.
+type latestSheets struct {
+	from     time.Time
+	setbacks int
+	// turn is the lock of the other fields.
+	turn   chan struct{}
+	keeper *timekeeper
+	closed []*sheet
+	failed bool
+}
+
+func newLatestSheets(from time.Time, s Source) *latestSheets {
+	return &latestSheets{from: from, setbacks: len(s.Setbacks), turn: make(chan struct{}, 1)}
+}
+
+// lock gives up after so many waits, because the other report may be waiting for its reader.
+func (x *latestSheets) lock(waits int, yield func() error) bool {
+	for ; waits > 0 && yield() == nil; waits-- {
+		select {
+		case x.turn <- struct{}{}:
+			return true
+		case <-time.After(sheetWait):
+		}
+	}
+	select {
+	case x.turn <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (x *latestSheets) unlock() { <-x.turn }
+
+// KeepToday takes new rows into today's sheet once customers use it. Otherwise each of them would first read what all
+// have done since the last report. s is as for KeepSheets.
+func (f *Figures) KeepToday(s Source) {
+	if !f.hosts.Load() {
+		return
+	}
+	f.sheets.CompareAndSwap(nil, newLatestSheets(s.Now.UTC().Truncate(day), s))
+	x := f.sheets.Load()
+	if x == nil || x.setbacks != len(s.Setbacks) || s.Now.Sub(x.from) > 2*day || !x.lock(0, nil) {
+		return
+	}
+	defer x.unlock()
+	// After a failure, the next report tries again and tells of it.
+	if !x.failed && (x.keeper == nil || x.keeper.ledger.Last < s.Last) && x.follow(s) {
+		x.keeper.Rows = 0
+	}
+}
+
+// addLatest adds the sheets from a recent midnight on to a book, or for a customer those since a recent founding. It
+// reports whether it could. f may be nil.
+func (f *Figures) addLatest(b *book, from time.Time) bool {
+	usual, waits := from.Equal(from.Truncate(day)), 0
+	if f != nil && b.source.own != nil {
+		usual, waits = usual || from.Equal(b.founded), sheetWaits
+		f.hosts.Store(true)
+	}
+	if f == nil || !usual || from.After(b.source.Now) || b.source.Now.Sub(from) > 2*day {
+		return false
+	}
+	x := f.latestFrom(from, b.source)
+	if !x.lock(waits, b.yield) {
+		return false
+	}
+	defer x.unlock()
+	if !x.follow(b.source.forAll(b.yield)) {
+		return false
+	}
+	k := x.keeper
+	b.sheets, b.Until, b.Rows = append(append(b.sheets, x.closed...), k.sheet(k.Until, b)), k.Until, b.Rows+k.Rows
+	k.Rows, k.source = 0, Source{}
+	return true
+}
+
+func (f *Figures) latestFrom(from time.Time, s Source) *latestSheets {
+	x := f.sheets.Load()
+	if x == nil || !x.from.Equal(from) || x.setbacks != len(s.Setbacks) {
+		x = newLatestSheets(from, s)
+		f.sheets.Store(x)
+	}
+	return x
+}
+
+// follow reports false after an error or a remark. The report then reads the rows itself, and tells of it.
+func (x *latestSheets) follow(s Source) bool {
+	var err error
+	if x.keeper == nil {
+		x.keeper, err = (&reading{source: s, q: Question{Span: Span{From: x.from}}}).newTimekeeper(func(day *sheet) error {
+			x.closed = append(x.closed, day)
+			return nil
+		})
+	} else if s.Last <= x.keeper.ledger.Last+maxLag {
+		// A reader who leaves now must not make the next one read the whole day.
+		s.Yield = func(int) error { return nil }
+	}
+	x.keeper.source = s
+	if x.failed = err != nil || x.keeper.follow() != nil || len(x.keeper.remarks) > 0; x.failed {
+		x.keeper, x.closed = nil, nil
+	}
+	return !x.failed
+}
