@@ -87,6 +87,8 @@ type auditScan struct {
 	results bool
 	// floor is the last row that a backward scan need not look at.
 	floor uint64
+	// sighted spares such a scan the rows of other customers.
+	sighted audit.Sighted
 	// whole means that the page also includes each row in its raw, chained form. bytes is the size
 	// of the rows collected so far.
 	whole  bool
@@ -145,7 +147,7 @@ func (s *auditScan) backward(before uint64) error {
 	s.end = min(before-1, s.last)
 	s.begin = s.end + 1
 	for s.begin > s.floor+1 && s.goesOn() {
-		part := s.part(s.begin - 1)
+		part := s.sighted.Part(s.begin-1, s.part)
 		if part.Lacks {
 			s.begin = part.From
 			continue

@@ -152,7 +152,7 @@ func (f *finding) inHistory() {
 			p.LastSeen = new(time.UnixMilli(ms).UTC())
 		}
 	}
-	known := f.Node.TrailIndex().Askers(note)
+	known := f.Node.TrailIndex().Askers(f.view.OwnPools(), note)
 	last, _, _ := f.view.Chain()
 	for _, w := range f.view.WritesAfter(max(known, last-min(last, maxScan)), maxScan) {
 		if !audit.Heartbeat(w) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"time"
@@ -25,6 +26,8 @@ type chronicle struct {
 	*summary
 	traces traces
 	rows   int
+	// pools are those of the caller's customer, or nil.
+	pools []string
 	// ended is true once a row was too old. series is the first event since the last one that was no
 	// refusal, and earliest has the time of the first repeat of each event.
 	ended    bool
@@ -36,8 +39,11 @@ type chronicle struct {
 // it does not wait for the pacer.
 func (x *summary) addEvents(before uint64) error {
 	x.Events = []apiv1.PersonEvent{}
-	story := &chronicle{summary: x, traces: traces{spellings: x.spellings}}
+	story := &chronicle{summary: x, traces: traces{spellings: x.spellings}, pools: x.view.OwnPools()}
 	scan := &auditScan{story: story, topic: topic{user: x.Name}}
+	if story.pools != nil {
+		scan.sighted = x.Node.TrailIndex().Sighted(story.pools, x.Name)
+	}
 	x.beginScan(x.call, x.view, scan, x.call.ctx.Err)
 	defer scan.search.Close()
 	scan.floor = scan.search.RowsBefore(x.Since.UnixMilli())
@@ -56,7 +62,7 @@ func (s *chronicle) full() bool { return s.ended || len(s.Events) >= fewEvents |
 
 func (s *chronicle) take(w *fsm.Write) {
 	at := time.UnixMilli(s.view.ClockSetbacks().Date(w.Seq, w.WallMs)).UTC()
-	if s.ended = at.Before(s.Since); s.ended || !s.traces.mentions(w) {
+	if s.ended = at.Before(s.Since); s.ended || s.isForeign(w) || !s.traces.mentions(w) {
 		return
 	}
 	s.rows++
@@ -74,6 +80,13 @@ func (s *chronicle) take(w *fsm.Write) {
 			}
 		}
 	}
+}
+
+// isForeign reports, without decoding a row, that it names no pool of the caller's customer.
+func (s *chronicle) isForeign(w *fsm.Write) bool {
+	return s.pools != nil && !slices.ContainsFunc(s.pools, func(pool string) bool {
+		return bytes.Contains(w.Body(), []byte(pool)) || bytes.Contains(w.Outcome(), []byte(pool))
+	})
 }
 
 func (s *chronicle) concerns(user, pool string, at time.Time) bool {

@@ -93,19 +93,20 @@ func (v *View) Leases(f LeaseFilter) (list []*fsmpb.LeaseStatus) {
 		return len(list) < full
 	}
 	switch {
+	// All customers may have the same logins and projects, so a customer's own leases are the shorter way.
+	case v.customer != "", len(f.Users) == 0 && f.Project == "":
+		v.ascendLeases(&f, func(l *Lease) bool {
+			list = append(list, v.statusOf(l))
+			return len(list) < full
+		})
 	case len(f.Users) > 0:
 		for _, user := range f.Users {
 			f.Users, full = []string{user}, len(list)+f.Limit
 			v.leasesWith(user, f.After, take)
 		}
 		slices.SortFunc(list, func(a, b *fsmpb.LeaseStatus) int { return cmp.Compare(a.Lease.Id, b.Lease.Id) })
-	case f.Project != "":
-		v.leasesWith(f.Project, f.After, take)
 	default:
-		v.ascendLeases(&f, func(l *Lease) bool {
-			list = append(list, v.statusOf(l))
-			return len(list) < full
-		})
+		v.leasesWith(f.Project, f.After, take)
 	}
 	return list[:min(len(list), f.Limit)]
 }

@@ -59,11 +59,13 @@ func (x *Index) Update(dir string, v *fsm.View, last uint64, yield func() error)
 		return err
 	}
 	if packed := plain[0].first - 1; packed > x.last {
-		x.roster.unread = packed
+		x.roster.passOver(packed)
 	}
 	defer func() { x.roster.reached(x.last) }()
 	var stopped error
-	err = Follow(dir, v, max(x.last, plain[0].first-1), func(w *fsm.Write) bool {
+	after := max(x.last, plain[0].first-1)
+	err = Follow(dir, v, after, func(w *fsm.Write) bool {
+		x.roster.follows(max(after, x.last), w)
 		for len(plain) > 1 && plain[1].first <= w.Seq {
 			plain = plain[1:]
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/names"
 )
 
 const (
@@ -17,6 +18,8 @@ const (
 	Recent = 31 * 24 * time.Hour
 	// maxRoster bounds the roster. When it is full, the older half goes.
 	maxRoster = 200_000
+	// maxSighted is how many rows it knows of each asker: more than a page of a person's events takes.
+	maxSighted = 32
 )
 
 // Asker is somebody who asked a pool for seats from a machine. The user may have capitals, and the
@@ -61,24 +64,55 @@ func itemBodies(w *fsm.Write) []*fsmpb.Body {
 // name, but can't find a name by a part of it.
 type roster struct {
 	mu sync.RWMutex
-	// seen has the time of each asker's last row.
-	seen map[Asker]int64
-	// last is the newest row that was taken in. Rows up to unread were passed over.
-	last, unread uint64
-	prunedMs     int64
+	// seen has the askers of each pool, and size counts them all.
+	seen map[string]map[Asker]*sighting
+	size int
+	// last is the newest row that was taken in. Rows up to unread were passed over. Up to lost, rows are missing or
+	// their askers were dropped.
+	last, unread, lost uint64
+	prunedMs           int64
+}
+
+// sighting has the numbers of an asker's latest rows in ascending order, and the time of the last.
+type sighting struct {
+	rows []uint64
+	ms   int64
+}
+
+func (x *sighting) take(w *fsm.Write) {
+	x.ms = max(x.ms, w.WallMs)
+	switch i, known := slices.BinarySearch(x.rows, w.Seq); {
+	case known:
+	case len(x.rows) < maxSighted:
+		x.rows = slices.Insert(x.rows, i, w.Seq)
+	case i > 0:
+		copy(x.rows, x.rows[1:i])
+		x.rows[i-1] = w.Seq
+	}
 }
 
 func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.seen == nil {
-		r.seen = map[Asker]int64{}
+		r.seen, r.size = map[string]map[Asker]*sighting{}, 0
 	}
 	Askers(w, o, func(a Asker) {
-		if len(r.seen) >= maxRoster {
-			r.prune(slices.Sorted(maps.Values(r.seen))[maxRoster/2] + 1)
+		if r.size >= maxRoster {
+			var times []int64
+			r.each(nil, func(_ Asker, x *sighting) { times = append(times, x.ms) })
+			slices.Sort(times)
+			r.prune(times[maxRoster/2] + 1)
 		}
-		r.seen[a] = max(r.seen[a], w.WallMs)
+		if r.seen[a.Pool] == nil {
+			r.seen[a.Pool] = map[Asker]*sighting{}
+		}
+		x := r.seen[a.Pool][a]
+		if x == nil {
+			x = new(sighting)
+			r.seen[a.Pool][a], r.size = x, r.size+1
+		}
+		x.take(w)
 	})
 	if w.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = w.WallMs
@@ -86,8 +120,43 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	}
 }
 
+// each visits the askers of some pools, or of all if pools is nil.
+func (r *roster) each(pools []string, visit func(Asker, *sighting)) {
+	if pools == nil {
+		pools = slices.Collect(maps.Keys(r.seen))
+	}
+	for _, pool := range pools {
+		for a, x := range r.seen[pool] {
+			visit(a, x)
+		}
+	}
+}
+
 func (r *roster) prune(beforeMs int64) {
-	maps.DeleteFunc(r.seen, func(_ Asker, ms int64) bool { return ms < beforeMs })
+	r.each(nil, func(a Asker, x *sighting) {
+		if x.ms >= beforeMs {
+			return
+		}
+		r.size, r.lost = r.size-1, max(r.lost, x.rows[len(x.rows)-1])
+		if delete(r.seen[a.Pool], a); len(r.seen[a.Pool]) == 0 {
+			delete(r.seen, a.Pool)
+		}
+	})
+}
+
+// follows notes if rows are missing between one row and the next.
+func (r *roster) follows(last uint64, next *fsm.Write) {
+	if next.First() > last+1 {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.lost = max(r.lost, next.First()-1)
+	}
+}
+
+func (r *roster) passOver(upTo uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unread = upTo
 }
 
 func (r *roster) reached(row uint64) {
@@ -99,14 +168,12 @@ func (r *roster) reached(row uint64) {
 // Erased reports whether a name is what erasing leaves of one (rule R4).
 func Erased(name string) bool { return strings.HasPrefix(name, "forgotten") }
 
-// Askers visits who asked for seats lately, with the time of their last row. It returns the newest
-// row that it has looked at.
-func (x *Index) Askers(visit func(a Asker, wallMs int64)) (last uint64) {
+// Askers visits who asked for seats lately, with the time of their last row. Unless pools is nil, it
+// looks only at those. It returns the newest row that it has looked at.
+func (x *Index) Askers(pools []string, visit func(a Asker, wallMs int64)) (last uint64) {
 	x.roster.mu.RLock()
 	defer x.roster.mu.RUnlock()
-	for a, ms := range x.roster.seen {
-		visit(a, ms)
-	}
+	x.roster.each(pools, func(a Asker, seen *sighting) { visit(a, seen.ms) })
 	return x.roster.last
 }
 
@@ -129,8 +196,10 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 		return err
 	}
 	var stopped error
-	err = Walk(dir, rowsBefore(list, nowMs-Recent.Milliseconds()), func(w *fsm.Write, _ *Hash) bool {
-		if !Heartbeat(w) {
+	last := rowsBefore(list, nowMs-Recent.Milliseconds())
+	err = Walk(dir, last, func(w *fsm.Write, _ *Hash) bool {
+		x.roster.follows(last, w)
+		if last = w.Seq; !Heartbeat(w) {
 			o, _ := w.Decided() // a row that can't be read names nobody
 			x.roster.take(w, o)
 		}
@@ -138,7 +207,7 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 		return stopped == nil && w.Seq < upTo
 	})
 	if err = errors.Join(err, stopped); err == nil {
-		x.roster.unread = 0
+		x.roster.passOver(0)
 	}
 	return err
 }
@@ -160,3 +229,45 @@ func rowsBefore(list []file, ms int64) uint64 {
 // RowsBefore returns a row up to which all rows are older than a time; some later ones are, too. It
 // reads only the beginnings of a few files.
 func (s *Search) RowsBefore(ms int64) uint64 { return rowsBefore(s.list, ms) }
+
+// Sighted lists all recent rows of one person in some pools, between two rows. The filters can't tell them from those
+// of a namesake in other pools. The zero value knows nothing.
+type Sighted struct {
+	rows        []uint64
+	after, last uint64
+}
+
+// Sighted returns what the roster knows of a user, whose name is a names.Key.
+func (x *Index) Sighted(pools []string, user string) Sighted {
+	r := &x.roster
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	s := Sighted{after: max(r.unread, r.lost), last: r.last}
+	r.each(pools, func(a Asker, seen *sighting) {
+		if names.Key(a.User) != user {
+			return
+		}
+		if s.rows = append(s.rows, seen.rows...); len(seen.rows) == maxSighted {
+			s.after = max(s.after, seen.rows[0]-1)
+		}
+	})
+	slices.Sort(s.rows)
+	return s
+}
+
+// Part narrows the part that holds a row, for a search that goes backwards.
+func (s Sighted) Part(row uint64, partOf func(uint64) Part) Part {
+	i, listed := slices.BinarySearch(s.rows, row)
+	if !listed && s.after < row && row <= s.last {
+		p := Part{From: s.after + 1, To: row, Lacks: true}
+		if i > 0 {
+			p.From = max(p.From, s.rows[i-1]+1)
+		}
+		return p
+	}
+	p := partOf(row)
+	if row > s.after && p.Rows == nil {
+		p.From = max(p.From, min(row, s.last+1))
+	}
+	return p
+}

@@ -18,7 +18,7 @@ func TestTheRosterKnowsWhoAskedLately(t *testing.T) {
 	write(t, options, o.work(1))
 	var index audit.Index
 	knows := func(user string) (known bool) {
-		index.Askers(func(a audit.Asker, _ int64) { known = known || a.User == user })
+		index.Askers(nil, func(a audit.Asker, _ int64) { known = known || a.User == user })
 		return known
 	}
 	recall := func(nowMs int64) {
@@ -30,6 +30,7 @@ func TestTheRosterKnowsWhoAskedLately(t *testing.T) {
 	if recall(o.now); !knows("only-refused") || !knows("script") {
 		t.Error("after a start, somebody is not known")
 	}
+	index.Askers([]string{"another"}, func(a audit.Asker, _ int64) { t.Errorf("%v is of a pool that nobody asked about", a) })
 	if index.ForgetAskers(); knows("script") {
 		t.Error("a name stays although it may be erased")
 	}

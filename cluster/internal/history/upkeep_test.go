@@ -64,7 +64,7 @@ func TestUpkeepWaitsForARush(t *testing.T) {
 				v, round := w.state.View(), 0
 				// Each round of the upkeep takes one view, and finds the rows of that round in it.
 				k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), Stopping: func() bool { return false }, View: func() *fsm.View {
-					if indexed := k.history.index.Askers(func(audit.Asker, int64) {}); indexed > 0 || round > rushRounds+2 {
+					if indexed := k.history.index.Askers(nil, func(audit.Asker, int64) {}); indexed > 0 || round > rushRounds+2 {
 						if round-1 != x.first || indexed != k.Last() {
 							t.Errorf("round %d indexed %d of %d rows; wanted all in round %d", round-1, indexed, k.Last(), x.first)
 						}
