@@ -35,8 +35,8 @@ type Options struct {
 	Issuer *oidc.Issuer
 	// Examine runs the checks of `licet doctor` through a client.
 	Examine func(context.Context, *client.Client) []Check
-	// Basis changes with the pools, contracts, settings and prices, and is never 0.
-	Basis func() uint64
+	// Basis changes with the settings and prices, and with the pools and contracts of a customer or of all. It is never 0.
+	Basis func(customer string) uint64
 	// Stopping is closed when the node is about to stop.
 	Stopping <-chan struct{}
 	// Log is told of the console's own faults.
@@ -55,9 +55,9 @@ type console struct {
 	// ended are the sessions that were signed out through this node.
 	ended *lru.Cache[string, struct{}]
 	// shown are the forms whose secret this node has shown.
-	shown    *lru.Cache[string, struct{}]
-	advised  *lru.Cache[string, *advice]
-	advising sync.Mutex
+	shown                      *lru.Cache[string, struct{}]
+	advised                    *lru.Cache[string, *advice]
+	advising, advisingCustomer sync.Mutex
 	// heavy has a place for the one report or restore that a node works on.
 	heavy chan struct{}
 	// arriving bounds the forms that are being received or carried out.

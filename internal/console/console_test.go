@@ -23,7 +23,7 @@ func scripted(t testing.TB, paths map[string]http.HandlerFunc) func(method, path
 	t.Helper()
 	jar, _ := cookiejar.New(nil)
 	site, signedIn := &url.URL{Scheme: "http", Host: "example.com"}, false
-	h := New(Options{Basis: func() uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: hclog.NewNullLogger(), API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := New(Options{Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: hclog.NewNullLogger(), API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer secret" || r.RemoteAddr != "192.0.2.1:1234" {
 			t.Errorf("the API is not asked as the visitor: %s, %v", r.RemoteAddr, r.Header)
 		}

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// maxAdvised bounds the advice that a node keeps.
-	maxAdvised = 1000
+	// maxAdvised bounds the advice that a node keeps. Each customer has her own.
+	maxAdvised = 10 * fsm.MaxCustomers
 	// adviceRest is how many times as long as verdicts took they are kept, unless what they rest on changes.
 	adviceRest = 200
 	// quickVerdict is up to which time a product's own page has its verdict made anew each time.
@@ -43,7 +43,7 @@ type advice struct {
 // keptVerdicts returns the verdicts on the products of a name, or on all.
 // Unless the visitor is patient, they may be a little old, or not ready.
 func (v *visit) keptVerdicts(p *page, name string, patient bool) []report.Verdict {
-	key, basis := fmt.Sprintln(v.who.Role, v.who.Site, "/", v.who.Customer, "/", v.who.Only, "/", v.who.Vendor, "/", name), v.Basis()
+	key, basis := fmt.Sprintln(v.who.Role, v.who.Site, "/", v.who.Customer, "/", v.who.Only, "/", v.who.Vendor, "/", name), v.Basis(v.who.Customer)
 	fresh := new(advice)
 	kept, _, _ := v.advised.PeekOrAdd(key, fresh)
 	x := cmp.Or(kept, fresh)
@@ -88,8 +88,10 @@ func (x *advice) await(ctx context.Context, most time.Duration) {
 // renew goes on when the visitor has left. A node makes one report on all products at a time.
 func (x *advice) renew(v *visit, name string, basis uint64) {
 	if name == "" {
-		v.advising.Lock()
-		defer v.advising.Unlock()
+		// A customer doesn't wait for the verdicts on all customers' pools.
+		turn := either(v.who.Customer == "", &v.advising, &v.advisingCustomer)
+		turn.Lock()
+		defer turn.Unlock()
 	}
 	ctx, cancel := v.untilStop(context.WithoutCancel(v.ctx), adviceTime)
 	defer cancel()

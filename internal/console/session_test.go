@@ -88,7 +88,7 @@ func startCompany(t *testing.T, p provider) *company {
 		}
 		answers(200, fmt.Sprintf(`{"role":%q,"person":%q,"subject":"somebody"}`, p.Role, p.Person))(w, r)
 	}
-	pages := New(Options{Basis: func() uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: log, Issuer: issuer, API: http.HandlerFunc(api)})
+	pages := New(Options{Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: log, Issuer: issuer, API: http.HandlerFunc(api)})
 	c.console = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		pages.ServeHTTP(w, r)
 		var headers bytes.Buffer
@@ -286,7 +286,7 @@ func TestSignOutReachesTheIssuer(t *testing.T) {
 }
 
 func TestLinkSignsInOnlyWithoutAProxy(t *testing.T) {
-	h := New(Options{Basis: func() uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: hclog.NewNullLogger(), API: answers(200, `{"role":"operator"}`)})
+	h := New(Options{Basis: func(string) uint64 { return 1 }, Key: func() ([]byte, error) { return make([]byte, 32), nil }, Log: hclog.NewNullLogger(), API: answers(200, `{"role":"operator"}`)})
 	for name, change := range map[string]func(*http.Request){
 		"direct":            func(*http.Request) {},
 		"direct, by name":   func(r *http.Request) { r.Host = "localhost:7001" },

@@ -23,7 +23,7 @@ func withConsole(ctx context.Context, c config.Config, handler http.Handler, run
 		return handler
 	}
 	return console.New(console.Options{
-		Basis: func() uint64 { return running.View().Basis() },
+		Basis: func(customer string) uint64 { return running.View().Of(customer).Basis() },
 		API:   handler, Key: running.SessionKey, Issuer: signsIn, Examine: examine, Stopping: ctx.Done(), Log: log,
 		Authority: func() []byte { return apiAuthority(c) },
 		OnlyBrowsers: func(host string) bool {
