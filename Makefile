@@ -149,7 +149,7 @@ hostile: ## measure a well-behaved client beside hostile ones; for a machine tha
 million: ## measure three nodes with a million live leases: minutes, and about 8 GB of memory
 	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
 
-size: ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold or Console chooses
+size: ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold, Console or Hosted chooses
 	go test -tags '$(TAGS) size' -run '^TestSize$(PART)' -count=1 -v -timeout 60m ./e2e $(SIZEFLAGS)
 
 cover: ## test with coverage, across packages, into cover.out

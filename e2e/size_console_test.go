@@ -21,17 +21,7 @@ func TestSizeConsole(t *testing.T) {
 	c.awaitIndex()
 	operator := signedIn(c.nodes[0], token)
 	desk := signedIn(c.nodes[0], c.tokenFor(apiv1.TokenCreation{Name: "desk", Role: "site-operator", Only: "help-desk"}).Token)
-	// The upkeep after a start would count as the pages' work.
-	err := poll(10*time.Minute, func() error {
-		before := c.processor()
-		if <-time.After(2 * time.Second); c.processor()-before > 30*time.Millisecond {
-			return fmt.Errorf("it has used %s", c.processor())
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal("the node does not come to rest: ", err)
-	}
+	c.awaitRest()
 	fmt.Printf("%d people, %d rows; the node is at rest after %.1f s of processor time\n", company.Large.People, history.Rows, c.processor().Seconds())
 	fmt.Println("| page | worst | median | node's processor time |\n| --- | --- | --- | --- |")
 	for _, x := range []struct {
@@ -64,5 +54,19 @@ func TestSizeConsole(t *testing.T) {
 		used := (c.processor() - before) / time.Duration(len(times))
 		slices.Sort(times)
 		fmt.Printf("| `%s` | %d ms | %d ms | %d ms |\n", x.path, times[len(times)-1].Milliseconds(), times[len(times)/2].Milliseconds(), used.Milliseconds())
+	}
+}
+
+func (c sized) awaitRest() {
+	// The upkeep after a start would count as the pages' work.
+	err := poll(10*time.Minute, func() error {
+		before := c.processor()
+		if <-time.After(2 * time.Second); c.processor()-before > 30*time.Millisecond {
+			return fmt.Errorf("it has used %s", c.processor())
+		}
+		return nil
+	})
+	if err != nil {
+		c.t.Fatal("the node does not come to rest: ", err)
 	}
 }

@@ -35,6 +35,9 @@ var (
 // Options say which history is played.
 type Options struct {
 	Size
+	// Customers, if set, plays a vendor who hosts so many in place of a company. Of Size, only People counts then:
+	// each customer has so many.
+	Customers   int
 	From, Until time.Time
 	// Heartbeats is how long before Until programs begin to renew their seats and keep their
 	// tickets. Earlier programs ask for a lease that is long enough, and the script tries less often.

@@ -54,16 +54,11 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 		founding.VendorKeys = append(founding.VendorKeys, key)
 	}
 	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: founding}}))
-	c.planPools()
-	c.hire()
-	c.sizePools()
-	c.setUp()
-	c.synchronise()
-	c.planDays()
-	for _, p := range c.farm {
-		c.runFarm(p)
+	if c.Customers > 0 {
+		c.host()
+	} else {
+		c.found()
 	}
-	c.at(c.Until.Add(-c.Watched), c.startFlexNet)
 	for published := c.now; c.err == nil && len(c.agenda) > 0; {
 		e := heap.Pop(&c.agenda).(event)
 		if c.now = time.UnixMilli(e.ms).UTC(); c.now.Sub(published) > publishEvery {
@@ -74,12 +69,27 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 	}
 	if c.err == nil {
 		c.now = c.Until
-		c.notePrices()
-		c.askForMore()
+		if c.Customers == 0 {
+			c.notePrices()
+			c.askForMore()
+		}
 		c.fail(publish(c.state.View()))
 	}
 	c.history.like, c.history.options = like, o
 	return new(c.history), c.err
+}
+
+func (c *company) found() {
+	c.planPools()
+	c.hire()
+	c.sizePools()
+	c.setUp()
+	c.synchronise()
+	c.planDays()
+	for _, p := range c.farm {
+		c.runFarm(p)
+	}
+	c.at(c.Until.Add(-c.Watched), c.startFlexNet)
 }
 
 // Again plays the same wishes with other sizes of pools, and without nodes.

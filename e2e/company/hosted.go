@@ -1,0 +1,45 @@
+package company
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// host gives each customer a contract and a pool of her name, and the same logins. A tenth of the people work each
+// day. In the last hours all take a seat, and one more is refused.
+func (c *company) host() {
+	for i := range c.Customers {
+		name := fmt.Sprintf("customer-%03d", i)
+		document, err := (&signed.Contract{
+			ID: name, Revision: 1, Customer: name, Email: "it@example.com", Start: c.From.UTC().Truncate(day), Expiry: c.Until.UTC().Truncate(day).AddDate(1, 0, 0),
+			Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: uint64(c.People)}},
+		}).Sign(c.Vendor)
+		c.fail(err)
+		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+			Name: name, Contract: name, Size: uint64(c.People), Products: []*fsmpb.PoolProduct{{Name: "cad"}}, TtlMax: fsm.MaxTTL,
+		}}}})
+		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}})
+		for person := range c.People + 1 {
+			last := c.Until.Add(-4*time.Hour + 3*time.Hour*time.Duration(person)/time.Duration(c.People))
+			c.at(last, func() { c.visit(name, person) })
+			for at := last.Add(-day); person%10 == 0 && at.After(c.From); at = at.Add(-day) {
+				c.at(at, func() { c.visit(name, person) })
+			}
+		}
+	}
+}
+
+// visit has somebody keep a seat for eight hours.
+func (c *company) visit(pool string, person int) {
+	ask := &fsmpb.Checkout{
+		Pool: pool, Product: "cad", User: fmt.Sprint("user-", person), Client: fmt.Sprint("ws-", person), Ttl: fsm.MaxTTL, Holder: c.secret(fsm.HolderSize),
+	}
+	back := &fsmpb.CheckIn{Holder: ask.Holder}
+	back.Lease = c.request(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}}).GetLease().GetLease().GetId()
+	c.after(8*time.Hour, func() { c.must(c.request(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: back}})) })
+}
