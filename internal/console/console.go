@@ -35,7 +35,7 @@ type Options struct {
 	Issuer *oidc.Issuer
 	// Examine runs the checks of `licet doctor` through a client.
 	Examine func(context.Context, *client.Client) []Check
-	// Basis changes with the settings and prices, and with the pools and contracts of a customer or of all. It is never 0.
+	// Basis changes with settings, prices, and the pools and contracts of a customer or of all. It is never 0.
 	Basis func(customer string) uint64
 	// Stopping is closed when the node is about to stop.
 	Stopping <-chan struct{}
