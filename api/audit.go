@@ -211,7 +211,7 @@ func (s *auditScan) rowsOf(p audit.Part, from, to uint64) ([]*fsm.Write, error) 
 	if p.Rows == nil {
 		return s.read(from-1, int(min(to-from+1, scanRows)))
 	}
-	rows, err := p.Rows()
+	rows, err := p.Rows(from, to)
 	return rows, cmp.Or(err, s.yield())
 }
 

@@ -30,6 +30,8 @@ var herPages = [][2]string{
 	{"/new/pool", ""},
 	{"/seats", ""},
 	{"/people", ""},
+	{"/groups", ""},
+	{"/cluster/tokens", "admin"},
 	{"/people/user-10", "Took "},
 	{"/people/user-11", "Took "},
 	{"/search?q=user-1", "user-10"},

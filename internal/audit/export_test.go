@@ -26,7 +26,7 @@ func FoldAway(path string, row uint64, seal Seal) error {
 		job.out.Kept = p.KeptBefore
 		next, before := p.First, Hash(p.Before)
 		for i := range p.Blocks {
-			rows, _ := p.rows(i)
+			rows, _ := p.rows(i, 0, p.Last)
 			for _, w := range rows {
 				if w.First() < w.Seq {
 					before = w.Fold.Before

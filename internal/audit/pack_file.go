@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math"
 	"os"
 	"sort"
 
@@ -152,6 +153,7 @@ type pack struct {
 	starts      []int64
 	filterBytes int64
 	buffer      []byte
+	list        []packedEntry
 }
 
 // readPack reads the contents of a packed file, which the caller closes.
@@ -236,8 +238,8 @@ func (p *pack) filters() (list []filter, err error) {
 	return list, nil
 }
 
-// block returns the rows and gaps of a block.
-func (p *pack) block(i int) ([]line, error) {
+// entries unpacks a block. They are valid until the next call.
+func (p *pack) entries(i int) ([]packedEntry, error) {
 	frame, err := p.read(p.starts[i], int64(p.Blocks[i].Bytes))
 	if err == nil && p.decoder == nil {
 		p.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(2*maxLine))
@@ -248,20 +250,74 @@ func (p *pack) block(i int) ([]line, error) {
 	if p.buffer, err = p.decoder.DecodeAll(frame, p.buffer[:0]); err != nil {
 		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	list := make([]line, 0, blockRows)
-	for in := (entryReader{rest: p.buffer}); len(in.rest) > 0; {
-		x, err := in.next()
+	p.list = p.list[:0]
+	in := entryReader{rest: p.buffer}
+	for len(in.rest) > 0 && len(p.list) < blockRows {
+		p.list = append(p.list, in.next())
+	}
+	if in.short || len(in.rest) > 0 {
+		return nil, errDamaged
+	}
+	return p.list, nil
+}
+
+// block returns the rows and gaps of a block.
+func (p *pack) block(i int) ([]line, error) { return p.within(i, 0, math.MaxUint64) }
+
+// within returns those of a block that cover a range of rows, and decodes few others.
+func (p *pack) within(i int, from, to uint64) ([]line, error) {
+	entries, err := p.entries(i)
+	if err != nil {
+		return nil, err
+	}
+	if from > p.span(i).From {
+		entries = entries[sort.Search(len(entries), func(j int) bool {
+			x, err := entries[j].decode()
+			return err != nil || x.last() >= from
+		}):]
+	}
+	var list []line
+	for _, entry := range entries {
+		x, err := entry.decode()
 		if errors.Is(err, errNewer) {
 			return nil, err
 		} else if err != nil {
 			return nil, errDamaged
 		}
-		list = append(list, x)
+		if list = append(list, x); x.last() >= to && to < p.Blocks[i].Last {
+			return list, nil
+		}
 	}
 	if len(list) == 0 || list[len(list)-1].last() != p.Blocks[i].Last {
 		return nil, errDamaged
 	}
 	return list, nil
+}
+
+// packedEntry is a row or gap that is not decoded yet.
+type packedEntry struct {
+	tag  uint64
+	fold fsm.Fold
+	data []byte
+}
+
+func (e packedEntry) decode() (x line, err error) {
+	switch e.tag {
+	case tagGap:
+		x.gap, err = decodeGap(e.data)
+		return x, err
+	case tagRow:
+		if x.row, err = DecodeRow(e.data); err != nil {
+			return x, err
+		}
+		if e.fold.Rows > 0 || e.fold.Repeats > 0 {
+			x.row.Fold = new(e.fold)
+		}
+		if e.fold.Rows < x.row.Seq {
+			return x, nil
+		}
+	}
+	return x, errDamaged
 }
 
 // entryReader reads the entries of a block. Beyond their end it reads zeros, and notes that.
@@ -270,27 +326,18 @@ type entryReader struct {
 	short bool
 }
 
-func (r *entryReader) next() (x line, err error) {
-	switch r.number() {
+func (r *entryReader) next() (e packedEntry) {
+	switch e.tag = r.number(); e.tag {
 	case tagGap:
-		x.gap, err = decodeGap(r.bytes(r.number()))
-		return x, err
 	case tagRow:
-		fold := fsm.Fold{Rows: r.number(), Repeats: r.number()}
-		if fold.Rows > 0 {
-			copy(fold.Before[:], r.bytes(sha256.Size))
+		if e.fold = (fsm.Fold{Rows: r.number(), Repeats: r.number()}); e.fold.Rows > 0 {
+			copy(e.fold.Before[:], r.bytes(sha256.Size))
 		}
-		if x.row, err = DecodeRow(r.bytes(r.number())); err != nil {
-			return x, err
-		}
-		if fold.Rows > 0 || fold.Repeats > 0 {
-			x.row.Fold = new(fold)
-		}
-		if !r.short && fold.Rows < x.row.Seq {
-			return x, nil
-		}
+	default:
+		r.rest = nil
 	}
-	return x, errDamaged
+	e.data = r.bytes(r.number())
+	return e
 }
 
 func (r *entryReader) number() uint64 {

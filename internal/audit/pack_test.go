@@ -318,7 +318,7 @@ func TestSearchPassesOverPackedRows(t *testing.T) {
 	for term, want := range map[string]int{"person-700": 2, "PERSON-700": 2, audit.LeaseTerm(700): 2, "design": 3010, "elsewhere": 0} {
 		search, read, found := index.Search(term), 0, 0
 		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
-			if rows, _ := part.Rows(); !part.Lacks {
+			if rows, _ := part.Rows(part.From, part.To); !part.Lacks {
 				read += len(rows)
 				found += len(slices.DeleteFunc(rows, func(w *fsm.Write) bool {
 					return !bytes.Contains(w.Outcome(), []byte("person-700")) && term != "design"

@@ -266,7 +266,7 @@ func (s Sighted) Part(row uint64, partOf func(uint64) Part) Part {
 		return p
 	}
 	p := partOf(row)
-	if row > s.after && p.Rows == nil {
+	if row > s.after {
 		p.From = max(p.From, min(row, s.last+1))
 	}
 	return p

@@ -26,8 +26,8 @@ type Part struct {
 	From, To uint64
 	// Lacks says that no row in it has all the terms.
 	Lacks bool
-	// Rows returns the rows of a packed part. It is nil for others, and valid until the next Part.
-	Rows func() ([]*fsm.Write, error)
+	// Rows returns the rows of a packed part that cover a range. It is nil for others, and valid until the next Part.
+	Rows func(from, to uint64) ([]*fsm.Write, error)
 }
 
 // Search begins a search for rows with all of the terms: request ids, actors, kinds, outcomes,
@@ -54,7 +54,7 @@ func (s *Search) Part(row uint64) Part {
 		if i := p.find(row); i < len(p.Blocks) && p.span(i).From <= row {
 			return Part{
 				From: p.span(i).From, To: p.span(i).To, Lacks: i < len(s.filters) && s.filters[i].lacks(s.probes),
-				Rows: func() ([]*fsm.Write, error) { return p.rows(i) },
+				Rows: func(from, to uint64) ([]*fsm.Write, error) { return p.rows(i, from, to) },
 			}
 		}
 	}
@@ -99,9 +99,9 @@ func (s *Search) Close() {
 	s.open, s.filters, s.at = nil, nil, -1
 }
 
-// rows returns the rows of a block; none if it cannot be decoded.
-func (p *pack) rows(i int) (rows []*fsm.Write, err error) {
-	list, err := p.block(i)
+// rows returns some rows of a block; none if it cannot be decoded.
+func (p *pack) rows(i int, from, to uint64) (rows []*fsm.Write, err error) {
+	list, err := p.within(i, from, to)
 	if unreadable(err) {
 		return nil, nil
 	}
