@@ -41,7 +41,9 @@ func (s *service) writeAccess(c *call, what, of string) error {
 	if w := s.Node.View().Answered(c.actor, id); w != nil && bytes.Equal(w.Body(), command.Body) {
 		return nil
 	}
-	command.ActorName = s.actorName(c)
+	if command.ActorName = s.actorName(c); s.Node.View().Follows(fsm.CustomersAreApart) {
+		command.Customer = c.principal.Scope.Customer
+	}
 	ctx, cancel := context.WithTimeout(c.ctx, withinDeadline(c.ctx, accessTime))
 	defer cancel()
 	o, err := s.Node.ProposeFor(ctx, c.principal, command)

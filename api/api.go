@@ -95,6 +95,8 @@ type service struct {
 	readings chan struct{}
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
+	// searchers has the customers for which a search for a person is running.
+	searchers sync.Map
 	// profiles is a semaphore that allows one profile at a time.
 	profiles chan struct{}
 	// bodies is a semaphore that limits the large bodies being processed to bodyRoom bytes.

@@ -1326,6 +1326,7 @@ paths:
         "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
         "504": [index_timeout, timeout]
       parameters:
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -1358,13 +1359,13 @@ paths:
     post:
       operationId: forgetPerson
       tags: [audit]
-      summary: Erases a person's name everywhere (rule R4).
+      summary: Erases a person's name everywhere, or from what belongs to one customer (rule R4).
       description: The node first searches its history for former names and machines, for up to a minute. The state then forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [person_has_seats]
+        "409": [customer_limit_reached, person_has_seats]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -1372,6 +1373,7 @@ paths:
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -7854,6 +7856,13 @@ components:
           type: array
           items: {$ref: "#/components/schemas/TakenBackup"}
           description: Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
+        backups_withheld: {type: boolean, description: "The caller is a customer's administrator, so `backups` is empty whether or not there are any.", x-go-type-skip-optional-pointer: true}
+        customer: {type: string, description: "Set if only this customer's person was meant.", x-go-type-skip-optional-pointer: true}
+        customers:
+          type: array
+          items: {type: string}
+          description: The hosted customers that lose somebody of this name, if there are several.
+          x-go-type-skip-optional-pointer: true
         other_names:
           type: array
           items: {type: string}

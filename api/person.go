@@ -6,11 +6,15 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -29,10 +33,11 @@ func (s *service) forgetPerson(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	v = v.Of(c.customer)
 	spellings := names.Spellings(name)
-	out := apiv1.PersonForgotten{Backups: []apiv1.TakenBackup{}, OtherNames: v.OtherNames(spellings)}
+	out := apiv1.PersonForgotten{Backups: []apiv1.TakenBackup{}, OtherNames: v.OtherNames(spellings), Customer: c.customer}
 	cmd := v.Forgetting(c.actor, c.requestKey)
-	if marks := fsm.Marks(spellings); cmd == nil || !slices.EqualFunc(marks, cmd.Marks[:min(len(marks), len(cmd.Marks))], bytes.Equal) {
+	if marks := fsm.Marks(spellings); cmd == nil || cmd.Within.GetCustomer() != c.customer || !slices.EqualFunc(marks, cmd.Marks[:min(len(marks), len(cmd.Marks))], bytes.Equal) {
 		if cmd, err = s.forgetting(c, v, spellings, &out); err != nil {
 			return nil, err
 		}
@@ -42,18 +47,18 @@ func (s *service) forgetPerson(c *call) (*answer, error) {
 		return nil, err
 	}
 	out.Records = o.GetForgotten().GetRecords()
+	if out.BackupsWithheld = c.principal.Lacks(fsm.MayRead) != ""; out.BackupsWithheld {
+		return ok(out), nil
+	}
 	for _, x := range s.viewAfter(c, o).BackupsBefore(o.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{Time: time.UnixMilli(x.WallMs).UTC(), Actor: x.Actor, Node: x.Node})
 	}
 	return ok(out), nil
 }
 
-// forgetting searches for a person's traces, notes them in the answer, and returns the command that
-// erases them. The search ends in time for the command.
-func (s *service) forgetting(c *call, v *fsm.View, spellings []string, out *apiv1.PersonForgotten) (*fsmpb.ForgetPerson, error) {
-	if err := c.extend(maxWait + s.RequestTimeout); err != nil {
-		return nil, err
-	}
+// searchPerson finds a person's traces, and notes the hosted customers that have the name. It ends in time for the
+// command.
+func (s *service) searchPerson(c *call, v *fsm.View, spellings []string, customers map[string]bool) (*traces, error) {
 	dir, err := s.Node.History(c.ctx, v)
 	if err != nil {
 		return nil, err
@@ -61,15 +66,49 @@ func (s *service) forgetting(c *call, v *fsm.View, spellings []string, out *apiv
 	deadline, _ := c.ctx.Deadline()
 	ctx, cancel := context.WithTimeout(c.ctx, min(maxWait, time.Until(deadline)*3/4))
 	defer cancel()
-	yield := s.Node.Pacer().Job(ctx)
-	t, err := findTraces(v, dir, spellings, func() bool { return yield() == nil && ctx.Err() == nil })
+	t, owners, yield := &traces{view: v}, &deeds{Owners: fsm.NewOwners()}, s.Node.Pacer().Job(ctx)
+	if c.customer != "" {
+		if err := s.readDeeds(c, v, owners, s.Node.Pacer().Job(c.ctx)); err != nil {
+			return nil, err
+		}
+		t.within = owners.Belongings(c.customer)
+	} else if v.HostsSeveral() {
+		_ = s.readDeeds(c, v, owners, yield) // the state still tells of most customers, and the name must go anyway
+		t.watch = owners.Watch(spellings, customers)
+		v.About(t.watch)
+	}
+	if err := t.find(dir, spellings, func() bool { return yield() == nil && ctx.Err() == nil }); err != nil || t.within == nil {
+		return t, err
+	}
+	// She may have got a pool or an instance meanwhile.
+	err = s.readDeeds(c, s.latest(c), owners, c.ctx.Err)
+	t.within = t.complete(owners.Belongings(c.customer))
+	return t, err
+}
+
+// forgetting searches for a person's traces, notes them in the answer, and returns the command that
+// erases them.
+func (s *service) forgetting(c *call, v *fsm.View, spellings []string, out *apiv1.PersonForgotten) (*fsmpb.ForgetPerson, error) {
+	if err := c.extend(maxWait + s.RequestTimeout); err != nil {
+		return nil, err
+	}
+	done, err := s.takeTurn(c)
 	if err != nil {
 		return nil, err
+	}
+	defer done()
+	customers := map[string]bool{}
+	t, err := s.searchPerson(c, v, spellings, customers)
+	if err != nil {
+		return nil, err
+	}
+	if len(customers) > 1 {
+		out.Customers = slices.Sorted(maps.Keys(customers))
 	}
 	if last, _, _ := v.Chain(); t.searched < last {
 		out.UnsearchedFrom = t.searched + 1
 	}
-	cmd, things := &fsmpb.ForgetPerson{Marks: fsm.Marks(t.spellings)}, slices.Concat(t.ownMachines(), t.ownTokens())
+	cmd, things := &fsmpb.ForgetPerson{Marks: fsm.Marks(t.spellings), Within: t.within}, slices.Concat(t.ownMachines(), t.ownTokens())
 	if v.Follows(fsm.ForgettingErasesWords) {
 		cmd.Words, out.AlsoErased = fsm.Words(t.words()), sortedOnce(slices.Concat(t.former, things))
 	} else {
@@ -99,9 +138,15 @@ func (s *service) showPerson(c *call) (*answer, error) {
 	return s.reading(c, v, "application/json", func(r *reading) {
 		s.noteAccess(c, fsm.AccessPerson, "")
 		spellings := names.Spellings(name)
-		t, err := findTraces(v, r.dir, append(spellings, v.OtherNames(spellings)...), func() bool { return r.yield(func() { r.text(" ") }) == nil })
+		t, yield := &traces{view: v}, func() error { return r.yield(func() { r.text(" ") }) }
+		if owners := (&deeds{Owners: fsm.NewOwners()}); c.customer != "" {
+			r.err = s.readDeeds(c, v, owners, yield)
+			t.within = owners.Belongings(c.customer)
+		}
+		err := t.find(r.dir, append(spellings, v.OtherNames(spellings)...), func() bool { return yield() == nil })
 		r.err = cmp.Or(r.err, err)
-		f := &personFile{reading: r, person: fsm.EraserOf(t.spellings, t.words()), spellings: t.spellings, own: map[subject.Matter]bool{}}
+		f := &personFile{reading: r, within: t.complete(t.within), spellings: t.spellings, own: map[subject.Matter]bool{}}
+		f.person = fsm.EraserWithin(f.within, t.spellings, t.words())
 		f.text(fmt.Sprintf(`{"node":%q,"made":%q,"name":`, s.Node.ID(), s.Node.Wall().UTC().Format(time.RFC3339)))
 		f.line(names.Person(name))
 		f.begin(`,"stored":[`)
@@ -118,7 +163,9 @@ func (s *service) showPerson(c *call) (*answer, error) {
 
 type personFile struct {
 	*reading
-	person    *fsm.Eraser
+	person *fsm.Eraser
+	// within is nil unless the person is one customer's.
+	within    *fsmpb.Belongings
 	spellings []string
 	// own holds the person's leases and tickets, because later rows refer to them by id only.
 	own    map[subject.Matter]bool
@@ -138,7 +185,17 @@ func (f *personFile) add(x apiv1.PersonRecord) {
 }
 
 func (f *personFile) show(m proto.Message) json.RawMessage {
-	f.person.HideOthers(m)
+	if f.person.HideOthers(m); f.within != nil {
+		// A token of the vendor may have had a choice of other customers' pools.
+		_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // fails only if this does
+			if part, ok := path.Index(-1).Value.Interface().(protoreflect.Message); ok {
+				if choice, ok := part.Interface().(*fsmpb.Choice); ok {
+					choice.Pools = nil
+				}
+			}
+			return nil
+		})
+	}
 	text, err := subject.Record(m)
 	f.err = cmp.Or(f.err, err)
 	return json.RawMessage(fsm.HostsOnly(string(text)))
@@ -163,13 +220,25 @@ func (f *personFile) history() []apiv1.AuditRange {
 		if w.First() > last+1 {
 			missing = append(missing, apiv1.AuditRange{From: last + 1, To: w.First() - 1})
 		}
-		if last = w.Seq; f.concerns(w) {
+		if last, w = w.Seq, f.narrow(w); w != nil && f.concerns(w) {
 			f.row(w)
 		}
 		return f.yield(func() { f.text(" ") }) == nil && last < f.last
 	})
 	f.err = cmp.Or(f.err, err)
 	return missing
+}
+
+// narrow returns the customer's part of a row, or nil.
+func (f *personFile) narrow(w *fsm.Write) *fsm.Write {
+	if part := w.Within(f.within); part != nil {
+		return part
+	}
+	// A renewal knows only the number of its lease.
+	if body, _ := fsm.DecodeBody(w.Body()); f.own[subject.Matter{Lease: body.GetRenew().GetLease()}] {
+		return w
+	}
+	return nil
 }
 
 func (f *personFile) concerns(w *fsm.Write) bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/names"
@@ -29,15 +30,21 @@ type traces struct {
 	// machines counts the person's requests from each machine, less those of other people since.
 	machines map[string]int
 	actors   []string
+	// within is nil unless the person is one customer's. leases are then the revoked ones whose reason may name them.
+	within *fsmpb.Belongings
+	leases []uint64
+	// watch, if set, is shown each row that may have the name.
+	watch *fsm.Eraser
 	// searched is the last row that was looked at, and lower a buffer for rows.
 	searched uint64
 	lower    []byte
 }
 
-// findTraces searches the state, and the audit files in dir up to the view's last row. If goOn
+// find searches the state, and the audit files in dir up to the view's last row. If goOn
 // returns false, it stops with what it has found.
-func findTraces(v *fsm.View, dir string, spellings []string, goOn func() bool) (*traces, error) {
-	t := &traces{view: v, spellings: slices.Clone(spellings), machines: map[string]int{}}
+func (t *traces) find(dir string, spellings []string, goOn func() bool) error {
+	v := t.view
+	t.spellings, t.machines = slices.Clone(spellings), map[string]int{}
 	for _, name := range v.FormerNames(spellings) {
 		t.addFormer(name)
 	}
@@ -54,7 +61,7 @@ func findTraces(v *fsm.View, dir string, spellings []string, goOn func() bool) (
 		}
 		// A name that turned up on the way has earlier rows.
 		if err != nil || !going || len(t.spellings) == known {
-			return t, err
+			return err
 		}
 		clear(t.machines)
 	}
@@ -94,10 +101,20 @@ func (t *traces) take(w *fsm.Write) {
 	if !t.mentions(w) {
 		return
 	}
+	if t.watch != nil {
+		t.watch.Row(w)
+	}
+	if w = w.Within(t.within); w == nil {
+		return
+	}
+	certificate, certified := strings.CutPrefix(w.Actor(), "cert-")
 	list, _ := subject.Decisions(w) // a row that can't be read tells nothing
 	for _, d := range list {
-		if t.is(d.Outcome.ActorName) && !slices.Contains(t.actors, w.Actor()) && len(t.actors) < maxTraces {
-			t.actors = append(t.actors, w.Actor())
+		if t.is(d.Outcome.ActorName) || certified && t.is(certificate) {
+			t.actors = addTrace(t.actors, w.Actor(), maxTraces)
+		}
+		if r := d.Body.GetRevoke(); r.GetReason() != "" {
+			t.leases = addTrace(t.leases, r.Lease, fsm.MaxEndings)
 		}
 		for _, r := range subject.Renames(d) {
 			if t.is(r.NewName) {
@@ -108,6 +125,27 @@ func (t *traces) take(w *fsm.Write) {
 			t.countMachine(names.LowerASCII(ask.Client), t.is(ask.User))
 		}
 	}
+}
+
+func addTrace[T comparable](list []T, x T, most int) []T {
+	if len(list) >= most || slices.Contains(list, x) {
+		return list
+	}
+	return append(list, x)
+}
+
+// complete adds to a customer's belongings, which may be nil, what only the search could tell.
+func (t *traces) complete(b *fsmpb.Belongings) *fsmpb.Belongings {
+	if b == nil {
+		return nil
+	}
+	b.Leases, b.Actors = t.leases, fsm.Words(t.actors)
+	for _, m := range t.view.About(fsm.EraserWithin(b, t.spellings, t.words())) {
+		if d, ok := m.(*fsmpb.DeliveryRecord); ok {
+			b.Deliveries = append(b.Deliveries, d.Id)
+		}
+	}
+	return b
 }
 
 func (t *traces) countMachine(machine string, own bool) {

@@ -57,7 +57,7 @@ var access = map[string]string{
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou", "declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
-	"limitToken": "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "o", "getReport": "osuar",
+	"limitToken": "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "ou", "getReport": "osuar",
 	"listTokens": "oua", "getToken": "oua", "createToken": "ou", "bootstrapTokens": "o", "revokeToken": "ou",
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav", "getResponsible": "ouav", "putContract": "ov", "setResponsible": "o", "resetResponsible": "o",
 	"listDeliveries": "oa", "listWebhooks": "oa", "testNotice": "o", "resendDelivery": "o", "putWebhook": "o", "deleteWebhook": "o",
@@ -79,7 +79,7 @@ var access = map[string]string{
 }
 
 // unscoped lists the operations that a role may use regardless of its scope.
-var unscoped = []string{"getStatus", "getKeys", "getPrincipal"}
+var unscoped = []string{"forgetPerson", "getStatus", "getKeys", "getPrincipal"}
 
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens"}

@@ -14,16 +14,16 @@ func (c *Client) Person(ctx context.Context, name string, w io.Writer, options .
 	r := get("/v1/people/search", options)
 	r.method, r.accept, r.sink = "POST", jsonType, w
 	r.body, err = json.Marshal(apiv1.PersonName{Name: name})
-	return call[struct{}](ctx, c, r, err)
+	return call[struct{}](ctx, c, r.ofCustomer(ctx), err)
 }
 
-// ForgetPerson erases a person's name everywhere (rule R4). A node has cleared its disk once Erased
-// in its status has reached the answer's index.
+// ForgetPerson erases a person's name everywhere (rule R4). With a customer's token, or WithCustomer, it erases only
+// that customer's person. A node has cleared its disk once Erased in its status has reached the answer's index.
 func (c *Client) ForgetPerson(ctx context.Context, name string) (*Answer[apiv1.PersonForgotten], error) {
 	r, err := write(ctx, "POST", "/v1/people/forget", apiv1.PersonName{Name: name})
 	if err == nil {
 		// The node first searches its history for former names and machines.
 		r.wait = MaxWait
 	}
-	return call[apiv1.PersonForgotten](ctx, c, r, err)
+	return call[apiv1.PersonForgotten](ctx, c, r.ofCustomer(ctx), err)
 }

@@ -138,6 +138,55 @@ func TestForget(t *testing.T) {
 	c.forgotten(part)
 }
 
+// R4, M1: also on a node that was away, and in a restored backup.
+func TestForgetForOneCustomer(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{})
+	do := func(line string) string { return c.on(c.Leader(), strings.Fields(line)...) }
+	tokens := map[string]string{}
+	for i, customer := range []string{"rose", "tulip"} {
+		contract := strings.Replace(contractYAML(customer, 1, 5), "ACME SARL", customer, 1) + "products:\n  cad: {model: floating, quantity: 5}\n"
+		do("contract apply " + c.write("own.contract", c.sign(contract)))
+		_, err := c.http.CreatePool(t.Context(), apiv1.PoolDefinition{Name: customer, Contract: customer, Size: 2, Products: map[string]apiv1.PoolProduct{"cad": {}}})
+		made, refused := c.http.CreateToken(t.Context(), apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: customer})
+		if err := errors.Join(err, refused); err != nil {
+			t.Fatal(err)
+		}
+		tokens[customer] = c.write(customer+".token", made.Value.Token)
+		do("pool activate " + customer)
+		do(fmt.Sprintf("checkout %s cad --user jdoe --client %[1]s-laptop", customer))
+		do(fmt.Sprintf("instance create %s portal --allocate primary=2", customer))
+		do(fmt.Sprintf("account create %d jdoe --area primary", i+1))
+	}
+	old := filepath.Join(t.TempDir(), "old.backup")
+	do("backup " + old)
+	do("lease revoke 1")
+	do("lease revoke 2")
+	if all, one := do("person forget jdoe --dry-run"), do("person forget jdoe --dry-run --customer rose"); !strings.Contains(all, "rose, tulip") || strings.Contains(one, "tulip") {
+		t.Error(all, one)
+	}
+	c.Settled()
+	away := c.Follower()
+	away.Stop()
+	code, out, errs := runLicet(t, []string{"LICET_ENDPOINTS=" + c.Leader().URL(), "LICET_TOKEN_FILE=" + tokens["rose"]}, "person", "forget", "jdoe")
+	if code != 0 || !strings.Contains(out, "rose-laptop") || strings.Contains(out, "tulip") || strings.Contains(out, c.Leader().id) {
+		t.Error(code, out, errs)
+	}
+	away.Start()
+	c.WaitReady(away)
+	c.forgotten("rose-laptop")
+	do("restore " + old + " --into " + c.Leader().mustStatus().Cluster)
+	c.forgotten("rose-laptop")
+	if strings.Contains(do("account list 1"), "jdoe") || !strings.Contains(do("account list 2"), "jdoe") {
+		t.Error("the backup has brought back the wrong accounts")
+	}
+	for _, n := range c.nodes {
+		if file := c.on(n, "person", "show", "jdoe", "--customer", "tulip"); !strings.Contains(file, `"kind":"checkout"`) || strings.Contains(file, "forgotten") {
+			t.Errorf("%s: %s", n.id, file)
+		}
+	}
+}
+
 func TestEventsEndWithTheirToken(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, setup{nodes: sites[:1]})

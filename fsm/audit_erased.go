@@ -54,16 +54,23 @@ func (e *Eraser) Row(w *Write) *Write {
 		return w
 	}
 	p, body, outcome := w.Proto(), new(fsmpb.Body), new(fsmpb.Outcome)
-	changed := false
-	if body.UnmarshalVT(p.Body) == nil && e.Message(body, w.Seq) {
+	hasBody, readable := body.UnmarshalVT(p.Body) == nil, outcome.UnmarshalVT(p.Outcome) == nil
+	at, changed := e.spotOf(w.Seq, body, outcome), false
+	sender, name := at.sender(w, outcome), outcome.ActorName
+	if hasBody && e.message(body, at) {
 		p.Body, changed = appendSized(nil, body, body.SizeVT()), true
 	}
-	readable := outcome.UnmarshalVT(p.Outcome) == nil
-	signedIn := outcome.ActorName != "" && e.forgot(outcome.ActorName) > w.Seq
-	if readable && e.Message(outcome, w.Seq) {
+	// The sender's name has a spot of its own.
+	outcome.ActorName = ""
+	signedIn := name != "" && e.forgot(name, sender) != 0
+	if signedIn {
+		name = e.text(asPerson, name, sender)
+	}
+	if readable && (e.message(outcome, at) || signedIn) {
+		outcome.ActorName = name
 		p.Outcome, changed = appendSized(nil, outcome, outcome.SizeVT()), true
 	}
-	if signedIn || e.isActor(p.Actor, w.Seq) {
+	if signedIn || e.isActor(p.Actor, sender) {
 		p.Actor, p.Stray, changed = nobody, true, true
 	}
 	if !changed {

@@ -77,7 +77,7 @@ func init() {
 	on((*body).GetExportSigningKey, nil).by(MayAdminister, nil)
 	// Judge lets every role send a NoteAccess.
 	on((*body).GetNoteAccess, (*State).noteAccess).since(RulesOfPrivacy)
-	on((*body).GetForgetPerson, (*State).forgetPerson).by(MayAdminister, nil).since(RulesOfPrivacy)
+	on((*body).GetForgetPerson, (*State).forgetPerson).by(MayForget, reachPerson).needs(rulesForForgetting)
 
 	// Notices.
 	on((*body).GetPutWebhook, (*State).putWebhook).by(MayAdminister, nil).replaces(replacedWebhook).tells(webhookVersion)

@@ -65,6 +65,9 @@ func (p Principal) Lacks(r Right) string {
 	case r == MaySeeNames && p.Scope.Names:
 	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
 		return "it is for " + p.Scope.Only + " only"
+	case r == MayReadPeople && p.administers(r) && !p.Scope.Names:
+		// A person's whole history would give their pseudonyms away (rule R5).
+		return "it sees no names in reports; that takes a token made with --names"
 	case p.administers(r):
 	case !p.Role.Has(r):
 		return lacks(r)

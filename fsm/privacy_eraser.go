@@ -70,15 +70,15 @@ func personalOf(m protoreflect.Message, f protoreflect.FieldDescriptor) personal
 
 // rewrite passes every personal field of a message through change, at any depth. It reports whether
 // anything changed.
-func rewrite(m protoreflect.Message, change func(personal, string) string) (changed bool) {
+func rewrite(m protoreflect.Message, at *spot, change func(personal, string, *spot) string) (changed bool) {
 	named := false
 	// Range visits fields in no fixed order, but the result does not depend on it.
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		one := func(v protoreflect.Value, set func(protoreflect.Value)) {
 			if f.Message() != nil {
-				changed = rewrite(v.Message(), change) || changed
+				changed = rewrite(v.Message(), at.of(v.Message().Interface()), change) || changed
 			} else if kind := personalOf(m, f); kind != 0 {
-				if next := change(kind, v.String()); next != v.String() {
+				if next := change(kind, v.String(), at); next != v.String() {
 					set(protoreflect.ValueOfString(next))
 					changed, named = true, named || kind == asPerson
 				}
@@ -150,92 +150,159 @@ func withoutHash(actor string) string { return actor[:strings.LastIndexByte(acto
 // Eraser removes the names of some people from audit rows and messages. It is safe for concurrent
 // use.
 type Eraser struct {
-	// rows maps each mark to the audit row that forgot the name. last is the latest of these rows.
-	rows    map[mark]uint64
-	last    uint64
-	lengths [math.MaxUint8 + 1]bool
-	// words is like rows, for machines, tokens and actors.
-	words map[mark]uint64
+	// words are machines, tokens and actors. last is the latest audit row that forgot somebody.
+	names, words markSet
+	last         uint64
+	lengths      [math.MaxUint8 + 1]bool
+	// passed has the last row in which one of the customers got or lost a pool.
+	passed map[string]uint64
+	// met is nil unless Owners.Watch has made the Eraser.
+	met func(*spot)
 }
 
 func newEraser(people ...*forgotten) *Eraser {
-	e := &Eraser{rows: map[mark]uint64{}, words: map[mark]uint64{}}
+	set := func() markSet { return markSet{map[mark]uint64{}, map[mark][]*forgotten{}} }
+	e := &Eraser{names: set(), words: set(), passed: map[string]uint64{}}
 	for _, x := range people {
-		for _, m := range x.Marks {
-			if len(m) == len(mark{}) {
-				e.rows[mark(m)], e.lengths[m[0]], e.last = x.Row, true, x.Row
-			}
-		}
-		for _, m := range x.Words {
-			if len(m) == len(mark{}) {
-				e.words[mark(m)], e.lengths[m[0]] = x.Row, true
-			}
+		e.add(e.names, x, x.Marks)
+		e.add(e.words, x, x.Words)
+		for _, t := range x.Within.GetPools() {
+			e.passed[t.Pool] = max(e.passed[t.Pool], t.From, t.Before)
 		}
 	}
 	return e
 }
 
 // EraserOf returns an Eraser that matches one person's spellings in all rows.
-func EraserOf(spellings, words []string) *Eraser {
-	return newEraser(&forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: math.MaxUint64, Marks: Marks(spellings), Words: Words(words)}})
+func EraserOf(spellings, words []string) *Eraser { return EraserWithin(nil, spellings, words) }
+
+// EraserWithin is like EraserOf, but matches only what is among a customer's belongings, unless these are nil.
+func EraserWithin(b *fsmpb.Belongings, spellings, words []string) *Eraser {
+	return newEraser(&forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: math.MaxUint64, Marks: Marks(spellings), Words: Words(words), Within: b}})
 }
 
 // Last returns the latest audit row that forgot somebody, or 0. The Eraser changes only earlier
 // rows.
 func (e *Eraser) Last() uint64 { return e.last }
 
+// markSet holds the marks of names, or of words.
+type markSet struct {
+	// rows maps each mark to the latest audit row that forgot it everywhere.
+	rows map[mark]uint64
+	// within maps it to the records that forgot it for one customer, oldest first.
+	within map[mark][]*forgotten
+}
+
+func (e *Eraser) add(to markSet, x *forgotten, marks [][]byte) {
+	for _, m := range marks {
+		if len(m) != len(mark{}) {
+			continue
+		}
+		if e.lengths[m[0]], e.last = true, x.Row; x.Within == nil {
+			to.rows[mark(m)] = x.Row
+		} else {
+			to.within[mark(m)] = append(to.within[mark(m)], x)
+		}
+	}
+}
+
+// find returns the audit row that forgot a mark at a spot, after the spot's own row, or 0. Of a customer's and the
+// cluster's it takes the earlier, as a node does that erases them one by one.
+func (e *Eraser) find(in markSet, m mark, at *spot) (row uint64) {
+	if in.rows[m] > at.row {
+		if row = in.rows[m]; e.met != nil {
+			e.met(at)
+		}
+	}
+	for _, x := range in.within[m] {
+		if x.Row > at.row && (row == 0 || x.Row < row) && at.isIn(x.Within) {
+			return x.Row
+		}
+	}
+	return row
+}
+
 // forgot returns the audit row that forgot a name, or 0.
-func (e *Eraser) forgot(name string) uint64 {
+func (e *Eraser) forgot(name string, at *spot) uint64 {
 	if !e.lengths[len(name)&math.MaxUint8] {
 		return 0
 	}
-	return e.rows[markOf(name)]
+	return e.find(e.names, markOf(name), at)
 }
 
-// isWord reports whether a text is a machine, token or actor of somebody forgotten after a row.
-func (e *Eraser) isWord(text string, row uint64) bool {
-	return len(e.words) > 0 && e.lengths[len(text)&math.MaxUint8] && e.words[markOf(text)] > row
+// isWord reports whether a text is a machine, token or actor of somebody forgotten.
+func (e *Eraser) isWord(text string, at *spot) bool {
+	return e.lengths[len(text)&math.MaxUint8] && e.find(e.words, markOf(text), at) != 0
 }
 
-// mentions reports whether a text is the name or a word of somebody forgotten after a row.
-func (e *Eraser) mentions(text string, row uint64) bool {
+// mentions reports whether a text is the name or a word of somebody forgotten.
+func (e *Eraser) mentions(text string, at *spot) bool {
 	if !e.lengths[len(text)&math.MaxUint8] {
 		return false
 	}
 	m := markOf(text)
-	return e.rows[m] > row || e.words[m] > row
+	return e.find(e.names, m, at) != 0 || e.find(e.words, m, at) != 0
 }
 
-func (e *Eraser) isActor(actor string, row uint64) bool {
-	if strings.HasPrefix(actor, "oidc-") && e.isWord(actor, row) {
-		return true
+func (e *Eraser) isActor(actor string, at *spot) bool {
+	if strings.HasPrefix(actor, "oidc-") {
+		return e.isWord(actor, at) || e.forgot(withoutHash(actor), at) != 0
 	}
-	return strings.HasPrefix(actor, "cert-") && e.forgot(actor) > row || strings.HasPrefix(actor, "oidc-") && e.forgot(withoutHash(actor)) > row
+	return strings.HasPrefix(actor, "cert-") && e.forgot(actor, at) != 0
 }
 
-// Message erases from m the people who were forgotten after the given row. It reports whether m
+// spotOf spares the search for a spot if that makes no difference.
+func (e *Eraser) spotOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *spot {
+	if len(e.names.within) == 0 && e.met == nil {
+		return &spot{row: row}
+	}
+	return new(spotOf(row, body, o))
+}
+
+// Outcome erases from o the people who were forgotten after the given row. It reports whether o
 // changed.
-func (e *Eraser) Message(m proto.Message, row uint64) bool {
-	return rewrite(m.ProtoReflect(), func(kind personal, text string) string {
-		switch {
-		case kind == asPerson && e.forgot(text) > row:
-			// Use a distinct address for each person, so that reports still count people and
-			// address lists stay valid.
-			return fmt.Sprintf("%s-%d@%[1]s.invalid", nobody, e.forgot(text))
-		case kind == asWord && e.isWord(text, row), kind == asLabel && e.mentions(text, row),
-			kind == asActor && e.isActor(text, row), kind == asID && e.forgot(nameOfID(text)) > row:
-			return nobody
-		case kind == asProse:
-			return e.prose(text, row)
-		}
-		return text
-	})
+func (e *Eraser) Outcome(o *fsmpb.Outcome, row uint64) bool {
+	return e.message(o, e.spotOf(row, nil, o))
+}
+
+// InPool returns a function like Outcome, for messages about a pool that come from any rows after the given one. If
+// only those rows can tell whose the people are, because there was no pool or it got an owner since, sure is false.
+// The function then erases every customer's, and the caller must make what has changed anew from the rows.
+func (e *Eraser) InPool(pool string, after uint64) (erase func(proto.Message) bool, sure bool) {
+	at := &spot{row: after, pools: []string{pool}}
+	at.anywhere = pool == "" && len(e.names.within) > 0 || e.passed[pool] > after
+	return func(m proto.Message) bool { return e.message(m, at) }, !at.anywhere
+}
+
+func (e *Eraser) message(m proto.Message, at *spot) bool {
+	return rewrite(m.ProtoReflect(), at, e.text)
+}
+
+func (e *Eraser) text(kind personal, text string, at *spot) string {
+	if kind == asActor {
+		// The vendor's namesake may have made a customer's token.
+		at = edit(at)
+		at.actor = text
+	}
+	switch {
+	case kind == asPerson && e.forgot(text, at) != 0:
+		// Use a distinct address for each person, so that reports still count people and
+		// address lists stay valid.
+		return fmt.Sprintf("%s-%d@%[1]s.invalid", nobody, e.forgot(text, at))
+	case kind == asWord && e.isWord(text, at), kind == asLabel && e.mentions(text, at),
+		kind == asActor && e.isActor(text, at), kind == asID && e.forgot(nameOfID(text), at) != 0:
+		return nobody
+	case kind == asProse:
+		return e.prose(text, at)
+	}
+	return text
 }
 
 // HideOthers removes all other people's names from a message before it is given to the person.
 func (e *Eraser) HideOthers(m proto.Message) {
-	rewrite(m.ProtoReflect(), func(kind personal, text string) string {
-		if kind == asPerson && e.forgot(text) == 0 {
+	anywhere := &spot{anywhere: true}
+	rewrite(m.ProtoReflect(), anywhere, func(kind personal, text string, _ *spot) string {
+		if kind == asPerson && e.forgot(text, anywhere) == 0 {
 			return "somebody else"
 		}
 		return text
@@ -244,7 +311,7 @@ func (e *Eraser) HideOthers(m proto.Message) {
 
 // prose replaces each forgotten name in free text with an asterisk. A longer placeholder could push
 // the text over its length limit.
-func (e *Eraser) prose(text string, row uint64) string {
+func (e *Eraser) prose(text string, at *spot) string {
 	const apart = " ,;:!?()<>[]{}\"'`/=*#|&«»“”„‘’\u00a0\u202f"
 	for from := 0; from < len(text); from++ {
 		if before, _ := utf8.DecodeLastRuneInString(text[:from]); from > 0 && before != '@' && !strings.ContainsRune(apart, before) {
@@ -252,7 +319,7 @@ func (e *Eraser) prose(text string, row uint64) string {
 		}
 		for to := min(len(text), from+MaxLine); to > from; to-- {
 			after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[to:], "."))
-			if (size == 0 || strings.ContainsRune(apart, after)) && e.mentions(text[from:to], row) {
+			if (size == 0 || strings.ContainsRune(apart, after)) && e.mentions(text[from:to], at) {
 				text = text[:from] + "*" + text[to:]
 				break
 			}

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// MaxForgotten is the maximum number of forgotten people whose marks the state keeps.
+	// MaxForgotten is the maximum number of forgotten people whose marks the state keeps for operators.
 	MaxForgotten = 100_000
 	// MaxMarks bounds the marks of one ForgetPerson, and its words.
 	MaxMarks = 256
@@ -32,7 +32,7 @@ func (x *forgotten) message(*encoder) (recordKind, message) { return 103, x.Forg
 func (v *View) Eraser(after uint64) *Eraser { return v.eraser(after) }
 
 func (t *tables) eraser(after uint64) *Eraser {
-	return newEraser(rowsAfter(t.forgotten, after, MaxForgotten)...)
+	return newEraser(rowsAfter(t.forgotten, after, t.forgotten.len())...)
 }
 
 // forgetPerson erases a name from the state at once, and starts erasing it from the audit trail
@@ -43,24 +43,29 @@ func (s *State) forgetPerson(o *fsmpb.Outcome, cmd *fsmpb.ForgetPerson) {
 		o.Refusal = invalid(fmt.Errorf("marks: 1 to %d of %d bytes each are needed", most, len(mark{})))
 		return
 	}
-	person := &forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: s.counters.lastWrite + 1, Marks: cmd.Marks, Words: cmd.Words}}
-	f := &forgetting{State: s, names: newEraser(person)}
+	person := &forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: s.counters.lastWrite + 1, Marks: cmd.Marks, Words: cmd.Words, Within: cmd.Within}}
+	if s.command.GetCustomer() != "" {
+		person.AskedMs = s.clock.WallMs
+	}
+	if o.Refusal = s.forgetRefusal(person); o.Refusal != nil {
+		return
+	}
+	f := &forgetting{State: s, names: newEraser(person), only: cmd.Within.GetCustomer()}
 	// Don't end a seat that is in use: it could then be issued twice.
 	if leases, tickets := f.seats(); len(leases)+len(tickets) > 0 {
 		o.Refusal = refuse(PersonHasSeats, "leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
 		return
 	}
 	f.run()
-	makeRoom(&s.digest, s.forgotten, MaxForgotten)
-	s.forgotten.set(&s.digest, person.Row, person)
+	s.keepForgotten(person)
 	s.beginErasure(0)
-	o.Result = &fsmpb.Outcome_Forgotten{Forgotten: &fsmpb.PersonForgotten{Records: uint64(len(f.found)), Row: person.Row}}
+	o.Result = &fsmpb.Outcome_Forgotten{Forgotten: &fsmpb.PersonForgotten{Records: uint64(len(f.found)), Row: person.Row, Customer: f.only}}
 }
 
 // About returns copies of the records that name a person. Forgetting the person would change
 // exactly these.
 func (v *View) About(person *Eraser) []proto.Message {
-	f := &forgetting{State: v.Fork(), names: person}
+	f := &forgetting{State: v.Fork(), names: person, only: v.customer}
 	f.endSeats()
 	f.run()
 	return f.found
@@ -69,7 +74,7 @@ func (v *View) About(person *Eraser) []proto.Message {
 // OtherNames returns the person's other logins and e-mail addresses from their accounts, sorted. It
 // skips an address that several accounts of an instance share.
 func (v *View) OtherNames(spellings []string) (others []string) {
-	for _, i := range v.instances.rows.Values() {
+	for _, i := range v.ownInstances() {
 		for _, name := range spellings {
 			named, _ := v.accounts.get(accountKey(i.Serial, name))
 			if a := cmp.Or(named, v.onlyOneWith(i.Serial, name)); a != nil {
@@ -84,6 +89,10 @@ func (v *View) OtherNames(spellings []string) (others []string) {
 	}
 	slices.Sort(others)
 	return slices.DeleteFunc(slices.Compact(others), func(name string) bool { return slices.Contains(spellings, name) })
+}
+
+func (v *View) ownInstances() []*Instance {
+	return rowsOfContract(v, v.instances, v.byContract, "", 0, v.instances.len())
 }
 
 func (v *View) onlyOneWith(serial uint64, email string) (only *Account) {
@@ -112,23 +121,45 @@ func (s *State) forgetAgain(present *View, after uint64) {
 type forgetting struct {
 	*State
 	names *Eraser
+	// at is the spot of the record in hand. only is the customer whose people the names all are, if there is one.
+	at   *spot
+	only string
 	// found holds copies of the records that contained a name.
 	found []proto.Message
 }
 
-func (f *forgetting) is(name string) bool { return f.names.forgot(name) != 0 }
+func (f *forgetting) is(name string) bool { return f.names.forgot(name, f.at) != 0 }
+
+// enter turns to the records of a pool.
+func (f *forgetting) enter(pool uint64) *forgetting {
+	f.at = f.settled(spot{contract: f.poolNumbered(pool).Contract})
+	return f
+}
+
+// elsewhere reports whether the record in hand is another customer's, which saves searching it.
+func (f *forgetting) elsewhere() bool { return f.only != "" && cmp.Or(f.at.customer, f.only) != f.only }
+
+func (f *forgetting) ownPools() []*Pool {
+	if f.only != "" {
+		return f.customerPools(f.only)
+	}
+	return f.pools.rows.Values()
+}
 
 // erase calls put with an erased copy of the record, if the record contains one of the names.
 func erase[M proto.Message](f *forgetting, record M, put func(M)) {
-	if next := clone(record); f.names.Message(next, 0) {
+	if f.elsewhere() {
+		return
+	}
+	if next := clone(record); f.names.message(next, f.at) {
 		f.found = append(f.found, clone(record))
 		put(next)
 	}
 }
 
 func (f *forgetting) seats() (leases []*Lease, tickets []*Ticket) {
-	return slices.DeleteFunc(f.leases.rows.Values(), func(l *Lease) bool { return !f.is(l.User) }),
-		slices.DeleteFunc(f.tickets.rows.Values(), func(t *Ticket) bool { return !f.is(t.Ask.User) })
+	return slices.DeleteFunc(f.leases.rows.Values(), func(l *Lease) bool { return !f.enter(l.pool).is(l.User) }),
+		slices.DeleteFunc(f.tickets.rows.Values(), func(t *Ticket) bool { return !f.enter(t.pool).is(t.Ask.User) })
 }
 
 func (f *forgetting) endSeats() {
@@ -156,6 +187,7 @@ func (f *forgetting) run() {
 	f.inTokens()
 	f.inAddresses()
 	for _, x := range f.instances.rows.Values() {
+		f.at = f.settled(spot{contract: x.Contract})
 		erase(f, &fsmpb.InstanceRecord{Serial: x.Serial, Name: x.Name, Note: x.Note}, func(r *fsmpb.InstanceRecord) {
 			next := edit(x)
 			next.Note = r.Note
@@ -163,8 +195,10 @@ func (f *forgetting) run() {
 		})
 	}
 	for _, x := range f.requests.rows.Values() {
+		f.at = f.settled(spot{contract: x.Contract})
 		erase(f, x.proto(), func(r *fsmpb.LicenseRequestRecord) { f.putRequest(LicenseRequestFromProto(r)) })
 	}
+	f.at = new(spot)
 	for _, x := range f.backups.rows.Values() {
 		erase(f, x.BackupRecord, func(r *fsmpb.BackupRecord) { f.backups.set(&f.digest, r.Row, &takenBackup{BackupRecord: r}) })
 	}
@@ -172,7 +206,9 @@ func (f *forgetting) run() {
 
 func (f *forgetting) inAccounts() {
 	for _, a := range f.accounts.rows.Values() {
+		f.at = f.settled(spot{serial: a.Serial})
 		switch {
+		case f.elsewhere():
 		case f.is(a.Name):
 			f.found = append(f.found, clone(a.proto()))
 			f.dropAccount(a)
@@ -194,6 +230,7 @@ func (f *forgetting) inAccounts() {
 		}
 	}
 	for _, x := range f.stages.rows.Values() {
+		f.at = f.settled(spot{serial: x.Serial})
 		if i := slices.IndexFunc(x.Accounts, func(a *fsmpb.ListedAccount) bool { return f.is(a.Name) }); i >= 0 {
 			f.found = append(f.found, clone(x.Accounts[i]))
 			f.dropStaging(x.staging())
@@ -211,6 +248,7 @@ func (f *forgetting) inPools() {
 		}
 	}
 	for _, p := range f.pools.rows.Values() {
+		f.at = f.settled(spot{contract: p.Contract})
 		erase(f, p.Pool, func(spec *fsmpb.Pool) {
 			order(spec.Restriction)
 			for _, x := range spec.Limits {
@@ -233,16 +271,17 @@ func (f *forgetting) inPools() {
 // inPayers erases the name from the cost centres and jobs of other people's seats.
 func (f *forgetting) inPayers() {
 	// Many seats share a cost centre, and searching a text is slow.
-	erased := map[string]string{"": ""}
+	erased := map[ownedName]string{}
 	without := func(text string) string {
-		if _, known := erased[text]; !known {
-			erased[text] = f.names.prose(text, 0)
+		key := ownedName{f.at.customer, text}
+		if _, known := erased[key]; !known {
+			erased[key] = f.names.prose(text, f.at)
 		}
-		return erased[text]
+		return erased[key]
 	}
-	isGroup := func(g string) bool { return f.names.isWord(g, 0) }
+	isGroup := func(g string) bool { return f.names.isWord(g, f.at) }
 	for _, l := range f.leases.rows.Values() {
-		if x := l.payer; x != nil && (without(x.costCentre) != x.costCentre || without(x.job) != x.job || slices.ContainsFunc(x.groups, isGroup)) {
+		if x := l.payer; x != nil && !f.enter(l.pool).elsewhere() && (without(x.costCentre) != x.costCentre || without(x.job) != x.job || slices.ContainsFunc(x.groups, isGroup)) {
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, CostCentre: x.costCentre, Job: x.job, Groups: x.groups}, func(r *fsmpb.LeaseRecord) {
 				next, y := edit(l), *x
 				y.costCentre, y.job, y.groups = r.CostCentre, r.Job, r.Groups
@@ -253,6 +292,7 @@ func (f *forgetting) inPayers() {
 	}
 	// A ticket keeps its groups, because they decide which seats it waits for.
 	for _, t := range f.tickets.rows.Values() {
+		f.enter(t.pool)
 		if text, job := t.Ask.CostCentre, t.Ask.Job; without(text) != text || without(job) != job {
 			f.found = append(f.found, &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: text, Job: job}})
 			next := edit(t)
@@ -265,9 +305,11 @@ func (f *forgetting) inPayers() {
 
 func (f *forgetting) inTokens() {
 	for _, x := range f.revoked.rows.Values() {
+		f.at = f.spotOfToken(x)
 		erase(f, x.proto(), func(r *fsmpb.TokenRecord) { f.revoked.set(&f.digest, x.ID, TokenFromProto(r)) })
 	}
 	for _, x := range f.tokens.rows.Values() {
+		f.at = f.spotOfToken(x)
 		erase(f, x.proto(), func(r *fsmpb.TokenRecord) {
 			if f.is(x.Scope.User) || f.is(x.Person) {
 				f.dropToken(TokenFromProto(r))
@@ -280,6 +322,7 @@ func (f *forgetting) inTokens() {
 
 func (f *forgetting) inAddresses() {
 	for _, x := range f.notices.rows.Values() {
+		f.at = f.settled(spot{contract: x.Contract})
 		erase(f, x.proto(), func(r *fsmpb.NoticeRecord) {
 			if f.is(x.Address) {
 				r.Address = ""
@@ -287,13 +330,31 @@ func (f *forgetting) inAddresses() {
 			f.notices.set(&f.digest, x.ID, NoticeFromProto(r))
 		})
 	}
+	// The reminder of a customer's token goes to the vendor's address, so only the token's name is hers.
+	for _, x := range f.notices.rows.Values() {
+		revoked, _ := f.revoked.get(x.Token)
+		if token, _ := f.tokens.get(x.Token); token != nil || revoked != nil {
+			f.at = f.spotOfToken(cmp.Or(token, revoked))
+			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
+				next := edit(x)
+				next.TokenName = r.TokenName
+				f.notices.set(&f.digest, x.ID, next)
+			})
+		}
+	}
 	for _, x := range f.deliveries.rows.Values() {
+		f.at = new(spot)
+		if n, ok := f.notices.get(x.Notice); ok {
+			f.at = f.settled(spot{contract: n.Contract})
+		}
 		erase(f, x.proto(), func(*fsmpb.DeliveryRecord) { f.dropDelivery(x) })
 	}
 	for _, x := range f.responsibles.rows.Values() {
+		f.at = f.settled(spot{contract: x.Contract})
 		_, record := x.message(nil)
 		erase(f, record, func(message) { f.responsibles.delete(&f.digest, x.Contract) })
 	}
+	f.at = new(spot)
 	m := edit(f.meta)
 	erase(f, &fsmpb.Settings{OperatorAddress: &f.meta.Settings.OperatorAddress}, func(*fsmpb.Settings) { m.Settings.OperatorAddress = "" })
 	f.setMeta(m)
@@ -320,7 +381,7 @@ func (t *tables) MostMarks() int {
 func (v *View) Forgetting(actor, requestID string) *fsmpb.ForgetPerson {
 	seq, _ := v.answers.Get(requestKey(actor, requestID))
 	if x, ok := v.forgotten.get(seq); ok {
-		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words}
+		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within}
 	}
 	return nil
 }
@@ -328,7 +389,7 @@ func (v *View) Forgetting(actor, requestID string) *fsmpb.ForgetPerson {
 // FormerNames returns the names that the accounts with one of these names had when they were
 // created, in lower case.
 func (v *View) FormerNames(spellings []string) (former []string) {
-	for _, i := range v.instances.rows.Values() {
+	for _, i := range v.ownInstances() {
 		for _, name := range spellings {
 			if a, ok := v.accounts.get(accountKey(i.Serial, name)); ok && nameOfID(a.fixedID) != "" {
 				former = append(former, lower(nameOfID(a.fixedID)))
@@ -338,17 +399,19 @@ func (v *View) FormerNames(spellings []string) (former []string) {
 	return former
 }
 
-// HasAccount reports whether any instance has an account of that name.
+// HasAccount reports whether any instance of the view has an account of that name.
 func (v *View) HasAccount(name string) bool {
-	return slices.ContainsFunc(v.instances.rows.Keys(), func(serial uint64) bool {
-		_, ok := v.accounts.get(accountKey(serial, name))
+	return slices.ContainsFunc(v.ownInstances(), func(i *Instance) bool {
+		_, ok := v.accounts.get(accountKey(i.Serial, name))
 		return ok
 	})
 }
 
-// TokensEver returns the tokens in force and the revoked ones that the state still knows.
+// TokensEver returns the view's tokens in force and the revoked ones that the state still knows.
 func (v *View) TokensEver() []*Token {
-	return slices.Concat(v.tokens.rows.Values(), v.revoked.rows.Values())
+	return slices.DeleteFunc(slices.Concat(v.tokens.rows.Values(), v.revoked.rows.Values()), func(x *Token) bool {
+		return v.customer != "" && v.spotOfToken(x).customer != v.customer
+	})
 }
 
 // ListedMachines visits the entries of groups and pools that name one of the machines, with or
@@ -363,9 +426,11 @@ func (v *View) ListedMachines(machines []string, visit func(entry, kind, name st
 		}
 	}
 	for _, g := range v.groups.rows.Values() {
-		search("group", g.Name, g.who().machines)
+		if v.customer == "" || g.Customer == v.customer {
+			search("group", g.Name, g.who().machines)
+		}
 	}
-	for _, p := range v.pools.rows.Values() {
+	for _, p := range v.PoolDefinitions() {
 		search("pool", p.Name, machinesOf(p.Pool))
 	}
 }

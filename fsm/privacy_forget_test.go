@@ -141,7 +141,7 @@ func TestErasedProse(t *testing.T) {
 		"ask Ann.": "ask *.", "<ann>, (Ann Lee)": "<*>, (*)", "joann, ann-marie, ann.lee, ann@x": "joann, ann-marie, ann.lee, ann@x",
 		"@ann, {ann}, *ann*, «\u00a0ann\u00a0», éann, anné": "@*, {*}, ***, «\u00a0*\u00a0», éann, anné",
 	} {
-		if got := EraserOf([]string{"ann", "ann lee"}, nil).prose(text, 0); got != want {
+		if got := EraserOf([]string{"ann", "ann lee"}, nil).prose(text, new(spot)); got != want {
 			t.Errorf("%q: %q", text, got)
 		}
 	}
@@ -188,4 +188,37 @@ func TestRestoringKeepsTheRetention(t *testing.T) {
 	if err := backup.Succeed(r.s.View(), Restoration{Actor: "operator", RequestID: "r"}); err != nil || backup.meta.Settings.RetentionDays != 90 {
 		t.Errorf("%+v, %v", backup.meta.Settings, err)
 	}
+}
+
+// R4, M6: a customer's marks push out only her own.
+func TestForgottenMarksOfACustomer(t *testing.T) {
+	s := New()
+	keep := func(row uint64, customer string, askedMs int64) {
+		s.keepForgotten(&forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: row, AskedMs: askedMs, Within: &fsmpb.Belongings{Customer: customer}}})
+	}
+	keep(1, "rose", 0)
+	keep(2, "tulip", 1)
+	for i := range uint64(CustomerForgotten + 2) {
+		keep(3+i, "rose", 1)
+	}
+	equal(t, "the oldest rows", s.forgotten.rows.Keys()[:3], []uint64{1, 2, 5})
+}
+
+// R4, D1: a node that was away erases several names at once, and must get the same rows.
+func TestErasingLateGivesTheSameRows(t *testing.T) {
+	r := themis(t)
+	r.must(personBody(1, "quist"))
+	row := r.s.counters.lastWrite
+	original, _ := r.s.writes.get(row)
+	hers := forgetBody("quist")
+	hers.GetForgetPerson().Within = &fsmpb.Belongings{Customer: "ProMyze customer", Instances: []uint64{1}}
+	for _, body := range []*fsmpb.Body{hers, hers, forgetBody("quist")} {
+		r.must(body)
+		r.finishErasure()
+	}
+	early, _ := r.s.writes.get(row)
+	if late := r.s.eraser(0).Row(original); !early.Erased() || !bytes.Equal(late.text, early.text) {
+		t.Errorf("%q instead of %q", late.text, early.text)
+	}
+	checkRestored(t, r.s)
 }

@@ -56,6 +56,9 @@ const (
 	// MayReadTokens lists API tokens, and MayMakeTokens creates and revokes them (scoped).
 	MayReadTokens Right = "read-tokens"
 	MayMakeTokens Right = "tokens"
+	// MayReadPeople collects all that is stored about a person, and MayForget erases it (scoped).
+	MayReadPeople Right = "read-people"
+	MayForget     Right = "forget"
 	// MayReadContracts reads contracts.
 	MayReadContracts Right = "read-contracts"
 	// MayLoadContracts loads contracts.
@@ -112,7 +115,7 @@ const (
 // rights lists the rights of each role. Root has all rights.
 var rights = map[Role][]Right{
 	Operator: {
-		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayObserve, MayReadGroups, MayKeepGroups, MayReadTokens,
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayObserve, MayReadGroups, MayKeepGroups, MayReadTokens, MayReadPeople, MayForget,
 		MaySelf, MayMeasure, MayRead, MayAdminister, MayMakeTokens, MayReadContracts, MayLoadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests, MayList,
 		MayReadInstance, MayReadKey, MayReadPermit, MayLogIn, MayManageInstances, MayKeepAccounts, MayActivate, MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
@@ -122,7 +125,7 @@ var rights = map[Role][]Right{
 		MayReadPool, MayReadUse, MayManagePools, MayReadSeats, MayHaveSeats, MayEndSeats,
 	},
 	Auditor: {
-		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayReadGroups, MayReadTokens,
+		MayListSeats, MayReport, MaySeeNames, MayReadVendorKeys, MayReadShares, MayReadGroups, MayReadTokens, MayReadPeople,
 		MaySelf, MayMeasure, MayRead, MayReadContracts, MayReadRequests, MayList, MayReadInstance, MayReadPermit, MayReadPool, MayReadUse, MayReadSeats,
 	},
 	OfInstance: append([]Right{MayReadKey, MayKeepAccounts, MayActivate, MayOpenRequests}, readOnly...),
@@ -159,8 +162,8 @@ func RoleOfTask(task string) Role { return tasks[task].role }
 // ofCustomer lists the extra rights of a site-operator who is bound to a customer.
 var ofCustomer = []Right{MayReadContracts, MayReadRequests, MayOpenRequests, MayCloseRequests}
 
-// ofWholeCustomer lists further rights that she has unless she is also bound to a site (rules M3, M4).
-var ofWholeCustomer = []Right{MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens}
+// ofWholeCustomer lists further rights that she has unless she is also bound to a site (rules M3, M4, R4).
+var ofWholeCustomer = []Right{MayReadGroups, MayKeepGroups, MayReadTokens, MayMakeTokens, MayReadPeople, MayForget}
 
 // Has reports whether the role has a right, within its scope.
 func (r Role) Has(x Right) bool { return r == Root || slices.Contains(rights[r], x) }

@@ -232,6 +232,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
 	if refusal != nil {
 		o.Refusal = refusal
 		s.tellLostAsk(from, false)
+		s.tellChooser(o, from.Choice)
 		return
 	}
 	s.checkout(o, ask)

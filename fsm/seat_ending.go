@@ -100,6 +100,7 @@ func roughly(seconds int64) string {
 func (f *forgetting) inEndings() {
 	for _, x := range f.endings.rows.Values() {
 		if x.Reason != "" {
+			f.at = &spot{lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
 				r.Holder, r.EndedMs = x.Holder, x.EndedMs
 				f.setEnding(r)

@@ -143,6 +143,9 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if s.follows(OutcomesTellMore) && c.ActorName != "" && CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
+	if s.follows(CustomersAreApart) {
+		outcome.ActorCustomer = c.Customer
+	}
 	s.record(key, c.Actor, c.Body, outcome, stray)
 	return outcome
 }

@@ -140,7 +140,7 @@ func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
 		s.rematch(s.poolsNaming(g), changed)
 	}
 	o.Result = &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
-		Group: cmd.Group, Size: sizeOf(next), Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
+		Customer: cmd.Customer, Group: cmd.Group, Size: sizeOf(next), Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
 		Removed: removed.members(namedAtOnce), RemovedTotal: sizeOf(removed), Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}
 }
@@ -252,6 +252,9 @@ func (t *tables) poolsNaming(g *Group) (pools []*Pool) {
 // inGroups takes forgotten people out of all groups (rule R4).
 func (f *forgetting) inGroups() {
 	for _, g := range f.groups.rows.Values() {
+		if f.at = (&spot{customer: g.Customer}); f.elsewhere() {
+			continue
+		}
 		w := g.who()
 		w.users = slices.DeleteFunc(slices.Clone(w.users), f.is)
 		if gone := g.who().without(w); gone.len() > 0 {
@@ -261,7 +264,7 @@ func (f *forgetting) inGroups() {
 	}
 	// Somebody may hold seats or wait under the login of an address that was just erased.
 	if f.follows(PoolsKnowWhoAsks) && len(f.found) > 0 {
-		f.rematch(f.pools.rows.Values(), new(fsmpb.PoolChanged))
+		f.rematch(f.ownPools(), new(fsmpb.PoolChanged))
 	}
 }
 

@@ -2974,6 +2974,15 @@ type PersonForgotten struct {
 	// Backups Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed.
 	Backups []TakenBackup `json:"backups"`
 
+	// BackupsWithheld The caller is a customer's administrator, so `backups` is empty whether or not there are any.
+	BackupsWithheld bool `json:"backups_withheld,omitempty"`
+
+	// Customer Set if only this customer's person was meant.
+	Customer string `json:"customer,omitempty"`
+
+	// Customers The hosted customers that lose somebody of this name, if there are several.
+	Customers []string `json:"customers,omitempty"`
+
 	// KeptMachines The person's machines that stay in groups and pools, because they may decide who gets a seat.
 	KeptMachines []KeptMachine `json:"kept_machines,omitempty"`
 
@@ -6433,6 +6442,9 @@ type ObserveServerParams struct {
 
 // ForgetPersonParams defines parameters for ForgetPerson.
 type ForgetPersonParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
 
@@ -6445,6 +6457,9 @@ type ForgetPersonParams struct {
 
 // ShowPersonParams defines parameters for ShowPerson.
 type ShowPersonParams struct {
+	// Customer The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 

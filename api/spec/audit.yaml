@@ -55,8 +55,9 @@ routes:
 
   - route: POST /v1/people/search
     operationId: showPerson
-    kinds: [read, MayRead, streams]
+    kinds: [read, MayReadPeople, streams]
     summary: Returns all that is stored about a person (rule R4).
+    parameters: [OfCustomer]
     description: >-
       The node searches its whole audit trail, and sends the answer as it goes. Other people's names are left out. The name is in the body, so that proxies don't log it.
     body: {schema: PersonName}
@@ -65,13 +66,14 @@ routes:
 
   - route: POST /v1/people/forget
     operationId: forgetPerson
-    kinds: [write, MayAdminister, waits]
-    summary: Erases a person's name everywhere (rule R4).
+    kinds: [write, MayForget, waits]
+    summary: Erases a person's name everywhere, or from what belongs to one customer (rule R4).
+    parameters: [OfCustomer]
     description: The node first searches its history for former names and machines, for up to a minute. The state then forgets at once. A node has cleared its disk when `erased` in its status is at least this answer's Licet-Index.
     body: {schema: PersonName}
     responses:
       200: {description: What was erased., schema: PersonForgotten}
-    problems: [person_has_seats]
+    problems: [person_has_seats, customer_limit_reached]
 
   - route: GET /v1/reports/{report}
     operationId: getReport
@@ -239,6 +241,9 @@ schemas:
     properties:
       records: {type: integer, format: uint64, minimum: 0, description: How many records of the state named the person.}
       backups: {type: array, items: TakenBackup, description: "Those that somebody took before, and may hold the name. So may the nodes' scheduled backups and their copies, which are not listed."}
+      backups_withheld: {type: boolean, description: "The caller is a customer's administrator, so `backups` is empty whether or not there are any."}
+      customer: {type: string, description: "Set if only this customer's person was meant."}
+      customers: {type: array, items: {type: string}, description: "The hosted customers that lose somebody of this name, if there are several."}
       other_names: {type: array, items: {type: string}, description: "Further logins and addresses in the person's accounts, and former names that an account has today. They are not forgotten."}
       also_erased: {type: array, items: {type: string}, description: "The person's former names, machines and tokens, which are erased too."}
       kept_machines: {type: array, items: KeptMachine, description: "The person's machines that stay in groups and pools, because they may decide who gets a seat."}

@@ -2456,6 +2456,8 @@ type Outcome struct {
 	// The watched pools that the command made or changed, before its seat changes. A changed one has only its
 	// name, size and watch.
 	Watched []*PoolRecord `protobuf:"bytes,202,rep,name=watched,proto3" json:"watched,omitempty"`
+	// The customer of the Command, from revision 5 of the rules on.
+	ActorCustomer string `protobuf:"bytes,210,opt,name=actor_customer,json=actorCustomer,proto3" json:"actor_customer,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
 	//	*Outcome_Contract
@@ -2605,6 +2607,13 @@ func (x *Outcome) GetWatched() []*PoolRecord {
 		return x.Watched
 	}
 	return nil
+}
+
+func (x *Outcome) GetActorCustomer() string {
+	if x != nil {
+		return x.ActorCustomer
+	}
+	return ""
 }
 
 func (x *Outcome) GetResult() isOutcome_Result {
@@ -5569,7 +5578,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
-	"\t_currency\"\x8e\x11\n" +
+	"\t_currency\"\xb6\x11\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -5583,7 +5592,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"actor_name\x18\t \x01(\tR\tactorName\x12.\n" +
 	"\x06before\x18\xc8\x01 \x01(\v2\x15.licet.fsm.v1.VersionR\x06before\x12,\n" +
 	"\x05after\x18\xc9\x01 \x01(\v2\x15.licet.fsm.v1.VersionR\x05after\x123\n" +
-	"\awatched\x18\xca\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\awatched\x12:\n" +
+	"\awatched\x18\xca\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\awatched\x12&\n" +
+	"\x0eactor_customer\x18\xd2\x01 \x01(\tR\ractorCustomer\x12:\n" +
 	"\bcontract\x18\n" +
 	" \x01(\v2\x1c.licet.fsm.v1.ContractStatusH\x00R\bcontract\x12:\n" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +

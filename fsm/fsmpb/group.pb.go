@@ -240,8 +240,10 @@ type GroupChanged struct {
 	Removed      *Members `protobuf:"bytes,5,opt,name=removed,proto3" json:"removed,omitempty"`
 	RemovedTotal uint64   `protobuf:"varint,6,opt,name=removed_total,json=removedTotal,proto3" json:"removed_total,omitempty"`
 	// The tickets that could never be served any more, and were dropped.
-	Tickets       []uint64 `protobuf:"varint,7,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
-	TicketsTotal  uint64   `protobuf:"varint,8,opt,name=tickets_total,json=ticketsTotal,proto3" json:"tickets_total,omitempty"`
+	Tickets      []uint64 `protobuf:"varint,7,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
+	TicketsTotal uint64   `protobuf:"varint,8,opt,name=tickets_total,json=ticketsTotal,proto3" json:"tickets_total,omitempty"`
+	// The row of a long command lacks its body, and must still tell whose people it names.
+	Customer      string `protobuf:"bytes,9,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +334,13 @@ func (x *GroupChanged) GetTicketsTotal() uint64 {
 	return 0
 }
 
+func (x *GroupChanged) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
 var File_fsm_fsmpb_group_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_group_proto_rawDesc = "" +
@@ -351,7 +360,7 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\vGroupRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\amembers\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\amembers\x12\x1a\n" +
-	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\x9b\x02\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xb7\x02\n" +
 	"\fGroupChanged\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12+\n" +
@@ -361,7 +370,8 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\aremoved\x18\x05 \x01(\v2\x15.licet.fsm.v1.MembersR\aremoved\x12#\n" +
 	"\rremoved_total\x18\x06 \x01(\x04R\fremovedTotal\x12\x18\n" +
 	"\atickets\x18\a \x03(\x04R\atickets\x12#\n" +
-	"\rtickets_total\x18\b \x01(\x04R\fticketsTotalB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\rtickets_total\x18\b \x01(\x04R\fticketsTotal\x12\x1a\n" +
+	"\bcustomer\x18\t \x01(\tR\bcustomerB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_group_proto_rawDescOnce sync.Once

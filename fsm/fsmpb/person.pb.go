@@ -83,7 +83,9 @@ type ForgetPerson struct {
 	Marks [][]byte `protobuf:"bytes,1,rep,name=marks,proto3" json:"marks,omitempty"`
 	// Marks of the person's machines and tokens. They are erased from free text and from the names of
 	// tokens, and never stand for a user.
-	Words         [][]byte `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"`
+	Words [][]byte `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"`
+	// If present, only this customer's person is meant. It needs revision 5 of the rules.
+	Within        *Belongings `protobuf:"bytes,3,opt,name=within,proto3" json:"within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -132,19 +134,186 @@ func (x *ForgetPerson) GetWords() [][]byte {
 	return nil
 }
 
+func (x *ForgetPerson) GetWithin() *Belongings {
+	if x != nil {
+		return x.Within
+	}
+	return nil
+}
+
+// Belongings says which parts of the audit trail are a customer's. The node that takes the request works that out
+// once, so that all nodes erase alike, whatever history they have and however late they do it.
+type Belongings struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Customer  string                 `protobuf:"bytes,1,opt,name=customer,proto3" json:"customer,omitempty"`
+	Contracts []string               `protobuf:"bytes,2,rep,name=contracts,proto3" json:"contracts,omitempty"`
+	Instances []uint64               `protobuf:"varint,3,rep,packed,name=instances,proto3" json:"instances,omitempty"`
+	Pools     []*Tenure              `protobuf:"bytes,4,rep,name=pools,proto3" json:"pools,omitempty"`
+	// Revoked leases and deliveries that name the person. Some rows know them only by their numbers.
+	Leases     []uint64 `protobuf:"varint,5,rep,packed,name=leases,proto3" json:"leases,omitempty"`
+	Deliveries []uint64 `protobuf:"varint,6,rep,packed,name=deliveries,proto3" json:"deliveries,omitempty"`
+	// Marks of the sign-ins and certificates with which the person has acted for the customer.
+	Actors        [][]byte `protobuf:"bytes,7,rep,name=actors,proto3" json:"actors,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Belongings) Reset() {
+	*x = Belongings{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Belongings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Belongings) ProtoMessage() {}
+
+func (x *Belongings) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Belongings.ProtoReflect.Descriptor instead.
+func (*Belongings) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Belongings) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *Belongings) GetContracts() []string {
+	if x != nil {
+		return x.Contracts
+	}
+	return nil
+}
+
+func (x *Belongings) GetInstances() []uint64 {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *Belongings) GetPools() []*Tenure {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+func (x *Belongings) GetLeases() []uint64 {
+	if x != nil {
+		return x.Leases
+	}
+	return nil
+}
+
+func (x *Belongings) GetDeliveries() []uint64 {
+	if x != nil {
+		return x.Deliveries
+	}
+	return nil
+}
+
+func (x *Belongings) GetActors() [][]byte {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+// Tenure is a range of audit rows in which a pool's name was a customer's.
+type Tenure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pool  string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	From  uint64                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	// The first row in which it was somebody else's, or 0.
+	Before        uint64 `protobuf:"varint,3,opt,name=before,proto3" json:"before,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tenure) Reset() {
+	*x = Tenure{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tenure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tenure) ProtoMessage() {}
+
+func (x *Tenure) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tenure.ProtoReflect.Descriptor instead.
+func (*Tenure) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Tenure) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *Tenure) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *Tenure) GetBefore() uint64 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
 type PersonForgotten struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of changed or deleted rows, not counting the audit trail.
 	Records uint64 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
 	// The number of this audit row. The name is erased from all earlier rows.
-	Row           uint64 `protobuf:"varint,2,opt,name=row,proto3" json:"row,omitempty"`
+	Row uint64 `protobuf:"varint,2,opt,name=row,proto3" json:"row,omitempty"`
+	// Set if only this customer's person was meant.
+	Customer      string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PersonForgotten) Reset() {
 	*x = PersonForgotten{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -156,7 +325,7 @@ func (x *PersonForgotten) String() string {
 func (*PersonForgotten) ProtoMessage() {}
 
 func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -169,7 +338,7 @@ func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonForgotten.ProtoReflect.Descriptor instead.
 func (*PersonForgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PersonForgotten) GetRecords() uint64 {
@@ -186,20 +355,30 @@ func (x *PersonForgotten) GetRow() uint64 {
 	return 0
 }
 
+func (x *PersonForgotten) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
 // ForgottenRecord lets the cluster also erase the name from restored backups and from nodes that
 // were offline.
 type ForgottenRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Row           uint64                 `protobuf:"varint,1,opt,name=row,proto3" json:"row,omitempty"`
-	Marks         [][]byte               `protobuf:"bytes,2,rep,name=marks,proto3" json:"marks,omitempty"`
-	Words         [][]byte               `protobuf:"bytes,3,rep,name=words,proto3" json:"words,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Row    uint64                 `protobuf:"varint,1,opt,name=row,proto3" json:"row,omitempty"`
+	Marks  [][]byte               `protobuf:"bytes,2,rep,name=marks,proto3" json:"marks,omitempty"`
+	Words  [][]byte               `protobuf:"bytes,3,rep,name=words,proto3" json:"words,omitempty"`
+	Within *Belongings            `protobuf:"bytes,4,opt,name=within,proto3" json:"within,omitempty"`
+	// When the customer's own administrator asked for it, or 0 if an operator did.
+	AskedMs       int64 `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ForgottenRecord) Reset() {
 	*x = ForgottenRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +390,7 @@ func (x *ForgottenRecord) String() string {
 func (*ForgottenRecord) ProtoMessage() {}
 
 func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +403,7 @@ func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenRecord.ProtoReflect.Descriptor instead.
 func (*ForgottenRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ForgottenRecord) GetRow() uint64 {
@@ -248,6 +427,20 @@ func (x *ForgottenRecord) GetWords() [][]byte {
 	return nil
 }
 
+func (x *ForgottenRecord) GetWithin() *Belongings {
+	if x != nil {
+		return x.Within
+	}
+	return nil
+}
+
+func (x *ForgottenRecord) GetAskedMs() int64 {
+	if x != nil {
+		return x.AskedMs
+	}
+	return 0
+}
+
 // BackupRecord records that somebody took a backup.
 type BackupRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -261,7 +454,7 @@ type BackupRecord struct {
 
 func (x *BackupRecord) Reset() {
 	*x = BackupRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -273,7 +466,7 @@ func (x *BackupRecord) String() string {
 func (*BackupRecord) ProtoMessage() {}
 
 func (x *BackupRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -286,7 +479,7 @@ func (x *BackupRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRecord.ProtoReflect.Descriptor instead.
 func (*BackupRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BackupRecord) GetRow() uint64 {
@@ -333,7 +526,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -345,7 +538,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -358,7 +551,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Erasure) GetRunning() bool {
@@ -397,17 +590,36 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\n" +
 	"NoteAccess\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x0e\n" +
-	"\x02of\x18\x02 \x01(\tR\x02of\":\n" +
+	"\x02of\x18\x02 \x01(\tR\x02of\"l\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
-	"\x05words\x18\x02 \x03(\fR\x05words\"=\n" +
+	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
+	"\x06within\x18\x03 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\"\xe0\x01\n" +
+	"\n" +
+	"Belongings\x12\x1a\n" +
+	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x1c\n" +
+	"\tcontracts\x18\x02 \x03(\tR\tcontracts\x12\x1c\n" +
+	"\tinstances\x18\x03 \x03(\x04R\tinstances\x12*\n" +
+	"\x05pools\x18\x04 \x03(\v2\x14.licet.fsm.v1.TenureR\x05pools\x12\x16\n" +
+	"\x06leases\x18\x05 \x03(\x04R\x06leases\x12\x1e\n" +
+	"\n" +
+	"deliveries\x18\x06 \x03(\x04R\n" +
+	"deliveries\x12\x16\n" +
+	"\x06actors\x18\a \x03(\fR\x06actors\"H\n" +
+	"\x06Tenure\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x16\n" +
+	"\x06before\x18\x03 \x01(\x04R\x06before\"Y\n" +
 	"\x0fPersonForgotten\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x10\n" +
-	"\x03row\x18\x02 \x01(\x04R\x03row\"O\n" +
+	"\x03row\x18\x02 \x01(\x04R\x03row\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\x9c\x01\n" +
 	"\x0fForgottenRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x14\n" +
 	"\x05marks\x18\x02 \x03(\fR\x05marks\x12\x14\n" +
-	"\x05words\x18\x03 \x03(\fR\x05words\"c\n" +
+	"\x05words\x18\x03 \x03(\fR\x05words\x120\n" +
+	"\x06within\x18\x04 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x19\n" +
+	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\"c\n" +
 	"\fBackupRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x14\n" +
@@ -431,21 +643,26 @@ func file_fsm_fsmpb_person_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_person_proto_rawDescData
 }
 
-var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_fsm_fsmpb_person_proto_goTypes = []any{
 	(*NoteAccess)(nil),      // 0: licet.fsm.v1.NoteAccess
 	(*ForgetPerson)(nil),    // 1: licet.fsm.v1.ForgetPerson
-	(*PersonForgotten)(nil), // 2: licet.fsm.v1.PersonForgotten
-	(*ForgottenRecord)(nil), // 3: licet.fsm.v1.ForgottenRecord
-	(*BackupRecord)(nil),    // 4: licet.fsm.v1.BackupRecord
-	(*Erasure)(nil),         // 5: licet.fsm.v1.Erasure
+	(*Belongings)(nil),      // 2: licet.fsm.v1.Belongings
+	(*Tenure)(nil),          // 3: licet.fsm.v1.Tenure
+	(*PersonForgotten)(nil), // 4: licet.fsm.v1.PersonForgotten
+	(*ForgottenRecord)(nil), // 5: licet.fsm.v1.ForgottenRecord
+	(*BackupRecord)(nil),    // 6: licet.fsm.v1.BackupRecord
+	(*Erasure)(nil),         // 7: licet.fsm.v1.Erasure
 }
 var file_fsm_fsmpb_person_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
+	3, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
+	2, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_person_proto_init() }
@@ -459,7 +676,7 @@ func file_fsm_fsmpb_person_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_person_proto_rawDesc), len(file_fsm_fsmpb_person_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

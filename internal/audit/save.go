@@ -145,7 +145,7 @@ func (e Erasure) inSaves(dir string) error {
 		}
 		if err := x.write(func(put func(*fsmpb.Outcome) error) error {
 			return x.Read(func(o *fsmpb.Outcome) error {
-				e.Names.Message(o, x.Row)
+				e.Names.Outcome(o, x.Row)
 				return cmp.Or(put(o), e.Yield())
 			})
 		}); err != nil {

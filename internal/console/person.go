@@ -58,7 +58,8 @@ func (v *visit) portray(name string) (*page, error) {
 
 func (x *portrait) tools() (list []link) {
 	here := personPath(x.Name)
-	list = x.offer(fsm.MayRead, link{Text: "Everything in the audit", To: "/audit" + asking("user", x.Name)}, link{Text: "Download what is stored", To: here + "/stored"})
+	list = x.offer(fsm.MayRead, link{Text: "Everything in the audit", To: "/audit" + asking("user", x.Name)})
+	list = append(list, x.offer(fsm.MayReadPeople, link{Text: "Download what is stored", To: here + "/stored"})...)
 	if x.opens("/new/role") {
 		list = append(list, link{Text: "Give a role", To: "/new/role" + asking("person", x.Name)})
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// forgetPerson erases a name everywhere (rule R4).
+// forgetPerson erases a name everywhere, or from what is the visitor's customer's (rule R4).
 func forgetPerson(v *visit) (*form, error) {
 	name := v.r.PathValue("name")
 	// The node searches its whole history for the person's machines and former names.
@@ -43,6 +43,9 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 		either(x.Records == 0, "No account, list, role or token has this name. If you expected one, check the spelling.",
 			"It goes from "+noun.Count(x.Records, "other place")+", too. Their accounts are deleted, and they lose their role and their place in groups and lists."),
 	}
+	if len(x.Customers) > 0 {
+		words = append(words, noun.Namesakes(x.Customers)+" To forget only one customer's, ask its administrator, or use licet person forget with --customer.")
+	}
 	if len(x.AlsoErased) > 0 {
 		words = append(words, "Their former names, machines and tokens go with it: "+strings.Join(x.AlsoErased, ", ")+".")
 	}
@@ -52,7 +55,7 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 	for _, kept := range x.KeptMachines {
 		words = append(words, noun.KeptMachine(kept))
 	}
-	return append(words, noun.ScheduledBackups)
+	return append(words, either(x.BackupsWithheld, noun.HostsBackups, noun.ScheduledBackups))
 }
 
 // forgottenPage says what is left to do.
@@ -71,10 +74,14 @@ func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
 		to := either(kept.Kind == "group", address("groups", kept.Name), address("pools", kept.Name, "access"))
 		p.note("warn", []link{{Text: "See the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}}, "%s", noun.KeptMachine(kept))
 	}
-	p.note("warn", nil, "%s", noun.ScheduledBackups)
 	if x.UnsearchedFrom > 0 {
 		p.note("warn", nil, "The time ran out before the whole history was searched. The name is gone, but recent machines and former names may stay.")
 	}
+	if x.BackupsWithheld {
+		p.Lead = noun.HostsBackups
+		return p
+	}
+	p.note("warn", nil, "%s", noun.ScheduledBackups)
 	s := p.table("Backups that may still hold the name", "The cluster knows of no other backup.", "Taken", "By", "From server")
 	for _, b := range x.Backups {
 		s.add(v.moment(b.Time), b.Actor, b.Node)

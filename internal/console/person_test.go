@@ -66,3 +66,12 @@ func TestForgettingSaysWhatStays(t *testing.T) {
 	wantPage(t, send("GET", "/people/ann/forget", ""), 200, "ann-pc stays in group lab", "Scheduled backups keep the name")
 	wantPage(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"), 200, "is forgotten", `"/groups/lab"`, "Scheduled backups keep the name")
 }
+
+func TestForgettingAtAHost(t *testing.T) {
+	const admin = `{"role":"site-operator","customer":"rose"}`
+	personAs(t, admin, `"events":[`+refusedThrice+`]`, "/people/ann", "Forget this person", "not Download what")
+	send := scripted(t, map[string]http.HandlerFunc{"/v1/tokens/self": answers(200, admin), "/v1/people/forget": answers(200, `{"backups_withheld":true}`)})
+	wantWords(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"), "is forgotten", "whoever runs this cluster", "not no other backup")
+	send = scripted(t, map[string]http.HandlerFunc{"/v1/people/forget": answers(200, `{"customers":["rose","tulip"]}`)})
+	wantWords(t, send("GET", "/people/ann/forget", ""), "2 hosted customers", "rose, tulip")
+}

@@ -87,7 +87,7 @@ var routes = []route{
 	{path: "/search", page: searchPage},
 	{path: "/people", right: fsm.MayListSeats, page: peoplePage},
 	{path: "/people/{name}", page: personPage},
-	{path: "/people/{name}/stored", right: fsm.MayRead, page: downloadPerson},
+	{path: "/people/{name}/stored", right: fsm.MayReadPeople, page: downloadPerson},
 	{path: "/seats", right: fsm.MayListSeats, page: seatsPage},
 	{path: "/seats/{id}/end", right: fsm.MayEndSeats, form: endSeat},
 
@@ -112,7 +112,7 @@ var routes = []route{
 	{path: "/cluster/roles", right: fsm.MayRead, page: rolesPage},
 	{path: "/cluster/roles/{id}/remove", right: fsm.MayAdminister, form: removeRole},
 	{path: "/new/role", right: fsm.MayAdminister, form: giveRole},
-	{path: "/people/{name}/forget", right: fsm.MayAdminister, form: forgetPerson},
+	{path: "/people/{name}/forget", right: fsm.MayForget, form: forgetPerson},
 	{path: "/cluster/webhooks", right: fsm.MayRead, page: webhooksPage},
 	{path: "/cluster/webhooks/{webhook}/change", right: fsm.MayAdminister, form: changeWebhook},
 	{path: "/cluster/webhooks/{webhook}/test", right: fsm.MayAdminister, form: testWebhook},

@@ -2,6 +2,7 @@ package noun
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -10,6 +11,14 @@ import (
 // these out, as a node may have had others.
 const ScheduledBackups = "Scheduled backups keep the name, on each server and in the directory that it copies them to. " +
 	"They go after five weeks, as long as the server writes new ones. Copies that its copy command made stay until you delete them."
+
+// HostsBackups says the same to a customer's administrator, who has no part in the servers.
+const HostsBackups = "The servers clear their disks by themselves. Backups and exports keep the name until whoever runs this cluster deletes them."
+
+// Namesakes warns an operator that a name means people of several hosted customers.
+func Namesakes(customers []string) string {
+	return fmt.Sprintf("This takes the name from %d hosted customers, who may each mean somebody else by it: %s.", len(customers), strings.Join(customers, ", "))
+}
 
 // KeptMachine says where the machine of a forgotten person stays.
 func KeptMachine(x apiv1.KeptMachine) string {

@@ -212,3 +212,19 @@ func TestSeatHoursAddUp(t *testing.T) {
 		}
 	})
 }
+
+// R4: a sheet can't tell whose a request was if its pool has got an owner since, so it is made anew.
+func TestSheetsAreErasedForOneCustomer(t *testing.T) {
+	t.Parallel()
+	for from, sheets := range map[uint64]int{0: 3, 1000: 0} {
+		r, days := payers(t), report.Span{From: epoch.Add(40 * time.Hour), To: epoch.Add(88 * time.Hour)}
+		hers := &fsmpb.Belongings{Customer: "rose", Pools: []*fsmpb.Tenure{{Pool: "lyon", From: from}}}
+		if err := report.EraseSheets(r.files.Dir, fsm.EraserWithin(hers, []string{"ann@acme.example", "cho@acme.example"}, nil), 0, t.Context().Err); err != nil {
+			t.Fatal(err)
+		}
+		left, _ := filepath.Glob(filepath.Join(r.files.Dir, "seat-hours", "*"))
+		if got, _ := charged(t, r.source(), "user", days); strings.Contains(got, "ann") != (from > 0) || !strings.Contains(got, "cho=48") || len(left) != sheets {
+			t.Errorf("from row %d: %s in %d sheets", from, got, len(left))
+		}
+	}
+}

@@ -120,14 +120,16 @@ func eraseSheet(path string, names *fsm.Eraser, beforeMs int64, yield func() err
 	changed := false
 	for of, p := range x.pages {
 		var erased []byte
+		erase, sure := names.InPool(of.pool, x.after)
+		named := false
 		events, err := x.unpack(of, nil)
 		if cmp.Or(err, new(eventReader).read(events, x.day, func(e *Event) {
-			changed = names.Message(e.ask, x.after) || names.Message(e.definition, x.after) || changed
+			named = erase(e.ask) || erase(e.definition) || named
 			erased = appendEvent(erased, x.day, e)
-		})) != nil {
+		})) != nil || named && !sure {
 			return os.Remove(path)
 		}
-		p.packed = pack(erased)
+		p.packed, changed = pack(erased), changed || named
 		if x.pages[of] = p; yield() != nil {
 			return yield()
 		}

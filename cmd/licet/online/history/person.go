@@ -26,14 +26,15 @@ func Person() *cli.Command {
 			Name: "show", Usage: "collect all that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. docs/privacy.md explains it.",
-		}.Command(),
+		}.OfCustomer().Command(),
 		command.Verb{
 			Name: "forget", Usage: "erase a person's name on all nodes", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: personForget,
 			About: "This deletes the person's accounts, and takes their name, former names, machines and tokens out of lists, notices\n" +
 				"and the audit trail. You can't undo it; try --dry-run first. Run it for each further name that it lists.\n" +
 				"The command waits for the nodes in --endpoints, and lists the backups that may still hold the name.\n" +
-				"Machines stay in groups and pools; it says where.",
-		}.Command(),
+				"Machines stay in groups and pools; it says where.\n" +
+				"With --customer, or a customer's own token, only that customer's person goes.",
+		}.OfCustomer().Command(),
 	)
 }
 
@@ -66,7 +67,7 @@ func personForget(s *command.Session) error {
 	var cleared []string
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PersonForgotten], error) {
 		a, err := c.ForgetPerson(ctx, s.Args[0])
-		if err == nil && !a.DryRun {
+		if err == nil && !a.DryRun && !a.Value.BackupsWithheld {
 			cleared = awaitErasure(s.Ctx(), c, a.Index)
 		}
 		return a, err
@@ -75,7 +76,10 @@ func personForget(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PersonForgotten) {
-		p.Fields("forgotten", s.Args[0], "also erased", strings.Join(x.AlsoErased, ", "), "records", noun.Number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		p.Fields("forgotten", s.Args[0], "customer", x.Customer, "also erased", strings.Join(x.AlsoErased, ", "), "records", noun.Number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		if len(x.Customers) > 0 {
+			p.Line("\n%s With --customer, only one customer's goes.", command.Clean(noun.Namesakes(x.Customers)))
+		}
 		if len(x.OtherNames) > 0 {
 			p.Line("\nThe person's accounts have further names. Forget each of them, too, unless it is somebody else's: %s", command.Clean(strings.Join(x.OtherNames, ", ")))
 		}
@@ -91,19 +95,28 @@ func personForget(s *command.Session) error {
 		if x.Records == 0 {
 			p.Line("\nNo account, list or token had this name. If you expected one, check the spelling.")
 		}
-		p.Line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
-		p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackups)
-		var rows [][]string
-		for _, b := range x.Backups {
-			rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
-		}
-		if len(rows) == 0 {
-			p.Line("The cluster knows of no other backup.")
-			return
-		}
-		p.Line("These backups may still hold it. Take a new one, and delete them:\n")
-		p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
+		printCopies(p, x)
 	})
+}
+
+// printCopies says where the name outlasts the command.
+func printCopies(p *command.Page, x apiv1.PersonForgotten) {
+	if x.BackupsWithheld {
+		p.Line("\n%s", noun.HostsBackups)
+		return
+	}
+	p.Line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
+	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackups)
+	var rows [][]string
+	for _, b := range x.Backups {
+		rows = append(rows, []string{noun.When(b.Time), b.Actor, b.Node})
+	}
+	if len(rows) == 0 {
+		p.Line("The cluster knows of no other backup.")
+		return
+	}
+	p.Line("These backups may still hold it. Take a new one, and delete them:\n")
+	p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
 }
 
 // awaitErasure returns the nodes that have cleared their disks up to an index, once all that know a leader have.

@@ -1,0 +1,68 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/audit"
+)
+
+// deeds are the audit rows that tell whose pools and instances were (rule R4).
+type deeds struct {
+	*fsm.Owners
+	// searched is the last row that was looked at.
+	searched uint64
+}
+
+// readDeeds goes on up to a view's last row. Unlike the search for traces it must not stop early, or a removed
+// instance would keep the name. So it reads only the blocks that have such rows.
+func (s *service) readDeeds(c *call, v *fsm.View, d *deeds, yield func() error) error {
+	d.Turn(v)
+	kinds := d.Kinds()
+	searches := make([]*audit.Search, len(kinds))
+	for i, kind := range kinds {
+		searches[i] = s.Node.TrailIndex().Search(kind)
+	}
+	defer func() {
+		for _, x := range searches {
+			x.Close()
+		}
+	}()
+	for last, _, _ := v.Chain(); d.searched < last; {
+		to, lacks := last, true
+		for _, x := range searches {
+			part := x.Part(d.searched + 1)
+			to, lacks = min(to, part.To), lacks && part.Lacks
+		}
+		if lacks {
+			d.searched = to
+			continue
+		}
+		rows, err := s.Node.Trail(c.ctx, v, d.searched, audit.Block)
+		if err := cmp.Or(err, yield()); err != nil {
+			return err
+		}
+		d.searched = last
+		for _, w := range rows {
+			if d.searched = w.Seq; slices.Contains(kinds, w.KindName()) {
+				d.Take(w)
+			}
+		}
+	}
+	d.Finish()
+	return nil
+}
+
+// takeTurn lets a customer's own people search for one person at a time, because a dry run costs none of her share.
+func (s *service) takeTurn(c *call) (done func(), err error) {
+	customer := c.principal.Scope.Customer
+	if _, busy := s.searchers.LoadOrStore(customer, true); busy && customer != "" {
+		p := problemf(apiv1.CodeOverloaded, "This node is already searching for one of your people.")
+		p.next, p.retryAfter = "Try again when it is done, in a minute at most.", time.Second
+		return nil, p
+	}
+	return func() { s.searchers.Delete(customer) }, nil
+}
