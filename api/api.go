@@ -91,8 +91,8 @@ type service struct {
 	uses    uses
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
-	// readings is a semaphore that limits concurrent reports and searches for a person.
-	readings chan struct{}
+	// readings limits concurrent reports and searches for a person.
+	readings readings
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
 	// searchers has the customers for which a search for a person is running.
@@ -170,7 +170,7 @@ func New(o Options) (*Handler, error) {
 	}
 	s := &service{
 		Options: o, drained: make(chan struct{}), bodies: semaphore.NewWeighted(bodyRoom),
-		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), readings: make(chan struct{}, maxReadings), profiles: make(chan struct{}, 1),
+		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), profiles: make(chan struct{}, 1),
 	}
 	s.maxBody.Store(o.MaxBody)
 	s.tokens.Store(&o.Tokens)

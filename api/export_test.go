@@ -76,6 +76,14 @@ const MaxRated = maxRated
 // Rated returns how many addresses the rate limiter tracks now.
 func Rated(h http.Handler) int { return h.(*Handler).service.limits.Load().addresses.all.Len() }
 
+// Overdraw uses up a sender's rate for longer than any test takes.
+func Overdraw(h http.Handler, sender string) {
+	bucket := h.(*Handler).service.limits.Load().principals.of(sender)
+	for range 10_000 {
+		bucket.Reserve()
+	}
+}
+
 // AllocationsOfLimits returns the allocations needed to check a request that is within its rate
 // limits.
 func AllocationsOfLimits(remote, actor string) float64 {

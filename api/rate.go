@@ -214,10 +214,24 @@ func (s *service) spend(c *call, items int) error {
 	if items > 1 {
 		n = min(items, l.Principal.Burst) - 1
 	}
-	if wait, ok := l.principals.take(c.actor, n, time.Now()); !ok {
-		return s.tooMany(refusedPrincipal, c.actor, l.Principal, wait)
+	who := c.sender()
+	if c.countsFor != "" && c.principal.Role == fsm.SiteOperator {
+		// She must be able to revoke the token of a program that uses up her rate.
+		who = "the administration of " + who
+	}
+	if wait, ok := l.principals.take(who, n, time.Now()); !ok {
+		return s.tooMany(refusedPrincipal, who, l.Principal, wait)
 	}
 	return nil
+}
+
+// sender names for whom a request counts in the node's limits. All credentials of a hosted customer count as one
+// (rule M6). No actor's name has a space.
+func (c *call) sender() string {
+	if c.countsFor == "" {
+		return c.actor
+	}
+	return "customer " + c.countsFor
 }
 
 // tooMany counts a rate-limited request and returns its problem.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -13,9 +14,46 @@ import (
 const (
 	// maxReadings limits how many reports and searches for a person a node runs at the same time.
 	maxReadings = 8
+	// customerReadings is a hosted customer's share of them (rule M6).
+	customerReadings = 2
 	// readingPulse is the interval between keep-alive writes during a report or search.
 	readingPulse = 200 * time.Millisecond
 )
+
+// readings counts the readings that are under way. It is safe for concurrent use.
+type readings struct {
+	mu  sync.Mutex
+	all int
+	of  map[string]int
+}
+
+// begin counts a reading until end is called, unless there are too many. customer may be empty.
+func (x *readings) begin(customer string) (p *problem) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.of == nil {
+		x.of = map[string]int{}
+	}
+	switch {
+	case customer != "" && x.of[customer] >= customerReadings:
+		p = problemf(apiv1.CodeOverloaded, "This node is making %d reports for %s, which is a customer's share.", customerReadings, customer)
+	case x.all >= maxReadings:
+		p = problemf(apiv1.CodeOverloaded, "This node is making %d reports, which is the maximum.", maxReadings)
+	default:
+		x.all++
+		x.of[customer]++
+		return nil
+	}
+	p.next, p.retryAfter = "Try again when they are done, or through another node.", time.Second
+	return p
+}
+
+func (x *readings) end(customer string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.all--
+	countDown(x.of, customer)
+}
 
 // reading is a streamed response that scans much of the audit trail. It keeps its first error.
 type reading struct {
@@ -34,15 +72,11 @@ func (s *service) reading(c *call, v *fsm.View, kind string, write func(*reading
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case s.readings <- struct{}{}:
-	default:
-		p := problemf(apiv1.CodeOverloaded, "This node is making %d reports, which is the maximum.", maxReadings)
-		p.next, p.retryAfter = "Try again when they are done, or through another node.", time.Second
+	if p := s.readings.begin(c.countsFor); p != nil {
 		return nil, p
 	}
 	return ok(stream{kind, func(w io.Writer) error {
-		defer func() { <-s.readings }()
+		defer s.readings.end(c.countsFor)
 		r := &reading{out: &streamBody{w: w, connection: http.NewResponseController(c.writer)}, rest: s.Node.Pacer().Job(c.ctx), dir: dir, said: time.Now()}
 		r.last, _, _ = v.Chain()
 		write(r)

@@ -131,6 +131,8 @@ type call struct {
 	// customer is whom the request is about: the caller's own, or the one that the query names. Its views list
 	// nothing of any other.
 	customer string
+	// countsFor is the customer whose share of the node the request uses, or "".
+	countsFor string
 	// skipCatchUp rejects an unknown token at once, without catching up with the leader first.
 	skipCatchUp bool
 	// personal means that the route also serves people who have no role.
@@ -240,7 +242,7 @@ func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
 		if c.principal, err = s.rateUnknown(c); err != nil {
 			return err
 		}
-		c.actor = c.principal.Actor()
+		c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
 		exchangeOf(c.Context()).actor = c.actor
 		s.beginSpan(c, rt)
 		if err := s.spend(c, 1); err != nil {
@@ -295,7 +297,7 @@ func (s *service) checkBody(w http.ResponseWriter, c *call, want content) error 
 	case scimBody:
 		kinds = []string{scim.MediaType, "application/json"}
 	}
-	c.Body, c.releaseBody = s.arriving.Count(c.actor, c.Body)
+	c.Body, c.releaseBody = s.arriving.Count(c.sender(), c.Body)
 	body, err := readBody(w, c.Request, s.maxBody.Load(), kinds...)
 	if err != nil {
 		return err

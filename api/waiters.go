@@ -67,23 +67,23 @@ func (w *waiters) subscribe(n Node, met func(*fsm.View) bool) (done <-chan struc
 // take counts a long-running request until giveBack is called. It returns a problem if there are
 // too many.
 func (w *waiters) take(s *service, c *call) (giveBack func(), p *problem) {
-	from := PrefixOf(c.RemoteAddr)
+	who, from := c.sender(), PrefixOf(c.RemoteAddr)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p := w.full(s, c.actor, from); p != nil {
+	if p := w.full(s, who, from); p != nil {
 		return nil, p
 	}
 	if w.principals == nil {
 		w.principals, w.addresses = make(map[string]int), make(map[netip.Prefix]int)
 	}
 	w.places++
-	w.principals[c.actor]++
+	w.principals[who]++
 	w.addresses[from]++
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.places--
-		countDown(w.principals, c.actor)
+		countDown(w.principals, who)
 		countDown(w.addresses, from)
 	}, nil
 }

@@ -13,6 +13,9 @@ func (s *State) importAccounts(o *fsmpb.Outcome, cmd *fsmpb.ImportAccounts) {
 		return
 	}
 	list, refusal := s.listed(cmd.Serial, cmd.Accounts, cmd.Staged)
+	if refusal == nil {
+		refusal = s.accountsFull(i, nil, list...)
+	}
 	if refusal != nil {
 		o.Refusal = refusal
 		return

@@ -82,6 +82,6 @@ func (s *State) loadNotice(p *fsmpb.NoticeRecord) error {
 	if _, twice := s.notices.get(p.Id); twice {
 		return damaged(fmt.Errorf("notice %d appears twice", p.Id))
 	}
-	s.notices.set(&s.digest, p.Id, NoticeFromProto(p))
+	s.setNotice(NoticeFromProto(p))
 	return nil
 }

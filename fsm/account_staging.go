@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -55,6 +56,9 @@ func stagingKey(serial uint64, staging string) string {
 	return string(binary.BigEndian.AppendUint64(nil, serial)) + staging + "\x00"
 }
 
+// stagedFor returns the serial number in a stagingKey.
+func stagedFor(key string) uint64 { return binary.BigEndian.Uint64([]byte(key[:8])) }
+
 func (x *Stage) staging() string { return stagingKey(x.Serial, x.Staging) }
 
 func (x *Stage) key() string { return partKey(x.staging(), x.Part) }
@@ -103,14 +107,15 @@ func (s *State) stageAccounts(o *fsmpb.Outcome, cmd *fsmpb.StageAccounts) {
 		o.Refusal = invalid(err)
 		return
 	}
-	if _, refusal := s.managedInstance(cmd.Serial); refusal != nil {
+	i, refusal := s.managedInstance(cmd.Serial)
+	if refusal != nil {
 		o.Refusal = refusal
 		return
 	}
 	s.dropOldStagings()
 	x := &Stage{Serial: cmd.Serial, Staging: cmd.Staging, Part: cmd.Part, StagedMs: s.clock.WallMs, Accounts: cmd.Accounts}
 	x.size = x.proto().SizeVT()
-	if o.Refusal = s.stageable(x); o.Refusal != nil {
+	if o.Refusal = s.stageable(i, x); o.Refusal != nil {
 		return
 	}
 	s.putStage(x)
@@ -121,16 +126,27 @@ func (s *State) stageAccounts(o *fsmpb.Outcome, cmd *fsmpb.StageAccounts) {
 }
 
 // stageable refuses a part that would exceed the staging limits.
-func (s *State) stageable(x *Stage) *fsmpb.Refusal {
+func (s *State) stageable(i *Instance, x *Stage) *fsmpb.Refusal {
 	sum, known := s.stagings.Get(x.staging())
 	accounts, bytes := sum.accounts+len(x.Accounts), x.size
 	if old, ok := s.stages.get(x.key()); ok {
 		accounts, bytes = accounts-len(old.Accounts), bytes-old.size
 	}
-	s.stagings.Scan(func(_ string, other staging) bool { bytes += other.bytes; return true })
+	own, ownLists, ownBytes := s.sharingContracts(i.Contract), 0, bytes
+	s.stagings.Scan(func(key string, other staging) bool {
+		bytes += other.bytes
+		if of, ok := s.instances.get(stagedFor(key)); ok && slices.Contains(own, of.Contract) {
+			ownLists, ownBytes = ownLists+1, ownBytes+other.bytes
+		}
+		return true
+	})
 	switch {
 	case accounts > s.maxListed():
 		return refuse(StagingLimitReached, "what", "accounts", "asked", int64(accounts), "max", int64(s.maxListed()))
+	case !known && ownLists >= CustomerStagings:
+		return refuse(StagingLimitReached, "what", "lists of one customer", "asked", int64(ownLists+1), "max", int64(CustomerStagings))
+	case own != nil && ownBytes > CustomerStagedBytes:
+		return refuse(StagingLimitReached, "what", "bytes of one customer", "asked", int64(ownBytes), "max", int64(CustomerStagedBytes))
 	case !known && s.stagings.Len() >= MaxStagings:
 		return refuse(StagingLimitReached, "what", "lists", "asked", uint64(s.stagings.Len()+1), "max", uint64(MaxStagings)) //nolint:gosec // G115: a count or a length is not negative
 	case bytes > MaxStagedBytes:
@@ -182,6 +198,15 @@ func (s *State) dropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 func (s *State) dropOldStagings() {
 	for _, key := range s.stagings.Keys() {
 		if sum, _ := s.stagings.Get(key); sum.lastMs+StagingTTL*1000 <= s.clock.WallMs {
+			s.dropStaging(key)
+		}
+	}
+}
+
+// dropStagingsOf deletes the lists of a customer's removed instance, which would count for nobody's share.
+func (s *State) dropStagingsOf(i *Instance) {
+	for _, key := range s.stagings.Keys() {
+		if stagedFor(key) == i.Serial && s.sharingContracts(i.Contract) != nil {
 			s.dropStaging(key)
 		}
 	}

@@ -40,7 +40,7 @@ func (s *State) syncAccounts(o *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 	}
 	run := &syncRun{s: s, i: i, list: list, results: make([]byte, len(list))}
 	run.findRenamed()
-	if o.Refusal = run.findMissing(cmd.BlockMissing, cmd.Areas); o.Refusal != nil {
+	if o.Refusal = cmp.Or(run.findMissing(cmd.BlockMissing, cmd.Areas), s.accountsFull(i, run.renamed, list...)); o.Refusal != nil {
 		return
 	}
 	renamed := run.rename()

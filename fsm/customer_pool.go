@@ -32,7 +32,9 @@ func (s *State) retireName(p *Pool) {
 			x, _ := s.formerPools.get(name)
 			return x.Row
 		}
-		s.freeName(slices.MinFunc(names, func(a, b string) int { return cmp.Compare(row(a), row(b)) }))
+		oldest := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(row(a), row(b)) })
+		s.freeName(oldest)
+		s.dropUsage(oldest)
 	}
 	s.keepName(&fsmpb.FormerPoolRecord{Name: p.Name, Customer: customer, Site: p.Site, Vendor: VendorOf(p.Contract), Row: s.counters.lastWrite + 1})
 }

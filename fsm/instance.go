@@ -102,7 +102,7 @@ func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 	}
 	c, refusal := s.openContract(cmd.Contract)
 	if refusal == nil {
-		refusal = s.nameTaken(cmd.Contract, cmd.Name)
+		refusal = cmp.Or(s.nameTaken(cmd.Contract, cmd.Name), s.instancesFull(cmd.Contract))
 	}
 	if refusal == nil {
 		refusal = cmp.Or(s.exhausted(c, nil, allocation), s.instanceShare(nil, &Instance{Contract: cmd.Contract, Site: cmd.Site, Allocation: allocation}))
@@ -258,6 +258,7 @@ func (s *State) removeInstance(o *fsmpb.Outcome, cmd *fsmpb.RemoveInstance) {
 	s.instances.delete(&s.digest, i.Serial)
 	s.unindexInstance(i)
 	s.orphan(i)
+	s.dropStagingsOf(i)
 }
 
 // instance finds an instance. Serial numbers are never reused, so a missing instance with an issued

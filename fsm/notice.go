@@ -121,17 +121,37 @@ func (n *Notice) StateName() string {
 }
 
 // addNotice gives a notice its id and time, and stores it. It drops the oldest notice beyond
-// MaxNotices.
+// MaxNotices, or the customer's own oldest beyond its share (rule M6).
 func (s *State) addNotice(n *Notice) *Notice {
 	s.counters.lastNotice++
 	n.ID, n.WallMs = s.counters.lastNotice, s.clock.WallMs
-	s.notices.set(&s.digest, n.ID, n)
-	if s.notices.len() > MaxNotices {
-		oldest, _, _ := s.notices.rows.Min()
-		s.notices.delete(&s.digest, oldest)
-		s.dropDeliveries(oldest)
+	s.setNotice(n)
+	own, oldest := 0, n.ID
+	for _, contract := range s.sharingContracts(n.Contract) {
+		ownedBy(s.noticesOf, contract, 0, func(id uint64) bool {
+			own, oldest = own+1, min(oldest, id)
+			return own <= CustomerNotices
+		})
+	}
+	switch first, _, _ := s.notices.rows.Min(); {
+	case own > CustomerNotices:
+		s.dropNotice(oldest)
+	case s.notices.len() > MaxNotices:
+		s.dropNotice(first)
 	}
 	return n
+}
+
+func (s *State) setNotice(n *Notice) {
+	s.notices.set(&s.digest, n.ID, n)
+	s.noticesOf.keys.Set(owned{n.Contract, n.ID})
+}
+
+func (s *State) dropNotice(id uint64) {
+	n, _ := s.notices.get(id)
+	s.notices.delete(&s.digest, id)
+	s.noticesOf.keys.Delete(owned{n.Contract, id})
+	s.dropDeliveries(id)
 }
 
 // Notices returns up to limit notices in id order, starting after the given id.

@@ -101,13 +101,23 @@ func (s *State) setDelivery(d *Delivery) {
 	}
 }
 
-// dropDeliveries deletes the deliveries of a dropped notice, which must be the oldest notice.
+// dropDeliveries deletes the deliveries of a dropped notice. Deliveries are in the order of their notices, so it
+// finds them by halving.
 func (s *State) dropDeliveries(notice uint64) {
-	for {
-		_, d, ok := s.deliveries.rows.Min()
-		if !ok || d.Notice > notice {
-			return
+	from := func(id uint64) (first *Delivery) {
+		s.deliveries.rows.Ascend(id, func(_ uint64, d *Delivery) bool { first = d; return false })
+		return first
+	}
+	var low uint64
+	for high := s.counters.lastDelivery + 1; low < high && s.follows(CustomersAreApart); {
+		middle := low + (high-low)/2
+		if d := from(middle); d != nil && d.Notice < notice {
+			low = middle + 1
+		} else {
+			high = middle
 		}
+	}
+	for d := from(low); d != nil && d.Notice <= notice; d = from(low) {
 		s.dropDelivery(d)
 	}
 }

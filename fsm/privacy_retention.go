@@ -98,8 +98,7 @@ func (s *State) dropOldRecords() {
 	from := s.RetainedFrom()
 	for _, x := range s.notices.rows.Values() {
 		if x.WallMs < from {
-			s.notices.delete(&s.digest, x.ID)
-			s.dropDeliveries(x.ID)
+			s.dropNotice(x.ID)
 		}
 	}
 	for _, x := range s.revoked.rows.Values() {

@@ -109,7 +109,7 @@ func Next(r *fsmpb.Refusal) string {
 
 // meaningOf returns the texts of a refusal. Some facts call for other words than the code's own.
 func meaningOf(r *fsmpb.Refusal) meaning {
-	m := meanings[Code(r.Code)]
+	m := meanings[Code(r.Code)].ofShare(r)
 	switch code, none := Code(r.Code), fact(r, "max") != nil && fact(r, "max").GetNumber() == 0; {
 	case code == CountAboveLimit && none:
 		return neverMeanings[NoneFree(fact(r, "why").GetText())]

@@ -95,6 +95,7 @@ var queueConditions = []func(*request) *fsmpb.Refusal{
 	(*request).checkQueueLimit,
 	(*request).checkQueueLimitEach,
 	(*request).checkClientTickets,
+	(*request).checkCustomerTickets,
 }
 
 // decide checks the conditions of a phase and returns the first failure.
@@ -392,16 +393,22 @@ func lacksSeats(refusal *fsmpb.Refusal) bool {
 }
 
 func (r *request) checkQueueLimit() *fsmpb.Refusal {
-	total := r.t.use(r.pool)
-	tickets := total.waiting
+	tickets := r.t.use(r.pool).waiting
 	if r.stale.waits() {
 		tickets--
 	}
 	if tickets < uint64(r.pool.QueueLimit) {
 		return nil
 	}
-	return refuse(QueueFull, "pool", r.pool.Name, "product", r.product.Name, "ahead", tickets, "limit", uint64(r.pool.QueueLimit),
-		"asked", r.ask.Count, "used", total.used, "offered", total.offered)
+	return r.queueFull(tickets, uint64(r.pool.QueueLimit))
+}
+
+func (r *request) queueFull(tickets, limit uint64, more ...any) *fsmpb.Refusal {
+	total := r.t.use(r.pool)
+	return refuse(QueueFull, append([]any{
+		"pool", r.pool.Name, "product", r.product.Name, "ahead", tickets, "limit", limit,
+		"asked", r.ask.Count, "used", total.used, "offered", total.offered,
+	}, more...)...)
 }
 
 func (r *request) checkQueueLimitEach() *fsmpb.Refusal {

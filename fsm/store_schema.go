@@ -98,6 +98,8 @@ type tables struct {
 	operators ordered[uint64, struct{}]
 	// personTokens maps a person, in lower case, to the token that gives them a role.
 	personTokens ordered[string, uint64]
+	// noticesOf lists the notices by contract.
+	noticesOf index[owned]
 	// outbox lists the waiting deliveries by receiver.
 	outbox index[owned]
 	// unnotified holds the ids of the license requests whose answer still needs a notice.
@@ -157,6 +159,7 @@ func (t *tables) eachDerived(visit func(named)) {
 		keys("queues", &t.queues, ownedName.less),
 		keys("usageAge", &t.usageAge, usageAge.less),
 		keys("byRequest", &t.byRequest, owned.less),
+		keys("noticesOf", &t.noticesOf, owned.less),
 		keys("outbox", &t.outbox, owned.less),
 		keys("groupPools", &t.groupPools, owned.less),
 		values("tallies", &t.tallies),

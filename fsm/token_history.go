@@ -18,14 +18,23 @@ func (s *State) dropToken(x *Token) {
 	}
 	kept := edit(x)
 	kept.RevokedMs, kept.Hash = s.clock.WallMs, [sha256.Size]byte{}
+	if customer := x.Scope.Customer; s.heldToShares(customer, x.Scope) {
+		if own := s.revokedOf(customer, 0, CustomerRevoked); len(own) == CustomerRevoked {
+			s.revoked.delete(&s.digest, own[0].ID)
+		}
+	}
 	makeRoom(&s.digest, s.revoked, MaxTokens)
 	s.revoked.set(&s.digest, x.ID, kept)
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id.
-func (v *View) RevokedTokens(after uint64, limit int) (list []*Token) {
-	v.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool {
-		if len(list) < limit && (v.customer == "" || x.Scope.Customer == v.customer) {
+func (v *View) RevokedTokens(after uint64, limit int) []*Token {
+	return v.revokedOf(v.customer, after, limit)
+}
+
+func (t *tables) revokedOf(customer string, after uint64, limit int) (list []*Token) {
+	t.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool {
+		if len(list) < limit && (customer == "" || x.Scope.Customer == customer) {
 			list = append(list, x)
 		}
 		return len(list) < limit

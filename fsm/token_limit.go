@@ -59,11 +59,11 @@ func checkTokenLimits(role Role, leases, tickets uint64, headStart uint32) error
 	return errors.Join(errs...)
 }
 
-// checkClientLimit checks the lease limit of the caller's API token. A claimed offer counts for the
+// checkClientLimit checks the lease limits of the customer and the API token. A claimed offer counts for the
 // token that claims it, even if another token queued for it.
 func (r *request) checkClientLimit() *fsmpb.Refusal {
-	if r.by == nil {
-		return nil
+	if refusal := r.checkSessions(); refusal != nil || r.by == nil {
+		return refusal
 	}
 	held, _ := r.t.tokenLeases.Get(r.by.ID)
 	own := r.lingering()

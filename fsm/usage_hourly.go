@@ -146,6 +146,22 @@ func (s *State) forgetHour(oldest usageAge) {
 	}
 }
 
+// dropUsage deletes the rows of a pool whose name is free again. Otherwise a customer could push out everybody's hours
+// by making and deleting pools (rule M6).
+func (s *State) dropUsage(pool string) {
+	var rows []usageAge
+	s.usage.rows.Ascend(usageKey(pool, "", 0), func(key string, row *Usage) bool {
+		if row.Pool == pool {
+			rows = append(rows, usageAge{row.Hour, key})
+		}
+		return row.Pool == pool
+	})
+	for _, x := range rows {
+		s.usage.delete(&s.digest, x.key)
+		s.usageAge.keys.Delete(x)
+	}
+}
+
 // Usage returns up to limit rows of a pool's product for the hours in [from, to). An empty product
 // selects the whole pool.
 func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {

@@ -19,7 +19,7 @@ routes:
       200: {description: What a dry run would create., schema: AccountChanged}
       201: {description: The account., schema: AccountChanged, headers: [Location]}
     problems: [area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached,
-      instance_removed]
+      instance_removed, customer_limit_reached]
 
   - route: GET /v1/instances/{serial}/accounts/{account}
     operationId: getAccount
@@ -119,7 +119,7 @@ routes:
     body: {mediaType: text/csv, schema: {type: string}}
     responses:
       200: {description: What was created., schema: Imported}
-    problems: [instance_not_found, contract_ended, contract_not_started, import_refused, instance_reports, instance_removed]
+    problems: [instance_not_found, contract_ended, contract_not_started, import_refused, instance_reports, instance_removed, customer_limit_reached]
 
   - route: POST /v1/instances/{serial}/imports/staged
     operationId: importStaged
@@ -130,7 +130,7 @@ routes:
     responses:
       200: {description: What was created., schema: Imported}
     problems: [instance_not_found, staging_not_found, contract_ended, contract_not_started, import_refused, instance_reports, staging_incomplete,
-      staging_mismatch, instance_removed]
+      staging_mismatch, instance_removed, customer_limit_reached]
 
   - route: DELETE /v1/instances/{serial}/stagings/{staging}
     operationId: dropStaged
@@ -167,7 +167,7 @@ routes:
     responses:
       200: {description: The result for each account., schema: Synced}
     problems: [area_not_found, instance_not_found, account_twice, contract_ended, contract_not_started, instance_reports, too_many_missing,
-      instance_removed]
+      instance_removed, customer_limit_reached]
 
   - route: POST /v1/instances/{serial}/syncs/staged
     operationId: syncStaged
@@ -178,7 +178,7 @@ routes:
     responses:
       200: {description: The result for each account., schema: Synced}
     problems: [area_not_found, instance_not_found, staging_not_found, account_twice, contract_ended, contract_not_started, instance_reports,
-      staging_incomplete, staging_mismatch, too_many_missing, instance_removed]
+      staging_incomplete, staging_mismatch, too_many_missing, instance_removed, customer_limit_reached]
 
   - route: GET /v1/contracts/{id}/totals
     operationId: getContractTotals

@@ -89,7 +89,7 @@ routes:
     responses:
       200: {description: What a dry run would create., schema: ScimUser, headers: [RequestKey]}
       201: {description: The user., schema: ScimUser, headers: [RequestKey, ScimLocation]}
-    problems: [account_not_found, account_exists, contract_ended, contract_not_started]
+    problems: [account_not_found, account_exists, contract_ended, contract_not_started, customer_limit_reached]
 
   - route: GET /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: getScimUser

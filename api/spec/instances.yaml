@@ -18,7 +18,7 @@ routes:
     responses:
       200: {description: "What a dry run would create, without `key`.", schema: Instance}
       201: {description: The instance., schema: Instance, headers: [Location]}
-    problems: [contract_ambiguous, contract_not_found, contract_ended, contract_exhausted, instance_exists, share_exceeded]
+    problems: [contract_ambiguous, contract_not_found, contract_ended, contract_exhausted, instance_exists, share_exceeded, customer_limit_reached]
 
   - route: GET /v1/instances/{serial}
     operationId: getInstance

@@ -55,7 +55,7 @@ routes:
       200: {description: What a dry run would grant., schema: CheckoutDone}
       201: {description: "The lease, with the ticket's handle.", schema: CheckoutDone, headers: [Licet-Proof, Location]}
     problems: [not_ticket_holder, ticket_not_found, client_limit_reached, limit_reached, not_offered, project_busy, project_open_as_mono, project_open_as_team,
-      ticket_gone]
+      ticket_gone, customer_limit_reached]
 
   - route: POST /v1/tickets/{ticket}/leave
     operationId: leaveQueue

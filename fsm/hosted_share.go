@@ -1,0 +1,173 @@
+package fsm
+
+import (
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// A hosted customer's shares of the state (rule M6). Except for instances, they hold whoever sends the command,
+// because an application's token need not name its customer.
+const (
+	CustomerInstances = 100
+	// CustomerStagings and CustomerStagedBytes are part of MaxStagings and MaxStagedBytes.
+	CustomerStagings, CustomerStagedBytes = 2, 8 << 20
+	// CustomerAccounts includes blocked accounts. Each user of the customer's contracts adds accountsPerUser.
+	CustomerAccounts, accountsPerUser = 10_000, 10
+	// CustomerSessions is for each shared seat or project token whose contract sets no number.
+	CustomerSessions = 250
+	// CustomerTickets is for all queues together.
+	CustomerTickets = 10_000
+	// Beyond CustomerNotices and CustomerRevoked, the customer's own oldest notice or revoked token goes.
+	CustomerNotices, CustomerRevoked = 500, 200
+)
+
+const accountsShared, sessionsShared = "accounts", "sessions on one seat"
+
+// ofShare changes the words of a refusal for the shares that no operator can raise.
+func (m meaning) ofShare(r *fsmpb.Refusal) meaning {
+	switch code, what := Code(r.Code), fact(r, "what").GetText(); {
+	case code == CustomerLimitReached && what == accountsShared:
+		m.next = "Delete blocked accounts that you no longer need, list fewer people, or ask the vendor for more users."
+	case code == CustomerLimitReached && what == sessionsShared:
+		m.next = "Close some of the programs that share this seat."
+	case code == QueueFull && fact(r, "of") != nil:
+		m.detail = "Pool {pool} has no seat of {product} for you now. {ahead} tickets wait in your company's pools, and a customer's share is {limit}."
+		m.next = "Try again when fewer wait."
+	}
+	return m
+}
+
+// heldToShares reports whether a customer is hosted beside others. sender is the scope of whoever asks: an
+// administrator with a certificate or a company account needs no token.
+func (t *tables) heldToShares(customer string, sender Scope) bool {
+	return customer != "" && t.follows(CustomersAreApart) &&
+		(sender.Customer == customer && sender.Site == "" || t.mayHost() && t.Hosts(customer)) && t.hasOtherCustomer(customer)
+}
+
+// mayHost spares a cluster that hosts nobody all further questions.
+func (t *tables) mayHost() bool { return t.tokensOf.keys.Len()+t.customerGroups.groups > 0 }
+
+func (t *tables) hasOtherCustomer(customer string) bool {
+	k, ok := t.byCustomer.keys.Min()
+	for ok && (k.owner == customer || k.owner == OwnVendor) {
+		k, ok = t.byCustomer.from(ownedName{owner: k.owner + "\x00"})
+	}
+	return ok
+}
+
+// sharingContracts returns all contracts of a contract's customer, or nil if that customer is not held to shares.
+func (s *State) sharingContracts(contract string) []string {
+	customer := s.CustomerOf(contract)
+	if !s.heldToShares(customer, Scope{Customer: s.command.GetCustomer(), Site: s.command.GetSite()}) {
+		return nil
+	}
+	return namesIn(s.byCustomer, customer)
+}
+
+// CountsFor returns the customer whose share a caller uses, or "" if the caller counts alone (rule M6).
+func (v *View) CountsFor(x Scope) string {
+	customer := x.Customer
+	if customer == "" && v.mayHost() {
+		customer = v.customerBehind(x)
+	}
+	if !v.heldToShares(customer, x) {
+		return ""
+	}
+	return customer
+}
+
+// customerBehind returns the customer who has a scope's instance or all of its pools, or "".
+func (t *tables) customerBehind(x Scope) (customer string) {
+	if i, ok := t.instances.get(x.Instance); ok {
+		return t.CustomerOf(i.Contract)
+	}
+	for _, name := range x.Pools {
+		switch p, ok := t.pools.get(name); {
+		case isWildcard(name), ok && customer != "" && t.CustomerOf(p.Contract) != customer:
+			return ""
+		case ok && customer == "":
+			customer = t.CustomerOf(p.Contract)
+		}
+	}
+	return customer
+}
+
+// sharingInstances returns the instances of sharingContracts.
+func (s *State) sharingInstances(contract string) []*Instance {
+	return rowsOwned(s.instances, s.byContract, s.sharingContracts(contract), 0, math.MaxInt)
+}
+
+// instancesFull refuses one instance too many. The contract alone doesn't, because an allocation can be 0.
+func (s *State) instancesFull(contract string) *fsmpb.Refusal {
+	if s.byOperator() {
+		return nil
+	}
+	has := len(s.sharingInstances(contract))
+	return s.beyondShare("instances", has, has+1, CustomerInstances)
+}
+
+// accountsFull refuses a list whose new accounts would exceed the customer's share.
+func (s *State) accountsFull(i *Instance, renamed []renaming, list ...*fsmpb.ListedAccount) *fsmpb.Refusal {
+	contracts := s.sharingContracts(i.Contract)
+	if contracts == nil {
+		return nil
+	}
+	// A renamed account gives up its name, and the list may give that to somebody new.
+	more, freed := -len(renamed), map[*Account]bool{}
+	for _, x := range renamed {
+		freed[x.account] = true
+	}
+	for _, x := range list {
+		if a, known := s.accounts.get(accountKey(i.Serial, x.Name)); !known || freed[a] {
+			more++
+		}
+	}
+	if more <= 0 {
+		return nil
+	}
+	asked, most := uint64(more), uint64(CustomerAccounts)
+	for _, key := range contracts {
+		c, _ := s.contracts.get(key)
+		most += accountsPerUser * c.Users.sum()
+	}
+	for _, x := range s.sharingInstances(i.Contract) {
+		if u, _ := s.counted.Get(x.Serial); !x.Reports {
+			asked += u.active.sum() + u.blocked.sum()
+		}
+	}
+	if asked <= most {
+		return nil
+	}
+	return refuse(CustomerLimitReached, "what", accountsShared, "asked", asked, "max", most)
+}
+
+// checkSessions bounds the leases that take no seat of their own. The contract bounds all others.
+func (r *request) checkSessions() *fsmpb.Refusal {
+	if r.holding == nil || r.holding.Connections < CustomerSessions || r.contract.Doc.Terms[r.ask.Product].Sessions != 0 {
+		return nil
+	}
+	makesWay := func(l *Lease) bool { return l.holdingKey() == r.share.key }
+	if slices.ContainsFunc(r.replaced, makesWay) || !r.t.heldToShares(r.contract.Doc.Customer, Scope{}) {
+		return nil
+	}
+	return refuse(CustomerLimitReached, "what", sessionsShared, "asked", r.holding.Connections+1, "max", uint64(CustomerSessions))
+}
+
+// checkCustomerTickets bounds a customer's queues together. A ticket counts in each queue in which it waits. The
+// refusal is that of a full queue, after which jobs try again and reports count a need.
+func (r *request) checkCustomerTickets() *fsmpb.Refusal {
+	customer := r.contract.Doc.Customer
+	if r.t.waiting.keys.Len() < CustomerTickets || !r.t.heldToShares(customer, Scope{}) {
+		return nil
+	}
+	var waiting uint64
+	for _, p := range r.t.customerPools(customer) {
+		waiting += r.t.use(p).waiting
+	}
+	if waiting < CustomerTickets {
+		return nil
+	}
+	return r.queueFull(waiting, CustomerTickets, "of", "customer")
+}

@@ -1,0 +1,209 @@
+package fsm
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// withCustomers gives each customer a contract, an instance and a pool of its name. All but "plain" are hosted.
+func withCustomers(t tb, customers ...string) *replica {
+	r := newReplica(t)
+	for _, name := range customers {
+		c := testContract(name, 1, map[string]uint64{"primary": 1})
+		c.Customer, c.Products = name, map[string]signed.Product{"f": {Model: signed.Floating, Quantity: 5}}
+		c.Terms = map[string]signed.Terms{"f": {Seat: signed.SeatPerson}}
+		if name == "generous" {
+			c.Terms["f"] = signed.Terms{Seat: signed.SeatPerson, Sessions: 1000}
+		}
+		r.must(contractBody(mustSign(t, c, vendorKey)))
+		r.must(createBody(name, "main", primary(1)))
+		r.poolOfOne(name, name)
+		if name != "plain" {
+			r.must(tokenBody("admin", SiteOperator, &fsmpb.TokenScope{Customer: name}))
+		}
+	}
+	// These tests have long logs, so check the counts only now and then, and at their end.
+	r.log = make([][]byte, checkedSteps)
+	return r
+}
+
+func (r *replica) poolOfOne(contract, name string) {
+	p := seatPoolOf(name, 1, &fsmpb.PoolProduct{Name: "f"})
+	p.Contract, p.QueueLimit = contract, MaxQueue
+	r.must(poolBody(p, true))
+	r.must(activatePoolBody(name, true))
+}
+
+func seatOrTicket(pool, user string) *fsmpb.Body {
+	return checkoutBody(&fsmpb.Checkout{Pool: pool, Product: "f", User: user, Client: "h", Count: 1, Queue: true, Holder: holder(1)})
+}
+
+// M6
+func TestShareIsOfHostedCustomers(t *testing.T) {
+	r := withCustomers(t, "a", "b", "plain")
+	r.poolOfOne("a", "a2")
+	for want, scopes := range map[string][]Scope{
+		"a":     {{Customer: "a"}, {Customer: "a", Site: "paris"}, {Instance: 1}, {Pools: []string{"a", "a2", "gone"}}},
+		"plain": {{Customer: "plain"}},
+		"": {
+			{},
+			{Site: "paris"},
+			{Instance: 3},
+			{Customer: "plain", Site: "paris"},
+			{Pools: []string{"plain"}},
+			{Pools: []string{"a", "b"}},
+			{Pools: []string{"a", "own:*"}},
+		},
+	} {
+		for _, x := range scopes {
+			equal(t, fmt.Sprintf("%+v", x), r.s.View().CountsFor(x), want)
+		}
+	}
+	equal(t, "the only customer", withCustomers(t, "a").s.View().CountsFor(Scope{Customer: "a"}), "")
+	earlier := edit(r.s.meta)
+	earlier.Rules = RulesOfYears
+	r.s.setMeta(earlier)
+	equal(t, "under earlier rules", r.s.View().CountsFor(Scope{Customer: "a"}), "")
+}
+
+// M6
+func TestShareOfStagedLists(t *testing.T) {
+	r, ann := withCustomers(t, "a", "b", "plain"), listedIn("primary", "ann")
+	r.must(createBody("a", "second", primary(0)))
+	r.must(stageBody(1, "one", 1, ann))
+	r.must(stageBody(4, "two", 1, ann))
+	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "three", 1, ann))), "3 staged lists of one customer would be more than 2.")
+	r.must(removeBody(4))
+	equal(t, "lists after an instance has gone", r.s.stagings.Len(), 1)
+	for n := range CustomerStagings + 1 {
+		r.must(stageBody(3, fmt.Sprint("s", n), 1, ann))
+	}
+	long := manyListed("primary", strings.Repeat("u", 240), 1900)
+	for part := range uint32(17) {
+		r.must(stageBody(1, "one", part+1, long))
+	}
+	r.refused(StagingLimitReached, stageBody(1, "two", 1, long))
+	r.must(stageBody(1, "one", 1, long))
+	r.must(stageBody(2, "one", 1, long))
+	checkState(t, r.s)
+}
+
+// M6, A3: at her share, a sync may still do all that adds no account.
+func TestShareOfAccounts(t *testing.T) {
+	r := withCustomers(t, "a", "b", "plain")
+	r.must(createBody("a", "reporting", primary(0)))
+	r.must(activateBody(r.key(4), true, primary(7)))
+	list := manyListed("primary", "u", CustomerAccounts+accountsPerUser+1)
+	list[1].ExternalId = "id"
+	r.refused(CustomerLimitReached, syncBody(1, list))
+	r.must(syncBody(3, list))
+	r.must(syncBody(1, list[1:]))
+	list[1].Name = "married"
+	r.refused(CustomerLimitReached, syncBody(1, append(listedIn("primary", "u1"), list[1])))
+	r.must(syncBody(1, list[1:9]))
+	r.must(createBody("a", "second", primary(0)))
+	r.refused(CustomerLimitReached, blockedAccountBody(5, "ann", "primary"))
+	r.must(blockedAccountBody(2, "ann", "primary"))
+	r.must(deleteBody(1, "u5"))
+	r.must(blockedAccountBody(5, "ann", "primary"))
+}
+
+// M6, H1
+func TestShareOfSessions(t *testing.T) {
+	r := withCustomers(t, "a", "generous", "plain")
+	for range CustomerSessions {
+		for _, pool := range []string{"a", "generous", "plain"} {
+			r.must(seatOrTicket(pool, "ann"))
+		}
+	}
+	equal(t, "refusal", Detail(r.refused(CustomerLimitReached, seatOrTicket("a", "ann"))),
+		"With this, you would have 251 sessions on one seat, and a customer's share is 250.")
+	r.must(seatOrTicket("generous", "ann"))
+	r.must(seatOrTicket("plain", "ann"))
+	r.revokeWith(1, "")
+	r.must(seatOrTicket("a", "ann"))
+}
+
+// M6, Q1
+func TestShareOfTickets(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	r.poolOfOne("a", "a2")
+	for n := range CustomerTickets + 2 {
+		r.must(seatOrTicket([]string{"a", "a2"}[n%2], fmt.Sprint("u", n)))
+	}
+	equal(t, "refusal", Detail(r.refused(QueueFull, seatOrTicket("a", "ann"))),
+		"Pool a has no seat of f for you now. 10000 tickets wait in your company's pools, and a customer's share is 10000.")
+	r.must(seatOrTicket("b", "ann"))
+	equal(t, "another customer waits", r.must(seatOrTicket("b", "bob")).GetTicket() != nil, true)
+}
+
+// M6, A6: her notices push out only her own, whether they have deliveries yet or not.
+func TestShareOfNotices(t *testing.T) {
+	r := withCustomers(t, "a", "b", "plain")
+	notify := func(contract string, n int, post bool) {
+		for range n {
+			if x := r.s.addNotice(&Notice{Kind: AreaLimit, Contract: contract, Address: contract + "@example.com"}); post {
+				r.s.counters.lastPosted = x.ID
+				r.s.post(x)
+			}
+		}
+	}
+	want := func(notices, deliveries map[string]int) {
+		t.Helper()
+		got := [2]map[string]int{{}, {}}
+		for _, x := range r.s.notices.rows.Values() {
+			got[0][x.Contract]++
+		}
+		for _, x := range r.s.deliveries.rows.Values() {
+			got[1][strings.TrimSuffix(x.Address, "@example.com")]++
+		}
+		equal(t, "notices and deliveries", got, [2]map[string]int{notices, deliveries})
+		checkRestored(t, r.s)
+	}
+	notify("b", 1, true)
+	notify("a", CustomerNotices+5, true)
+	notify("plain", CustomerNotices+5, true)
+	kept := map[string]int{"a": CustomerNotices, "b": 1, "plain": CustomerNotices + 5}
+	want(kept, kept)
+	equal(t, "her oldest", r.s.View().Notices(1, 1)[0].ID, 7)
+	notify("a", CustomerNotices+5, false)
+	want(kept, map[string]int{"b": 1, "plain": CustomerNotices + 5})
+}
+
+// M6, R1
+func TestShareOfRevokedTokens(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	r.must(revokeTokenBody(2))
+	for range CustomerRevoked + 5 {
+		r.must(revokeTokenBody(r.must(tokenBody("x", SiteOperator, &fsmpb.TokenScope{Customer: "a", Site: "paris"})).GetToken().Id))
+	}
+	list := r.s.View().RevokedTokens(0, math.MaxInt)
+	equal(t, "number and first two", []uint64{uint64(len(list)), list[0].ID, list[1].ID}, []uint64{CustomerRevoked + 1, 2, 8})
+	checkState(t, r.s)
+}
+
+// M6: making and deleting pools adds only so many rows, and takes none from a pool that is there.
+func TestShareOfUsage(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	remove := func(pool string) {
+		r.must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: pool, Force: true}}})
+	}
+	remove("a")
+	r.poolOfOne("a", "a")
+	r.must(seatOrTicket("a", "ann"))
+	r.must(seatOrTicket("b", "ann"))
+	for n := range MaxFormerPools + 5 {
+		name := fmt.Sprint("a", n)
+		r.poolOfOne("a", name)
+		r.must(seatOrTicket(name, "ann"))
+		remove(name)
+	}
+	equal(t, "rows", r.s.usage.len(), MaxFormerPools+2)
+	equal(t, "first whole hour", r.s.View().UsageFrom(), 0)
+	checkState(t, r.s)
+}
