@@ -54,12 +54,16 @@ type console struct {
 	origins http.CrossOriginProtection
 	// ended are the sessions that were signed out through this node.
 	ended *lru.Cache[string, struct{}]
+	// endedOf has those of each customer instead.
+	endedOf *lru.Cache[string, *lru.Cache[string, struct{}]]
 	// shown are the forms whose secret this node has shown.
-	shown                      *lru.Cache[string, struct{}]
-	advised                    *lru.Cache[string, *advice]
-	advising, advisingCustomer sync.Mutex
+	shown    *lru.Cache[string, struct{}]
+	advised  *lru.Cache[string, *advice]
+	advising sync.Mutex
 	// heavy has a place for the one report or restore that a node works on.
 	heavy chan struct{}
+	// inLine has the customers who wait for that place.
+	inLine sync.Map
 	// arriving bounds the forms that are being received or carried out.
 	arriving intake.Budget
 }
@@ -73,6 +77,7 @@ const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect
 func New(o Options) http.Handler {
 	c := &console{Options: o, mux: http.NewServeMux(), rights: map[string]fsm.Right{}, heavy: make(chan struct{}, 1)}
 	c.ended, _ = lru.New[string, struct{}](maxEnded) // it fails only for sizes below one
+	c.endedOf, _ = lru.New[string, *lru.Cache[string, struct{}]](fsm.MaxCustomers)
 	c.shown, _ = lru.New[string, struct{}](maxShown)
 	c.advised, _ = lru.New[string, *advice](maxAdvised)
 	for _, x := range routes {

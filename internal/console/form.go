@@ -103,7 +103,7 @@ func (v *visit) fill(f *form) (*page, error) {
 		defer leave()
 	} else {
 		var release func()
-		v.r.Body, release = v.arriving.Count(v.who.Actor, v.r.Body)
+		v.r.Body, release = v.arriving.Count(either(v.who.Customer == "", v.who.Actor, "customer "+v.who.Customer), v.r.Body)
 		defer release()
 	}
 	done, err := v.submit(f)

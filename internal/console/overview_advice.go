@@ -85,13 +85,12 @@ func (x *advice) await(ctx context.Context, most time.Duration) {
 	}
 }
 
-// renew goes on when the visitor has left. A node makes one report on all products at a time.
+// renew goes on when the visitor has left. A node makes one report on all products at a time. A customer
+// keeps out of that line, which she would hold up while her share of reports is in use.
 func (x *advice) renew(v *visit, name string, basis uint64) {
-	if name == "" {
-		// A customer doesn't wait for the verdicts on all customers' pools.
-		turn := either(v.who.Customer == "", &v.advising, &v.advisingCustomer)
-		turn.Lock()
-		defer turn.Unlock()
+	if name == "" && v.who.Customer == "" {
+		v.advising.Lock()
+		defer v.advising.Unlock()
 	}
 	ctx, cancel := v.untilStop(context.WithoutCancel(v.ctx), adviceTime)
 	defer cancel()

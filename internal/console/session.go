@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/oidc"
@@ -21,8 +23,8 @@ import (
 const (
 	// sessionTime is how long a session lasts at most, attemptTime how long somebody may take at the issuer.
 	sessionTime, attemptTime = 12 * time.Hour, 15 * time.Minute
-	// maxEnded is how many sign-outs a node remembers.
-	maxEnded = 50_000
+	// maxEnded is how many sign-outs a node remembers, besides customerEnded of each customer.
+	maxEnded, customerEnded = 50_000, 500
 	// returnPath is where the issuer sends browsers back to.
 	returnPath = "/sign-in/return"
 )
@@ -37,6 +39,8 @@ const (
 
 type session struct {
 	ID, Token string
+	// Customer says among whose sign-outs the session is remembered.
+	Customer string `json:",omitempty"`
 	// Identity is set if the token is the issuer's, and counts in its place. The token is then
 	// needed only for signing out, and by nodes of earlier releases.
 	Identity *oidc.Identity `json:",omitempty"`
@@ -49,8 +53,19 @@ type attempt struct {
 }
 
 func (v *visit) session() (s session, ok bool) {
-	ok = v.kept(sessionCookie, &s) && !v.ended.Contains(s.ID)
+	ok = v.kept(sessionCookie, &s) && !v.signedOut(s.Customer).Contains(s.ID)
 	return s, ok
+}
+
+// signedOut returns the sessions that have ended. Each customer has its own, so that signing out again and again brings
+// nobody else's session back (rule M6).
+func (c *console) signedOut(customer string) *lru.Cache[string, struct{}] {
+	if customer == "" {
+		return c.ended
+	}
+	fresh, _ := lru.New[string, struct{}](customerEnded) // it fails only for sizes below one
+	kept, _, _ := c.endedOf.PeekOrAdd(customer, fresh)
+	return cmp.Or(kept, fresh)
 }
 
 func (v *visit) begin(s session) error {
@@ -61,7 +76,7 @@ func (v *visit) begin(s session) error {
 		// A pasted token may be the issuer's. Any other token stays as it is.
 		s.Identity, _ = v.Issuer.Identify(v.ctx, s.Token)
 	}
-	s.ID = rand.Text()
+	s.ID, s.Customer = rand.Text(), v.who.Customer
 	if whole, err := json.Marshal(s); err == nil && s.Identity != nil && len(whole) > maxSession {
 		s.Token = leftOut
 	}
@@ -189,7 +204,7 @@ func (v *visit) signInFailed(err error) (*page, error) {
 func signOut(v *visit) (*page, error) {
 	s, ok := v.session()
 	if ok {
-		v.ended.Add(s.ID, struct{}{})
+		v.signedOut(s.Customer).Add(s.ID, struct{}{})
 	}
 	v.forget(sessionCookie)
 	v.forget(draftCookie)

@@ -179,8 +179,15 @@ func (v *visit) allow(d time.Duration) {
 	_ = errors.Join(c.SetReadDeadline(until), c.SetWriteDeadline(until)) // a connection that is gone fails again when it is used
 }
 
-// alone waits a few seconds for the node's one place for heavy work.
+// alone waits a few seconds for the node's one place for heavy work. A customer has one place in the line, so
+// others get their turn (rule M6).
 func (v *visit) alone() (leave func(), err error) {
+	if customer := v.who.Customer; customer != "" {
+		if _, waits := v.inLine.LoadOrStore(customer, true); waits {
+			return nil, refuse(http.StatusServiceUnavailable, "Another file of your company is waiting for its turn. Try again in a minute.")
+		}
+		defer v.inLine.Delete(customer)
+	}
 	select {
 	case v.heavy <- struct{}{}:
 		return func() { <-v.heavy }, nil
