@@ -135,6 +135,10 @@ func (s *service) nameContracts(c *call, a *answer) {
 	edited(a, func(x *apiv1.LicenseRequestList) { each(x.Requests, request) })
 	edited(a, func(x *apiv1.PoolList) { each(x.Pools, pool) })
 	edited(a, func(x *apiv1.PoolChange) { pool(&x.Pool) })
+	edited(a, func(x *apiv1.CustomerSetup) { x.Contract = name(x.Contract); each(x.Pools, pool) })
+	edited(a, func(x *apiv1.CustomerList) {
+		each(x.Customers, func(y *apiv1.Customer) { y.Contract = name(y.Contract) })
+	})
 	edited(a, func(x *apiv1.ShareList) { each(x.Shares, share) })
 	edited(a, func(x *apiv1.ContractUsage) { x.Contract = name(x.Contract) })
 	edited(a, func(x *apiv1.Responsible) { x.Contract = name(x.Contract) })

@@ -98,7 +98,7 @@ func TestDeadlines(t *testing.T) {
 		}
 		// These operations read before they write: the cluster id, a directory's accounts or a
 		// person's seats. A backup without the private key doesn't write at all.
-		if slices.Contains([]string{"putContract", "createInstance", "resizeInstance", "getBackup", "returnMyLease", "leaveMyTicket", "forgetPerson"}, op.OperationID) || isScim(op.path) {
+		if slices.Contains([]string{"putContract", "addCustomer", "createInstance", "resizeInstance", "getBackup", "returnMyLease", "leaveMyTicket", "forgetPerson"}, op.OperationID) || isScim(op.path) {
 			want = apiv1.CodeTimeout
 		}
 		f.node.hang = true

@@ -37,6 +37,7 @@ security:
   - bearer: []
 tags:
   - {name: contracts, description: What a vendor sells to a customer.}
+  - {name: customers, description: The customers that a vendor hosts.}
   - {name: instances, description: Installations that use a part of a contract.}
   - {name: activations, description: Activations of instances with their license keys.}
   - {name: accounts, description: Accounts that the cluster keeps for an instance.}
@@ -2532,6 +2533,98 @@ paths:
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/customers:
+    get:
+      operationId: listCustomers
+      tags: [customers]
+      summary: Lists the hosted customers, by when they are due for renewal.
+      description: Those for whom everything has ended come last, the latest first.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Search"}
+        - name: after
+          in: query
+          description: Use `next` of the previous page.
+          schema: {$ref: "#/components/schemas/Line"}
+        - {$ref: "#/components/parameters/Limit"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: A page of customers.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/CustomerList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    post:
+      operationId: addCustomer
+      tags: [customers]
+      summary: Loads a contract, and gives its customer a pool, a sign-in and a token for desktops.
+      description: All steps are tried before the first is taken, and each can be refused like its own request. You can repeat the request at any time, with any `Idempotency-Key`. It then completes what was interrupted, and brings back nothing that was changed, deleted or revoked since. Whoever made the tokens gets their secrets again. A further contract or revision makes only the tokens that the customer lacks.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "409": [contract_ended, customer_differs, customer_exists, person_has_role, pool_exists, pool_name_taken, revision_conflict, revision_stale]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [document_invalid, idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CustomerOrder"}
+      responses:
+        "200":
+          description: What the customer has of this contract.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/CustomerSetup"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /scim/v2/instances/{serial}/{area}/ServiceProviderConfig:
@@ -8669,6 +8762,71 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Contract"}
         next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
+    CustomerOrder:
+      type: object
+      additionalProperties: false
+      required: [document]
+      properties:
+        document: {description: "The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.", type: string, minLength: 1, maxLength: 262144}
+        existing: {type: boolean, description: "The contract is a further purchase of the customer who already has its name. Without this, such a contract is refused.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name of a new pool; absent: the contract's id.", x-go-type-skip-optional-pointer: true}
+        size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The pool's size; absent: all that the contract grants.", x-go-type-skip-optional-pointer: true}
+        valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool ends; absent: a new pool ends with the contract."}
+        fixed: {type: boolean, description: "Only operators may change the pool's size and end (rule M5).", x-go-type-skip-optional-pointer: true}
+        person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator, who then gets no secret.", x-go-type-skip-optional-pointer: true}
+      example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl, fixed: true}
+    CustomerSetup:
+      type: object
+      additionalProperties: false
+      description: "`administrator` signs in to the console, and `desktops` goes into the connection file. Each is absent unless you made it with this document."
+      required: [customer, contract, repeated, pools]
+      properties:
+        customer: {type: string}
+        contract: {$ref: "#/components/schemas/ContractName"}
+        repeated: {type: boolean, description: "An earlier request has done everything, and this one changed nothing."}
+        pools:
+          type: array
+          items: {$ref: "#/components/schemas/Pool"}
+          description: The pools of the contract.
+        without_pool:
+          type: array
+          items: {$ref: "#/components/schemas/Name"}
+          description: The document's products that none of these pools has.
+          x-go-type-skip-optional-pointer: true
+        administrator: {$ref: "#/components/schemas/Token"}
+        desktops: {$ref: "#/components/schemas/Token"}
+      example:
+        customer: Acme SA
+        contract: acme-2026
+        repeated: true
+        pools: []
+    Customer:
+      type: object
+      additionalProperties: false
+      description: Seats and accounts are those of the contracts in force. Units count as seats.
+      required: [name, due, ended, contract, trial, seats, used, accounts, active, refusals]
+      properties:
+        name: {type: string}
+        due: {type: string, format: date-time, description: "The next expiry of a contract, after the renewals that are loaded, or `valid_until` of a pool. With `ended`, the last one."}
+        ended: {type: boolean, description: "Everything has ended, with its grace."}
+        contract: {$ref: "#/components/schemas/ContractName"}
+        pool: {type: string, description: "The pool that is due, if it ends before its contract.", x-go-type-skip-optional-pointer: true}
+        trial: {type: boolean, description: The contract that is due is a trial.}
+        seats: {type: integer, format: uint64, minimum: 0}
+        used: {type: integer, format: uint64, minimum: 0, description: Seats in use now.}
+        accounts: {type: integer, format: uint64, minimum: 0}
+        active: {type: integer, format: uint64, minimum: 0, description: Active accounts.}
+        refusals: {type: integer, format: uint64, minimum: 0, description: "Checkouts that its pools denied in the last 30 days, as far as the settings `usage_hours` and `usage_limit` keep them."}
+      example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
+    CustomerList:
+      type: object
+      additionalProperties: false
+      required: [customers]
+      properties:
+        customers:
+          type: array
+          items: {$ref: "#/components/schemas/Customer"}
+        next: {type: string, description: The `after` of the next page; absent on the last one., x-go-type-skip-optional-pointer: true}
     ScimUser:
       type: object
       additionalProperties: false
@@ -10184,7 +10342,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line of the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: A Code.}
-    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: The codes of problems that this version knows. Codes are stable; newer versions may add some., type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_not_allowed, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

@@ -47,6 +47,7 @@ var statuses = map[apiv1.Code]int{
 	apiv1.CodeStorageFailed:      http.StatusServiceUnavailable,
 
 	apiv1.CodeAuditRowNotFound: http.StatusNotFound,
+	apiv1.CodeCustomerExists:   http.StatusConflict,
 	apiv1.CodeSiteAnswers:      http.StatusConflict,
 	apiv1.CodeProfilingOff:     http.StatusNotFound,
 }
@@ -64,6 +65,7 @@ var hints = map[apiv1.Code]string{
 	apiv1.CodeAuditRowNotFound:     "Ask the other nodes: each has the rows that the state has forgotten in files of its own, within the bound of audit.total_bytes.",
 	apiv1.CodeProfilingOff:         "Set `http.profiling: true` in the node's configuration and restart it.",
 	apiv1.CodeSiteAnswers:          "A node that reaches the leader frees the seats of ended programs by itself. `licet lease revoke` ends a single lease.",
+	apiv1.CodeCustomerExists:       "If they are the same company, add --existing, or `existing` over HTTP. If not, sign the contract with another name, such as one with a customer number.",
 	apiv1.CodeNotReady:             "Ask another node, or try again soon.",
 	apiv1.CodeTimeout:              "Try again, with more time or on another node.",
 	apiv1.CodeOutcomeUnknown:       "Send the request again with the same Idempotency-Key to learn its outcome.",

@@ -52,6 +52,7 @@ const strangeInstance = 3
 // role. Root, the token in a node's configuration, may use all operations.
 var access = map[string]string{
 	"getMetrics": "oam", "getStatus": "osuhwaricv", "getKeys": "osuhwaricv", "getPrincipal": "osuhwaricv",
+	"listCustomers": "oa", "addCustomer": "o",
 	"listVendors": "oav", "admitVendor": "o", "renameVendor": "o", "removeVendor": "o",
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",
 	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",

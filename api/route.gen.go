@@ -60,6 +60,8 @@ var routes = []route{
 	{method: "GET", path: "/v1/contracts/{id}/shares", kind: read, right: fsm.MayReadShares, scopeParam: "id", params: []string{"consistency", "min_index"}, handle: (*service).listShares},
 	{method: "PUT", path: "/v1/contracts/{id}/shares/{site}", kind: write, right: fsm.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).putShare},
 	{method: "DELETE", path: "/v1/contracts/{id}/shares/{site}", kind: write, right: fsm.MayAdminister, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).removeShare},
+	{method: "GET", path: "/v1/customers", kind: read, right: fsm.MayRead, params: []string{"search", "after", "limit", "consistency", "min_index"}, handle: (*service).listCustomers},
+	{method: "POST", path: "/v1/customers", kind: write, right: fsm.MayAdminister, body: requiredBody, params: []string{"dry_run"}, handle: (*service).addCustomer},
 	{method: "GET", path: "/scim/v2/instances/{serial}/{area}/ServiceProviderConfig", kind: read, right: fsm.MayReadInstance, scopeParam: "serial", params: []string{"consistency", "min_index"}, handle: scimHandler(scim.GetConfig)},
 	{method: "GET", path: "/scim/v2/instances/{serial}/{area}/ResourceTypes", kind: read, right: fsm.MayReadInstance, scopeParam: "serial", params: []string{"consistency", "min_index"}, handle: scimHandler(scim.ListTypes)},
 	{method: "GET", path: "/scim/v2/instances/{serial}/{area}/ResourceTypes/{type}", kind: read, right: fsm.MayReadInstance, scopeParam: "serial", params: []string{"consistency", "min_index"}, handle: scimHandler(scim.GetType)},

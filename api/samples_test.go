@@ -49,6 +49,8 @@ var samples = map[string]request{
 	"getAuditRow":        {method: "GET", path: "/v1/audit/1"},
 	"listContracts":      {method: "GET", path: "/v1/contracts?after=aaa&limit=10"},
 	"putContract":        {method: "POST", path: "/v1/contracts"},
+	"listCustomers":      {method: "GET", path: "/v1/customers?after=0&limit=10"},
+	"addCustomer":        {method: "POST", path: "/v1/customers"},
 	"getContract":        {method: "GET", path: "/v1/contracts/acme"},
 	"listInstances":      {method: "GET", path: "/v1/instances?contract=acme&after=0&limit=10"},
 	"createInstance":     {method: "POST", path: "/v1/instances", body: `{"contract":"acme","name":"paris","allocation":{"primary":5,"extranet":1},"site":"lyon","note":"for the lab"}`},
@@ -213,6 +215,7 @@ func newSampleFixture(t testing.TB) (*fixture, map[string]request) {
 		all[id] = r
 	}
 	all["putContract"] = request{method: "POST", path: "/v1/contracts", body: `{"document":"` + contractDoc(t, "other", 1, map[string]uint64{"primary": 3}) + `"}`}
+	all["addCustomer"] = request{method: "POST", path: "/v1/customers", body: `{"document":"` + purchase(t, "bolt", 1, "Bolt", 5) + `","pool":"bolt","size":2,"fixed":true}`}
 	all["changeVendorKeys"] = request{method: "POST", path: "/v1/vendor-keys", body: `{"statement":"` + statement(t, strangerKey, vendorKey, vendorKey) + `"}`}
 	all["activate"] = request{method: "POST", path: "/v1/activations", body: `{"key":"` + key + `","active":{"primary":7}}`}
 	held := func(of, more string) string { return `{"handle":"` + seats[of] + `"` + more + `}` }

@@ -93,6 +93,8 @@ var routes = []route{
 	{"GET", "/v1/audit", "", false},
 	{"GET", "/v1/audit/1", "", false},
 	{"GET", "/v1/events", "", false},
+	{"GET", "/v1/customers", "", false},
+	{"POST", "/v1/customers", `{"document": "none"}`, false},
 	{"GET", "/v1/vendors", "", false},
 	{"POST", "/v1/vendors", `{"name": "north", "keys": "none"}`, false},
 	{"PATCH", "/v1/vendors/nobody", `{"name": "north"}`, false},

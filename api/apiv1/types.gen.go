@@ -111,6 +111,7 @@ const (
 	CodeContractUnbound        Code = "contract_unbound"
 	CodeCountAboveLimit        Code = "count_above_limit"
 	CodeCustomerDiffers        Code = "customer_differs"
+	CodeCustomerExists         Code = "customer_exists"
 	CodeCustomerLimitReached   Code = "customer_limit_reached"
 	CodeDeliveryNotFound       Code = "delivery_not_found"
 	CodeDocumentInvalid        Code = "document_invalid"
@@ -316,6 +317,8 @@ func (e Code) Valid() bool {
 	case CodeCountAboveLimit:
 		return true
 	case CodeCustomerDiffers:
+		return true
+	case CodeCustomerExists:
 		return true
 	case CodeCustomerLimitReached:
 		return true
@@ -1695,6 +1698,95 @@ type Conversion struct {
 
 // Count A number of accounts or seats.
 type Count = uint64
+
+// Customer Seats and accounts are those of the contracts in force. Units count as seats.
+//
+// Example: {"accounts":0,"active":0,"contract":"acme-2026","due":"2027-01-01T00:00:00Z","ended":false,"name":"Acme SA","refusals":3,"seats":10,"trial":false,"used":7}
+type Customer struct {
+	Accounts uint64 `json:"accounts"`
+
+	// Active Active accounts.
+	Active uint64 `json:"active"`
+
+	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	Contract ContractName `json:"contract"`
+
+	// Due The next expiry of a contract, after the renewals that are loaded, or `valid_until` of a pool. With `ended`, the last one.
+	Due time.Time `json:"due"`
+
+	// Ended Everything has ended, with its grace.
+	Ended bool   `json:"ended"`
+	Name  string `json:"name"`
+
+	// Pool The pool that is due, if it ends before its contract.
+	Pool string `json:"pool,omitempty"`
+
+	// Refusals Checkouts that its pools denied in the last 30 days, as far as the settings `usage_hours` and `usage_limit` keep them.
+	Refusals uint64 `json:"refusals"`
+	Seats    uint64 `json:"seats"`
+
+	// Trial The contract that is due is a trial.
+	Trial bool `json:"trial"`
+
+	// Used Seats in use now.
+	Used uint64 `json:"used"`
+}
+
+// CustomerList defines model for CustomerList.
+type CustomerList struct {
+	Customers []Customer `json:"customers"`
+
+	// Next The `after` of the next page; absent on the last one.
+	Next string `json:"next,omitempty"`
+}
+
+// CustomerOrder Example: {"document":"licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl","fixed":true}
+type CustomerOrder struct {
+	// Document The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.
+	Document string `json:"document"`
+
+	// Existing The contract is a further purchase of the customer who already has its name. Without this, such a contract is refused.
+	Existing bool `json:"existing,omitempty"`
+
+	// Fixed Only operators may change the pool's size and end (rule M5).
+	Fixed bool `json:"fixed,omitempty"`
+
+	// Person The company account of the customer's first administrator, who then gets no secret.
+	Person string `json:"person,omitempty"`
+
+	// Pool The name of a new pool; absent: the contract's id.
+	Pool string `json:"pool,omitempty"`
+
+	// Size The pool's size; absent: all that the contract grants.
+	Size uint64 `json:"size,omitempty"`
+
+	// ValidUntil When the pool ends; absent: a new pool ends with the contract.
+	ValidUntil *time.Time `json:"valid_until,omitempty"`
+}
+
+// CustomerSetup `administrator` signs in to the console, and `desktops` goes into the connection file. Each is absent unless you made it with this document.
+//
+// Example: {"contract":"acme-2026","customer":"Acme SA","pools":[],"repeated":true}
+type CustomerSetup struct {
+	// Administrator Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+	Administrator *Token `json:"administrator,omitempty"`
+
+	// Contract A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+	Contract ContractName `json:"contract"`
+	Customer string       `json:"customer"`
+
+	// Desktops Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
+	Desktops *Token `json:"desktops,omitempty"`
+
+	// Pools The pools of the contract.
+	Pools []Pool `json:"pools"`
+
+	// Repeated An earlier request has done everything, and this one changed nothing.
+	Repeated bool `json:"repeated"`
+
+	// WithoutPool The document's products that none of these pools has.
+	WithoutPool []Name `json:"without_pool,omitempty"`
+}
 
 // DarkSite Example: {"leases":12,"seats":14,"site":"lyon"}
 type DarkSite struct {
@@ -5690,6 +5782,39 @@ type GetContractUsageParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ListCustomersParams defines parameters for ListCustomers.
+type ListCustomersParams struct {
+	// Search Lists only those with this text in their name (for leases, in the user or the client), in any case of letters.
+	Search *Search `form:"search,omitempty" json:"search,omitempty"`
+
+	// After Use `next` of the previous page.
+	After *Line `form:"after,omitempty" json:"after,omitempty"`
+
+	// Limit The maximum length of a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// AddCustomerParams defines parameters for AddCustomer.
+type AddCustomerParams struct {
+	// DryRun Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListDeliveriesParams defines parameters for ListDeliveries.
 type ListDeliveriesParams struct {
 	// After Lists the entries after this number; use `next` of the previous page.
@@ -7216,6 +7341,9 @@ type SetResponsibleJSONRequestBody = ResponsibleChange
 
 // PutShareJSONRequestBody defines body for PutShare for application/json ContentType.
 type PutShareJSONRequestBody = ShareChange
+
+// AddCustomerJSONRequestBody defines body for AddCustomer for application/json ContentType.
+type AddCustomerJSONRequestBody = CustomerOrder
 
 // EditGroupJSONRequestBody defines body for EditGroup for application/json ContentType.
 type EditGroupJSONRequestBody = GroupEdit

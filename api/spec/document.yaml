@@ -37,6 +37,7 @@ security:
   - bearer: []
 tags:
   - {name: contracts, description: What a vendor sells to a customer.}
+  - {name: customers, description: The customers that a vendor hosts.}
   - {name: instances, description: Installations that use a part of a contract.}
   - {name: activations, description: Activations of instances with their license keys.}
   - {name: accounts, description: Accounts that the cluster keeps for an instance.}

@@ -26,7 +26,7 @@ refusals:
   - name: Conflict
     status: 409
     description: A rule does not allow it.
-    codes: [gossip_plain, leader_only, member_refused, rotation_incomplete, site_answers, wrong_cluster]
+    codes: [customer_exists, gossip_plain, leader_only, member_refused, rotation_incomplete, site_answers, wrong_cluster]
     headers: [Index, Term, Licet-Dry-Run, Licet-Repeated, RequestKey]
   - name: Gone
     status: 410
