@@ -18,7 +18,7 @@ const manual = "../../docs/cli.md"
 
 // parts are the tables of docs/cli.md with the commands that each has.
 var parts = map[string][]string{
-	"contracts": {"contract", "instance", "account", "request", "notice", "webhook"},
+	"contracts": {"contract", "customer", "instance", "account", "request", "notice", "webhook"},
 	"pools":     {"pool", "group", "import", "observe", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
 	"records":   {"audit", "events", "report", "price", "person"},
 	"cluster":   {"init", "join", "convert", "invite", "recovery-file", "shut-out", "status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},

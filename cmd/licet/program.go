@@ -30,7 +30,7 @@ func program() command.Program {
 		roles = append(roles, string(role))
 	}
 	return command.Program{Version: command.VersionOf(release), Roles: roles, Show: live.Show, Commands: []func() *cli.Command{
-		contracts.Contract, contracts.Instance, contracts.Account, contracts.Request, admin.Notice, admin.Webhook,
+		contracts.Contract, admin.Customer, contracts.Instance, contracts.Account, contracts.Request, admin.Notice, admin.Webhook,
 		seats.Pool, admin.Group, flexnet.Import, observe.Command, seats.Checkout, seats.Run, seats.Explain, seats.Mine, seats.Lease, seats.Borrow, seats.Project, seats.Queue,
 		health.Status, live.Top, health.Alive, health.Ready, health.Doctor,
 		admin.Cluster, admin.Gossip,

@@ -31,6 +31,8 @@ var notRead = map[string]bool{
 	// These are read as others are, by the same function, and need a backup or a directory.
 	"restore --public-key": true, "debug backup --public-key": true, "account sync --ldap-ca": true, "account sync --bind-password-file": true,
 	"recovery-file FILE": true, "report renewal FILE": true, "--recovery-file": true, "token create --connection": true, "import flexnet-options --groups": true,
+	// The contract is read by the function of contract apply.
+	"customer add FILE": true, "customer add --connection": true,
 	// All of them have config.Load read it, as has config check.
 	"--config": true,
 }

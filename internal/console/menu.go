@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm"
@@ -15,7 +16,7 @@ var parts = []part{
 	{{Text: "Pools", To: "/pools"}},
 	{{Text: "People", To: "/people"}, {Text: "Seats", To: "/seats"}, {Text: "Groups", To: "/groups"}},
 	{{Text: "Instances", To: "/instances"}},
-	{{Text: "Contracts", To: "/contracts"}, {Text: "Requests", To: "/requests"}, {Text: "Vendors", To: "/vendors"}},
+	{{Text: "Contracts", To: "/contracts"}, {Text: "Customers", To: customersPath}, {Text: "Requests", To: "/requests"}, {Text: "Vendors", To: "/vendors"}},
 	{{Text: "Reports", To: "/reports"}},
 	{{Text: "Audit", To: "/audit"}},
 	{
@@ -83,5 +84,5 @@ func (v *visit) menu() (entries, tabs []link) {
 			tabs[current].Current = true
 		}
 	}
-	return entries, tabs
+	return entries, slices.DeleteFunc(tabs, v.needless)
 }

@@ -33,7 +33,7 @@ func overview(v *visit) (*page, error) {
 		checks = slices.Insert(checks, 1, v.noteContracts)
 	}
 	if v.may(fsm.MayRead) {
-		checks = append(checks, v.noteDeliveries)
+		checks = append(checks, v.noteDeliveries, v.dueCustomers)
 	}
 	for _, check := range checks {
 		if err := check(p); err != nil {

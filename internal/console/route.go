@@ -33,6 +33,8 @@ var routes = []route{
 	{path: "/contracts/{contract}/shares/change", right: fsm.MayAdminister, form: changeShare},
 	{path: "/contracts/{contract}/shares/remove", right: fsm.MayAdminister, form: removeShare},
 	{path: "/new/contract", right: fsm.MayLoadContracts, form: loadContract},
+	{path: "/customers", right: fsm.MayRead, page: customersPage},
+	{path: "/new/customer", right: fsm.MayAdminister, form: addCustomer},
 	{path: "/vendors", right: fsm.MayReadVendorKeys, page: vendorsPage},
 	{path: "/vendors/{vendor}", right: fsm.MayReadVendorKeys, page: vendorPage},
 	{path: "/vendors/{vendor}/rename", right: fsm.MayAdminister, form: renameVendor},

@@ -16,6 +16,8 @@ type secret struct {
 	Title, Label, Value string
 	// Connects: it is a token, and comes with a connection file.
 	Connects bool
+	// Desktops is another token, which goes only into a connection file. Lead replaces the usual one.
+	Desktops, Lead string
 	// Form is the request id of the form that made it, Back where that form began.
 	Form, Back string
 }
@@ -45,8 +47,9 @@ func secretPage(v *visit) (*page, error) {
 		p.Lead, p.Actions = "Download the connection file now. It is offered only this once.", nil
 		p.table("Then run a job", "The overview has the command.").Actions = []link{{Text: "Go on to the next step", To: x.Back}}
 	}
-	if x.Connects {
-		p.Download = v.connectionFile(v.ctx, x.Value)
+	if x.Value == "" {
+		p.Copy = nil
 	}
+	p.Lead, p.Download = cmp.Or(x.Lead, p.Lead), v.connectionFile(v.ctx, either(x.Connects, x.Value, x.Desktops))
 	return p, nil
 }

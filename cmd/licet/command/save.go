@@ -139,7 +139,7 @@ func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error
 	if err != nil {
 		return NotSaved(name, err)
 	}
-	return file.all(name, text)
+	return file.All(name, text)
 }
 
 // NotSaved is the error of a file that could not be written.
@@ -147,7 +147,8 @@ func NotSaved(name string, err error) error {
 	return Failf(ExitInternal, "", "%.200s could not be written: %v", name, PathError(err))
 }
 
-func (f *Saving) all(name string, text []byte) error {
+// All writes the whole text, and commits it. name is for the error.
+func (f *Saving) All(name string, text []byte) error {
 	defer f.Discard()
 	_, err := f.Write(text)
 	if err == nil {
@@ -175,7 +176,7 @@ func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 	if err != nil {
 		return NotSaved(name, err)
 	}
-	return file.all(name, text)
+	return file.All(name, text)
 }
 
 // Disk remembers an error of this machine's disk, which is not the node's.

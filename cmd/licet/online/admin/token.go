@@ -110,7 +110,7 @@ func tokenCreate(s *command.Session) error {
 	}
 	var file *connectionFile
 	if s.IsSet("connection") {
-		if file, err = beginConnection(s); err != nil {
+		if file, err = beginConnection(s, s.String("connection")); err != nil {
 			return err
 		}
 		defer file.saving.Discard()

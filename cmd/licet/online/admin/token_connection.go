@@ -19,8 +19,7 @@ type connectionFile struct {
 }
 
 // beginConnection does all that can fail before the token is made, so that no token is left over.
-func beginConnection(s *command.Session) (*connectionFile, error) {
-	name := s.String("connection")
+func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	if name == "" || name == s.String("out") {
 		return nil, s.Usagef("--connection needs a file of its own, such as %s", connection.DefaultName)
 	}

@@ -39,21 +39,30 @@ func Contract() *cli.Command {
 	)
 }
 
-func contractApply(s *command.Session) error {
+// ReadSigned returns the signed contract in the file of the first argument, with its binding.
+func ReadSigned(s *command.Session) (string, error) {
 	saved, err := s.ReadFile("FILE", s.Args[0], command.MaxInput)
 	if err != nil {
-		return err
+		return "", err
 	}
 	document, binding, err := s.ContractIn(string(saved))
 	if err != nil {
-		return err
+		return "", err
 	}
 	if !signed.IsContract(document) {
-		return command.Usagef("Sign the contract first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
+		return "", command.Usagef("Sign the contract first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
 			"%s: %s holds no signed contract; one starts with %q", s.Name(), s.Args[0], "licet-contract-")
 	}
+	return strings.TrimSpace(document + "\n" + binding), nil
+}
+
+func contractApply(s *command.Session) error {
+	document, err := ReadSigned(s)
+	if err != nil {
+		return err
+	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Contract], error) {
-		return c.PutContract(ctx, strings.TrimSpace(document+"\n"+binding))
+		return c.PutContract(ctx, document)
 	})
 	if err != nil {
 		return err

@@ -1,0 +1,152 @@
+package admin
+
+import (
+	"context"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/online/contracts"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Customer is `licet customer`.
+func Customer() *cli.Command {
+	return command.Group("customer", "the customers that a vendor hosts",
+		command.Verb{
+			Name: "add", Usage: "give a customer its contract, a pool, a sign-in and a connection file", Args: []string{"FILE"}, Run: customerAdd,
+			Flags: command.WriteFlags(
+				&cli.BoolFlag{Name: "existing", Usage: "this is a further purchase of the customer who already has this name"},
+				&cli.StringFlag{Name: "pool", Usage: "`NAME` of the pool (default: the contract's id)"},
+				&cli.StringFlag{Name: "size", Usage: "`N` seats at a time (default: all that the contract grants)"},
+				&cli.StringFlag{Name: "valid-until", Usage: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"},
+				&cli.BoolFlag{Name: "fixed", Usage: "only operators may change the pool's size and end"},
+				&cli.StringFlag{Name: "person", Usage: "the administrator signs in with the company account `NAME`, and gets no token"},
+				&cli.StringFlag{Name: "connection", Usage: "write the connection file to `FILE` (default: the contract's id and .licet)"},
+				&cli.StringFlag{Name: "out", Usage: "write the administrator's token to `FILE`, which only you can read"}),
+			About: "FILE is the output of `licet vendor sign`; - reads standard input. It can also be a renewal.\n" +
+				"You can repeat the command at any time. It completes what was interrupted, and gives you the same secrets again.",
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the customers by when they are due for renewal", Flags: command.ViewFlags(), Run: customerList,
+			About: "DUE is the next end of a contract or a pool. REFUSALS are those of the last 30 days.",
+		}.Command(),
+	)
+}
+
+func customerList(s *command.Session) error {
+	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.CustomerList], error) {
+		return command.Pages(func(after string) (*client.Answer[apiv1.CustomerList], error) {
+			return c.Customers(s.Ctx(), after, 0, o...)
+		}, func(l *apiv1.CustomerList) string { return l.Next })
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.CustomerList) { p.Table(noun.Customers().List(list.Customers)) })
+}
+
+func readOrder(s *command.Session) (x apiv1.CustomerOrder, err error) {
+	x = apiv1.CustomerOrder{Existing: s.Bool("existing"), Pool: s.String("pool"), Fixed: s.Bool("fixed"), Person: s.String("person")}
+	for _, flag := range []string{"pool", "person", "connection", "out"} {
+		if s.IsSet(flag) && s.String(flag) == "" {
+			return x, s.Usagef("--%s is empty", flag)
+		}
+	}
+	if x.Person != "" && s.IsSet("out") {
+		return x, s.Usagef("--person makes no secret, so --out has nothing to write")
+	}
+	if s.IsSet("size") {
+		if x.Size, err = noun.Whole(s.String("size"), 1, signed.MaxQuantity); err != nil {
+			return x, s.Usagef("--size: %v", err)
+		}
+	}
+	if s.IsSet("valid-until") {
+		until, err := s.TimeOf("valid-until", true)
+		if err != nil {
+			return x, err
+		}
+		x.ValidUntil = &until
+	}
+	x.Document, err = contracts.ReadSigned(s)
+	return x, err
+}
+
+func customerAdd(s *command.Session) error {
+	order, err := readOrder(s)
+	if err != nil {
+		return err
+	}
+	name := s.String("connection")
+	if name == "" {
+		// The cluster refuses a document that can't be read, and says why.
+		name = "customer.licet"
+		if doc, err := signed.ReadContract(strings.Fields(order.Document)[0]); err == nil {
+			name = doc.ID + ".licet"
+		}
+	}
+	file, err := beginConnection(s, name)
+	if err != nil {
+		return err
+	}
+	defer file.saving.Discard()
+	var out *command.Saving
+	if s.IsSet("out") {
+		if out, err = s.SaveTo(s.String("out"), command.SecretMode); err != nil {
+			return command.NotSaved(s.String("out"), err)
+		}
+		defer out.Discard()
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
+		return c.AddCustomer(ctx, order)
+	})
+	if err != nil {
+		return err
+	}
+	if a.DryRun {
+		return command.PrintAnswer(s, a, showSetup)
+	}
+	return saveSetup(s, a.Value, name, file, out)
+}
+
+// saveSetup writes the secrets that have a file, and shows the rest.
+func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *connectionFile, out *command.Saving) (err error) {
+	shown := struct {
+		apiv1.CustomerSetup
+		Connection string `json:"connection,omitempty"`
+		File       string `json:"file,omitempty"`
+	}{CustomerSetup: x}
+	if x.Desktops != nil {
+		file.Token, x.Desktops.Token, shown.Connection = x.Desktops.Token, "", name
+		err = file.saving.All(name, file.Text())
+	}
+	if a := x.Administrator; err == nil && a != nil && out != nil {
+		shown.File = s.String("out")
+		err = out.All(shown.File, []byte(a.Token+"\n"))
+		a.Token = ""
+	}
+	if err != nil {
+		return command.Failf(command.ExitInternal, "The customer is added. Run the command again to get its files.", "%v", err)
+	}
+	return s.PrintOwn(shown, func(p *command.Page) {
+		showSetup(p, x)
+		if shown.Connection != "" {
+			p.Line("\nThe connection file is %s. It leads to %s.", command.Clean(name), strings.Join(file.Endpoints, ", "))
+		}
+		if a := x.Administrator; shown.File != "" {
+			p.Line("The administrator's token is in %s.", command.Clean(shown.File))
+		} else if a != nil && a.Token != "" {
+			p.Line("\nthe administrator's token\n%s", command.Clean(a.Token))
+		}
+	})
+}
+
+func showSetup(p *command.Page, x apiv1.CustomerSetup) {
+	for _, line := range noun.Setup(x) {
+		p.Line("%s", command.Clean(line))
+	}
+}

@@ -1,0 +1,48 @@
+package e2e
+
+import (
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A customer is added with the command through two nodes, and another with the form.
+func TestNewCustomer(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:3]})
+	sold := func(id, customer string) string {
+		return c.sign(strings.Replace(contractYAML(id, 1, 5), "ACME SARL", customer, 1) + "products:\n  cad: {model: floating, quantity: 9}\n")
+	}
+	v := signedIn(c.nodes[0], token)
+	add := []string{"customer", "add", c.write("bolt.contract", sold("bolt", "Bolt")), "--connection", c.path("bolt.licet")}
+	c.fails(0, append(add, "--dry-run")...)
+	c.fails(1, append(add, "--out", c.path("no/such/directory"))...)
+	for _, path := range []string{"/", "/contracts"} {
+		if strings.Contains(v.wants(200, "Sign out", path, "").body, "/customers") {
+			t.Errorf("%s leads to customers, and there are none", path)
+		}
+	}
+	var secrets []string
+	for _, n := range c.nodes[:2] {
+		said := c.on(n, add...)
+		file, _ := os.ReadFile(c.path("bolt.licet"))
+		secrets = append(secrets, regexp.MustCompile(`licet_\d+_[\w-]+`).FindAllString(said+string(file), -1)...)
+	}
+	if len(secrets) != 4 || secrets[0] != secrets[2] || secrets[1] != secrets[3] {
+		t.Fatalf("the nodes gave the secrets %q", secrets)
+	}
+	signedIn(c.nodes[1], secrets[0]).wants(403, "Your role does not allow this", "/customers", "")
+
+	v.wants(400, "Tick this if they are the same company", "/new/customer", "document="+url.QueryEscape(sold("other", "Bolt")))
+	form := "valid_until=2098-06-30&document=" + url.QueryEscape(sold("crane", "Crane"))
+	tried := v.wants(200, "Pool crane (active) has 9 seats of cad", "/new/customer", form)
+	v.wants(200, "Download the connection file", "/new/customer", form+"&_confirms="+regexp.MustCompile(`name="_confirms" value="(\w+)"`).FindStringSubmatch(tried.body)[1])
+	v.wants(200, `href="/customers"`, "/contracts", "")
+	for _, list := range []string{v.send("/", "").body, v.send("/customers", "").body, c.fails(0, "customer", "list")} {
+		if !regexp.MustCompile(`(?s)Crane.*pool crane.*Bolt.*contract bolt`).MatchString(list) {
+			t.Errorf("Crane is not listed before Bolt: %s", list)
+		}
+	}
+}
