@@ -41,6 +41,20 @@ func (s *service) listMembers(c *call) (*answer, error) {
 	return ok(list), nil
 }
 
+func (s *service) listEndpoints(c *call) (*answer, error) {
+	list, err := s.Node.Members(c.ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := apiv1.EndpointList{Endpoints: []string{}}
+	for _, m := range list.Members {
+		if m.HTTP != "" {
+			out.Endpoints = append(out.Endpoints, m.HTTP)
+		}
+	}
+	return ok(out), nil
+}
+
 func (s *service) removeMember(c *call) (*answer, error) { return changeMember(c, s.Node.RemoveMember) }
 
 func (s *service) replaceMember(c *call) (*answer, error) {
@@ -119,7 +133,7 @@ func done(err error) (*answer, error) {
 
 func (s *service) getStatus(c *call) (*answer, error) {
 	x := s.Node.Status(c.ctx)
-	if c.customer == "" {
+	if scope := c.principal.Scope; (scope.Customer == "" || scope.Site != "") && s.Node.View().CountsFor(scope) == "" {
 		return ok(x), nil
 	}
 	// A customer learns whether the node serves, and where to go on. The rest is the vendor's business (rule M7).

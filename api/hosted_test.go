@@ -179,6 +179,7 @@ func TestTokensOfCustomers(t *testing.T) {
 	alder.f.create("birch", "portal", 1).want(201)
 	for _, beyond := range []string{
 		`"role":"operator"`, `"role":"auditor"`, `"role":"vendor"`, `"role":"operator","only":"observe"`, `"role":"site-operator","customer":"birch"`,
+		`"role":"site-operator","site":"lyon"`,
 		`"role":"site-operator","names":true`, `"role":"site-operator","person":"boss@vendor.example"`, `"role":"client","pools":["b"]`, `"role":"instance","instance":1`,
 	} {
 		alder.ask("POST", "tokens", `{"name":"t",`+beyond+`}`).refused(apiv1.CodeForbidden)
@@ -190,7 +191,7 @@ func TestTokensOfCustomers(t *testing.T) {
 	alder.open("z", "")
 	desktops.seat("", "ann").want(201)
 	alder.ask("PATCH", "tokens/3", `{"pools":["b"]}`).refused(apiv1.CodeForbidden)
-	for _, lesser := range []visitor{desktops, alder.makes(`"role":"site-operator","site":"lyon"`), alder.makes(`"role":"site-operator","only":"help-desk"`)} {
+	for _, lesser := range []visitor{desktops, alder.operator().makes(`"role":"site-operator","site":"lyon","customer":"alder"`), alder.makes(`"role":"site-operator","only":"help-desk"`)} {
 		lesser.ask("POST", "tokens", `{"name":"t","role":"site-operator"}`).refused(apiv1.CodeForbidden)
 	}
 	birch.ask("DELETE", "tokens/3", "").refused(apiv1.CodeForbidden)

@@ -1726,6 +1726,38 @@ paths:
         "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/cluster/endpoints:
+    get:
+      operationId: listEndpoints
+      tags: [cluster]
+      summary: Lists the addresses that belong in a connection file.
+      description: It is for a customer's administrator, who may not see the members. A member that doesn't answer may be missing.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [no_leader, not_ready, overloaded, shutting_down]
+        "504": [timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: Where the members serve this interface.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/EndpointList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/cluster/members/{id}:
     delete:
       operationId: removeMember
@@ -8276,6 +8308,16 @@ components:
         results:
           - returned: {lease: 41, already: false}
           - lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
+    EndpointList:
+      type: object
+      additionalProperties: false
+      required: [endpoints]
+      properties:
+        endpoints:
+          type: array
+          items: {type: string}
+      example:
+        endpoints: ["https://lyon.acme.example:7001"]
     Member:
       type: object
       additionalProperties: false

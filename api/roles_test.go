@@ -55,7 +55,7 @@ var access = map[string]string{
 	"listCustomers": "oa", "addCustomer": "o",
 	"listVendors": "oav", "admitVendor": "o", "renameVendor": "o", "removeVendor": "o",
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",
-	"listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
+	"listEndpoints": "ou", "listMembers": "oa", "listGossipKeys": "oa", "getSettings": "oa", "listAudit": "oa", "getAuditRow": "oa", "followEvents": "oa", "getBackup": "oa", "listNotices": "oa",
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o", "rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou", "declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"limitToken": "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa", "forgetPerson": "ou", "getReport": "osuar",
@@ -80,7 +80,7 @@ var access = map[string]string{
 }
 
 // unscoped lists the operations that a role may use regardless of its scope.
-var unscoped = []string{"forgetPerson", "getStatus", "getKeys", "getPrincipal"}
+var unscoped = []string{"forgetPerson", "listEndpoints", "getStatus", "getKeys", "getPrincipal"}
 
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens"}

@@ -40,6 +40,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/checkouts/explain", kind: read, right: fsm.MayReadSeats, body: requiredBody, params: []string{"address", "consistency", "min_index"}, handle: (*service).explainCheckout},
 	{method: "POST", path: "/v1/bulk", kind: write, right: fsm.MayHaveSeats, body: requiredBody, params: []string{"dry_run"}, handle: (*service).bulk},
 	{method: "GET", path: "/v1/cluster/members", right: fsm.MayRead, handle: (*service).listMembers},
+	{method: "GET", path: "/v1/cluster/endpoints", right: fsm.MayMakeTokens, handle: (*service).listEndpoints},
 	{method: "DELETE", path: "/v1/cluster/members/{id}", right: fsm.MayAdminister, handle: (*service).removeMember},
 	{method: "POST", path: "/v1/cluster/members/{id}/replace", right: fsm.MayAdminister, handle: (*service).replaceMember},
 	{method: "POST", path: "/v1/cluster/transfer", right: fsm.MayAdminister, body: optionalBody, handle: (*service).transferLeadership},

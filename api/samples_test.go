@@ -22,6 +22,7 @@ var samples = map[string]request{
 	"getMetrics":         {method: "GET", path: "/metrics"},
 	"getProfile":         {method: "GET", path: "/debug/pprof/heap"},
 	"getStatus":          {method: "GET", path: "/v1/status"},
+	"listEndpoints":      {method: "GET", path: "/v1/cluster/endpoints"},
 	"listMembers":        {method: "GET", path: "/v1/cluster/members"},
 	"removeMember":       {method: "DELETE", path: "/v1/cluster/members/bordeaux"},
 	"replaceMember":      {method: "POST", path: "/v1/cluster/members/bordeaux/replace"},

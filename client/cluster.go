@@ -18,6 +18,11 @@ func (c *Client) Members(ctx context.Context) (*Answer[apiv1.MemberList], error)
 	return call[apiv1.MemberList](ctx, c, get("/v1/cluster/members", nil), nil)
 }
 
+// MemberEndpoints lists where the members serve the API. Unlike Members, it also serves a customer's administrator.
+func (c *Client) MemberEndpoints(ctx context.Context) (*Answer[apiv1.EndpointList], error) {
+	return call[apiv1.EndpointList](ctx, c, get("/v1/cluster/endpoints", nil), nil)
+}
+
 // RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
 // or a join token. If an attempt breaks off and the retry finds no such member, the call succeeds.
 func (c *Client) RemoveMember(ctx context.Context, id string) (*Answer[struct{}], error) {

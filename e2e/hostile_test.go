@@ -36,6 +36,7 @@ var routes = []route{
 	{"GET", "/metrics", "", false},
 	{"GET", "/debug/pprof/heap", "", false},
 	{"GET", "/v1/status", "", false},
+	{"GET", "/v1/cluster/endpoints", "", false},
 	{"GET", "/v1/cluster/members", "", false},
 	{"DELETE", "/v1/cluster/members/nobody", "", false},
 	{"POST", "/v1/cluster/members/nobody/replace", "", false},

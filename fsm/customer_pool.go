@@ -39,17 +39,12 @@ func (s *State) retireName(p *Pool) {
 	s.keepName(&fsmpb.FormerPoolRecord{Name: p.Name, Customer: customer, Site: p.Site, Vendor: VendorOf(p.Contract), Row: s.counters.lastWrite + 1})
 }
 
-// takeName gives a new pool its name, without the peaks that another owner's pool had in this hour.
+// takeName gives a new pool its name, without the peaks of another owner's pool.
 func (s *State) takeName(p *Pool) {
 	x, known := s.formerPools.get(p.Name)
 	s.freeName(p.Name)
-	if !s.follows(CustomersAreApart) || known && x.Customer == s.CustomerOf(p.Contract) && x.Site == p.Site {
-		return
-	}
-	for _, product := range s.ProductsWithUsage(p.Name) {
-		key := usageKey(p.Name, product, s.hour())
-		s.usage.delete(&s.digest, key)
-		s.usageAge.keys.Delete(usageAge{s.hour(), key})
+	if s.follows(CustomersAreApart) && (!known || x.Customer != s.CustomerOf(p.Contract) || x.Site != p.Site) {
+		s.dropUsage(p.Name)
 	}
 }
 

@@ -23,6 +23,9 @@ func (v *View) judgeOwn(p Principal, t target) (Verdict, string) {
 	case t.made.Person != "":
 		// That would replace the role that the person has, perhaps with another customer.
 		return Denied, "only operators give a role to a person's account"
+	case t.made.Scope.Site != "":
+		// With only such tokens left, she would no longer count as hosted, and have no shares.
+		return Denied, "a site is given and taken by operators"
 	case t.made.Scope.Names && !p.Scope.Names:
 		return Denied, "it sees no names in reports itself"
 	}

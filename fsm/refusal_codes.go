@@ -160,7 +160,7 @@ var (
 	PoolNameTaken        = newCode("pool_name_taken", 409, "The name {pool} is taken: somebody else has a pool of that name, or had one.", "Choose another name, such as one that begins with your company's or site's.")
 	PoolFixed            = newCode("pool_fixed", 409, "Only an operator can fix pool {pool}, change its size or end while it is fixed, delete it, or add seats beside it.", "Ask whoever runs this cluster. `licet request open` asks the vendor for more seats.")
 	CustomerDiffers      = newCode("customer_differs", 409, "{what} belongs to one customer, and this would give it to another, with its people and their history.", "Make a new one for the other customer. If the company has only changed its name, keep the former name in its contracts.")
-	CustomerLimitReached = newDenial("customer_limit_reached", 409, 0, "With this, you would have {asked} {what}, and a customer's share is {max}.", "Remove what you no longer need, or ask whoever runs this cluster to do it for you.")
+	CustomerLimitReached = newDenial("customer_limit_reached", 409, 0, "With this, you would have {asked} {what}, and a customer's share is {max}.", "Make room if you can, or ask whoever runs this cluster to do this for you.")
 )
 
 // The refusals of watched pools.

@@ -182,10 +182,10 @@ func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {
 
 // ProductsWithUsage returns the products that have usage rows in a pool. The empty name stands for
 // the whole pool.
-func (t *tables) ProductsWithUsage(pool string) (products []string) {
+func (v *View) ProductsWithUsage(pool string) (products []string) {
 	for from := usageKey(pool, "", 0); ; {
 		var next *Usage
-		t.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
+		v.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
 			next = row
 			return false
 		})

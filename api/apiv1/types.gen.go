@@ -1875,6 +1875,11 @@ type DroppedRevision struct {
 	Revision uint64       `json:"revision"`
 }
 
+// EndpointList Example: {"endpoints":["https://lyon.acme.example:7001"]}
+type EndpointList struct {
+	Endpoints []string `json:"endpoints"`
+}
+
 // Entries Domains, e-mail addresses, users, groups, machines or networks (rule W1).
 type Entries = []string
 
@@ -5538,6 +5543,12 @@ type SetClockParams struct {
 	// IdempotencyKey The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
+	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListEndpointsParams defines parameters for ListEndpoints.
+type ListEndpointsParams struct {
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }

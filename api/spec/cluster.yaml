@@ -8,6 +8,15 @@ routes:
       200: {description: The members., schema: MemberList}
     problems: [unsupported]
 
+  - route: GET /v1/cluster/endpoints
+    operationId: listEndpoints
+    kinds: [cluster, MayMakeTokens]
+    summary: Lists the addresses that belong in a connection file.
+    description: It is for a customer's administrator, who may not see the members. A member that doesn't answer may be missing.
+    responses:
+      200: {description: Where the members serve this interface., schema: EndpointList}
+    problems: [unsupported]
+
   - route: DELETE /v1/cluster/members/{id}
     operationId: removeMember
     kinds: [cluster, MayAdminister]
@@ -189,6 +198,12 @@ parameters:
     example: 6a3803d5f059902a
 
 schemas:
+  EndpointList:
+    required: [endpoints]
+    properties:
+      endpoints: {type: array, items: {type: string}}
+    example: {endpoints: ["https://lyon.acme.example:7001"]}
+
   Member:
     description: A member, as the node that you ask sees it.
     required: [id, address, voter, leader, healthy]

@@ -20,6 +20,7 @@ func (v *visit) loadLink() []link {
 func contractsPage(v *visit) (*page, error) {
 	p := &page{Title: "Contracts", Lead: "A contract says how many users and seats you have bought, and until when."}
 	p.Actions = append(v.loadLink(), v.offer(fsm.MayReadVendorKeys, link{Text: "Keys of vendors", To: "/cluster/keys"})...)
+	p.Actions = append(p.Actions, v.offer(fsm.MayAdminister, link{Text: "Host a customer", To: "/new/customer"})...)
 	s := p.table("All contracts", "No contract is loaded yet.", noun.Contracts.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Contracts(v.ctx, client.ContractPage{After: after, Limit: limit}, local)

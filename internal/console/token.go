@@ -69,9 +69,9 @@ func createToken(v *visit) (*form, error) {
 	number(f, "instance", "Number of the instance", &x.Instance).about(apiv1.CodeInstanceNotFound)
 	f.tick("read_only", "It may only read", &x.ReadOnly)
 	f.fold("For a site operator, a help desk or a reader of reports")
-	f.line("site", "Site", &x.Site).proposing()
 	f.tick("names", "It may see people in reports", &x.Names)
 	if v.who.Customer == "" {
+		f.line("site", "Site", &x.Site).proposing()
 		f.fold("For a customer or a vendor")
 		f.line("customer", "Customer", &x.Customer).hint("As the contracts name it. The token then reaches nothing of any other.")
 		f.line("vendor", "Vendor", &x.Vendor).about(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).hint("Empty: the only one.")

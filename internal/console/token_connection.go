@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/connection"
 )
 
@@ -22,9 +21,9 @@ func (v *visit) connectionFile(ctx context.Context, token string) *download {
 	if token == "" {
 		return nil
 	}
-	var members []apiv1.Member
-	if a, err := v.api.Members(ctx); err == nil { // a site's operator may not see them
-		members = a.Value.Members
+	var members []string
+	if a, err := v.api.MemberEndpoints(ctx); err == nil {
+		members = a.Value.Endpoints
 	}
 	var ca []byte
 	if v.Authority != nil {
@@ -37,7 +36,7 @@ func (v *visit) connectionFile(ctx context.Context, token string) *download {
 			known = a.Value.HTTP
 		}
 	}
-	file := connection.New([]string{known}, members, ca, token)
+	file := connection.New(append([]string{known}, members...), nil, ca, token)
 	return &download{
 		Label: "Download the connection file", Name: connection.DefaultName,
 		Hint: "It has the token, and leads to " + strings.Join(file.Endpoints, ", ") + `. Copy it to each desktop: into C:\ProgramData\licet on Windows, ` +

@@ -11,8 +11,8 @@ import (
 
 func TestNewTokenComesWithItsConnectionFile(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{
-		"/v1/tokens":          answers(200, `{"token":"licet_new"}`),
-		"/v1/cluster/members": answers(200, `{"members":[{"http":"https://lyon:7001"}]}`),
+		"/v1/tokens":            answers(200, `{"token":"licet_new"}`),
+		"/v1/cluster/endpoints": answers(200, `{"endpoints":["https://lyon:7001"]}`),
 	})
 	send("POST", "/new/token", "_id=a&name=desks&role=client&pools=design")
 	w := send("GET", "/secret", "")

@@ -38,11 +38,15 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	}
 	a, err := c.Members(s.Ctx())
 	var members []apiv1.Member
+	known := c.Endpoints()
 	switch {
 	case err == nil:
 		members = a.Value.Members
 	case client.CodeOf(err) == apiv1.CodeForbidden:
-		// A site's operator makes tokens, but may not see the members.
+		// A customer's administrator makes tokens, but may not see the members.
+		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {
+			known = append(known, more.Value.Endpoints...)
+		}
 	default:
 		saving.Discard()
 		return nil, err
@@ -55,7 +59,7 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	if o.Certificate != nil {
 		s.Note("a connection file has no client certificate. If the nodes want one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
-	return &connectionFile{connection.New(c.Endpoints(), members, o.CA, ""), saving}, nil
+	return &connectionFile{connection.New(known, members, o.CA, ""), saving}, nil
 }
 
 // print writes the file, and shows the token without its secret.
