@@ -118,6 +118,7 @@ func TestEveryRoute(t *testing.T) {
 	}
 	errs := []error{
 		second(c.Health(ctx)), second(c.Ready(ctx)), second(c.OpenAPI(ctx)), second(c.Metrics(ctx)), second(c.Profile(ctx, "heap", 0)), second(c.Profile(ctx, "profile", 90*time.Second)), second(c.Status(ctx)), second(c.Members(ctx)),
+		second(c.MemberEndpoints(ctx)),
 		second(c.RemoveMember(ctx, "lyon")), second(c.ReplaceMember(ctx, "lyon")), second(c.TransferLeadership(ctx, "")), second(c.TransferLeadership(ctx, "lyon")), second(c.Leave(ctx)),
 		second(c.Tokens(ctx, client.NumberPage{After: 3, Limit: 7}, read...)), second(c.Token(ctx, 7, read...)), second(c.Principal(ctx, read...)), second(c.RevokeToken(ctx, 7)),
 		second(c.RevokedTokens(ctx, client.NumberPage{})), second(c.LimitToken(ctx, 7, apiv1.TokenLimits{MaxLeases: &n})), second(c.Lease(ctx, 7, client.WithHandle("h"))),
