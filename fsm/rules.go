@@ -138,6 +138,9 @@ const (
 	CheckoutsReplaceLeases RuleChange = RulesOfCounts
 	// borrowsGetLastingSeats prefers, for a borrow, the pool and the contracts that don't cut it short (K4).
 	borrowsGetLastingSeats RuleChange = RulesOfCounts
+	// borrowsLastAsAllowed takes the most days to mean as many as are allowed, and ends a borrow with a trial that
+	// has yet to begin (K4).
+	borrowsLastAsAllowed RuleChange = RulesOfCounts
 	// ScopesHaveWildcards lets a client use all pools, or all of a vendor (R1).
 	ScopesHaveWildcards RuleChange = RulesOfCounts
 	// DormancyNeedsLogins has a standing rule for dormant accounts wait until its instance has told of a login (A9).

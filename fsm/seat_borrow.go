@@ -22,7 +22,47 @@ func (c *Contract) borrowRefusal(product string, days uint32) *fsmpb.Refusal {
 
 // borrowEndsMs returns when a borrow of some seats would end. That is never later than its pool or contract (rule C5).
 func (r *request) borrowEndsMs(held seats) int64 {
-	return min(r.t.clock.WallMs+int64(r.ask.BorrowDays)*dayMs, r.t.heldUntilMs(r.pool, held.charge))
+	ends := min(r.t.clock.WallMs+int64(r.ask.BorrowDays)*dayMs, r.t.heldUntilMs(r.pool, held.charge))
+	if r.t.follows(borrowsLastAsAllowed) {
+		for _, c := range r.t.contractsOf(r.pool, held.charge) {
+			_, ms := c.outlook()
+			ends = min(ends, ms)
+		}
+	}
+	return ends
+}
+
+// settleDays gives a request for the longest borrow the days with which it fares best in its pool (rule K4). Each
+// contract's limit is tried, because the most generous one may have no free seat. It reports whether it was such a
+// request.
+func (s *State) settleDays(ask *fsmpb.Checkout, actor string) bool {
+	if ask.BorrowDays != MaxCheckoutDays || !s.follows(borrowsLastAsAllowed) {
+		return false
+	}
+	p, refusal := s.pool(ask.Pool)
+	if refusal != nil {
+		return false
+	}
+	var limits []uint32
+	for _, c := range s.contractsIn(p) {
+		days := p.product(ask.Product).GetMaxCheckoutDays()
+		if terms := c.Doc.Terms[ask.Product].Borrow; terms != nil {
+			days = min(days, terms.Days)
+		}
+		// Where borrowing is forbidden, one day gets the refusal that says so.
+		limits = append(limits, max(days, 1))
+	}
+	slices.Sort(limits)
+	best, chosen := answer{merit: -1}, limits[0]
+	if limits = slices.Compact(limits); len(limits) > 1 {
+		for _, ask.BorrowDays = range limits {
+			if a := (&request{t: &s.tables, ask: ask, by: s.limited(actor)}).answerOf(); a.beats(best) {
+				best, chosen = a, ask.BorrowDays
+			}
+		}
+	}
+	ask.BorrowDays = chosen
+	return true
 }
 
 // returnRefusal refuses to end a running borrow unless the vendor allows early returns (rule C8).

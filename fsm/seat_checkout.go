@@ -88,6 +88,10 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		s.checkoutAnywhere(o, ask)
 		return
 	}
+	if s.settleDays(ask, s.actor) && ask.Replaces == nil {
+		// Reports would take a refusal for ten years of demand. What is replaced, they find only in the body.
+		s.tellAsk(ask)
+	}
 	r := &request{t: &s.tables, ask: ask, by: s.limited(s.actor)}
 	refusal := r.decide(asking)
 	s.tellOrigin(r.pool, ask)
@@ -183,6 +187,7 @@ func (v *View) Explain(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condit
 }
 
 func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
+	s.settleDays(ask, actor)
 	r, list, open := &request{t: &s.tables, ask: ask, by: s.limited(actor)}, make([]Condition, len(conditions)), true
 	for i, c := range conditions {
 		if list[i] = (Condition{Name: c.name, Checked: open}); !open {

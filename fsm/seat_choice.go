@@ -147,6 +147,10 @@ type answer struct {
 	most int64
 }
 
+func (a answer) beats(b answer) bool {
+	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.most, b.most)) > 0
+}
+
 // answerOf checks a request in the pool that it names, and changes nothing.
 func (r *request) answerOf() answer {
 	refusal := r.decide(asking)
@@ -190,9 +194,10 @@ func (s *State) choose(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*
 	best, by := answer{merit: -1}, s.limited(actor)
 	var vendors []string
 	for _, p := range pools {
-		ask.Pool = p.Name
+		ask.Pool, ask.BorrowDays = p.Name, from.BorrowDays
+		s.settleDays(ask, actor)
 		a := (&request{t: &s.tables, ask: ask, by: by}).answerOf()
-		if cmp.Or(cmp.Compare(a.merit, best.merit), cmp.Compare(a.most, best.most)) > 0 {
+		if a.beats(best) {
 			best = a
 		}
 		if name := s.vendorName(VendorOf(p.Contract)); a.merit > personBarred && !slices.Contains(vendors, name) {
@@ -203,7 +208,7 @@ func (s *State) choose(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*
 		slices.Sort(vendors)
 		return nil, nil, refuse(ProductAmbiguous, "product", ask.Product, "vendors", strings.Join(vendors, ", "))
 	}
-	ask.Pool = best.pool.Name
+	ask.Pool, ask.BorrowDays = best.pool.Name, from.BorrowDays
 	return ask, pools, nil
 }
 
@@ -268,7 +273,7 @@ func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]
 	}
 	list, chosen := make([]PoolAnswer, len(tried)), ask.Pool
 	for i, p := range tried {
-		ask.Pool = p.Name
+		ask.Pool, ask.BorrowDays = p.Name, from.BorrowDays
 		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
 	}
 	return list, nil

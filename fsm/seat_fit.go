@@ -103,7 +103,7 @@ func (t *tables) fit(p *Pool, who claimant) (got seats, first *lack) {
 		case weighs && who.count > least && !who.unlimited && t.asker(p, who.ask).lacksRoom(who.product, who.count):
 			dear = who.count
 		case weighs && who.count > least && t.belowLowWater(p, who):
-		case best == nil, weighs && t.groupRank(g, who.ask) < t.groupRank(best, who.ask):
+		case best == nil, weighs && t.ranksBefore(g, best, who.ask):
 			best, got = g, free
 		}
 	}
@@ -116,16 +116,26 @@ func (t *tables) fit(p *Pool, who claimant) (got seats, first *lack) {
 	return seats{}, first
 }
 
-// groupRank orders the groups that could serve a request, by the tier that they need. A borrow can't outlast the
-// contract that it begins with, so bought seats that last for all its days come before the others.
-func (t *tables) groupRank(g sources, ask *fsmpb.Checkout) int {
-	n := g.weight(ask)
-	if ask.BorrowDays > 0 && t.follows(borrowsGetLastingSeats) {
-		if tier := g.lasting(t.clock.WallMs + int64(ask.BorrowDays)*dayMs).tierFor(n); tier <= boughtSeats {
-			return tier
+// ranksBefore orders the groups that could serve a request, by the tier that they need. A borrow can't outlast the
+// contract that it begins with, so the bought seats that last longest come before the others.
+func (t *tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
+	x, y := t.reachMs(a, ask), t.reachMs(b, ask)
+	return x > y || x == y && a.lasting(x).tierFor(a.weight(ask)) < b.lasting(y).tierFor(b.weight(ask))
+}
+
+// reachMs returns until when a borrow can last on a group's bought seats. It is 0 if those are too few, and for other
+// requests.
+func (t *tables) reachMs(g sources, ask *fsmpb.Checkout) (ms int64) {
+	if ask.BorrowDays == 0 || !t.follows(borrowsGetLastingSeats) {
+		return 0
+	}
+	for _, x := range g {
+		until := min(x.endsMs(), t.clock.WallMs+int64(ask.BorrowDays)*dayMs)
+		if until > ms && g.lasting(until).free(boughtSeats) >= g.weight(ask) {
+			ms = until
 		}
 	}
-	return tiers + g.tierFor(n)
+	return ms
 }
 
 // chargeFor says which contracts of a group bear the seats of a request. It is nil in a pool without a stock.
@@ -134,7 +144,7 @@ func (t *tables) chargeFor(p *Pool, g sources, ask *fsmpb.Checkout) *fsmpb.Charg
 		return nil
 	}
 	until := t.clock.WallMs + cmp.Or(int64(ask.BorrowDays)*dayMs, int64(cmp.Or(ask.Ttl, p.TtlDefault))*1000)
-	charge := g.charge(g.shareUntil(g.weight(ask), until))
+	charge := g.charge(g.shareUntil(g.weight(ask), cmp.Or(t.reachMs(g, ask), until)))
 	if !t.follows(seatsMoveAsRequests) {
 		charge.ReleasedMs = ask.ReleasedMs
 	}

@@ -30,6 +30,8 @@ type Borrow struct {
 	// Grant is not part of the token. A client.Verifier takes it from the token's proof, if that has
 	// one.
 	Grant *Grant `json:"-"`
+	// Validity is not part of the token either. It is nil unless its document stood beside the token.
+	Validity *Validity `json:"-"`
 }
 
 // Sign validates the borrow and returns it as a signed token.

@@ -208,6 +208,8 @@ func nameOf(kind string, content []byte) (string, error) {
 		return "a successor", decode(content, new(Successor))
 	case GrantKind:
 		return "a grant", decode(content, new(Grant))
+	case ValidityKind:
+		return "a validity", decode(content, new(Validity))
 	case ProofKind:
 		return "a proof", decode(content, new(Proof))
 	}
