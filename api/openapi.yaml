@@ -8176,7 +8176,7 @@ components:
         cost_centre: {type: string, minLength: 1, maxLength: 64, description: "Who pays for the seats, for reports. During an upgrade it is refused as `unsupported` until the cluster has adopted this version's rules.", x-go-type-skip-optional-pointer: true}
         seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The name or number of the one own seat that will do (rule V6). During an upgrade it is refused like `cost_centre`., x-go-type-skip-optional-pointer: true}
         job: {type: string, minLength: 1, maxLength: 254, description: "What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`.", x-go-type-skip-optional-pointer: true}
-        borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for this many days (rule K4)., x-go-type-skip-optional-pointer: true}
+        borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
         replaces: {$ref: "#/components/schemas/Replaced"}
         queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1)., x-go-type-skip-optional-pointer: true}
         head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8).", x-go-type-skip-optional-pointer: true}
@@ -9342,7 +9342,16 @@ components:
           additionalProperties: {type: string}
           description: The vendor's values for the product (rule C8); only in the answer to the checkout or claim.
         proof: {type: string, description: What leads from the vendor to the token; absent if the contract is for any cluster., x-go-type-skip-optional-pointer: true}
+        validity: {$ref: "#/components/schemas/Validity"}
+        signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token.", x-go-type-skip-optional-pointer: true}
       example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
+    Validity:
+      type: object
+      additionalProperties: false
+      description: How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+      properties:
+        trial: {type: boolean, description: "The seats are a trial's.", x-go-type-skip-optional-pointer: true}
+        ends: {type: string, format: date-time, description: "When the contract and its grace period end, or the pool if that is earlier; absent if neither does."}
     LentSeat:
       type: object
       additionalProperties: false
@@ -9395,6 +9404,7 @@ components:
           type: object
           additionalProperties: {type: string}
           description: The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
+        validity: {$ref: "#/components/schemas/Validity"}
         anchor: {type: string, description: The site whose node may extend it while that is cut off (rule S1)., x-go-type-skip-optional-pointer: true}
         cut_off: {type: string, description: The site that is cut off. Its node extended the lease by itself (rule S2)., x-go-type-skip-optional-pointer: true}
         ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so.", x-go-type-skip-optional-pointer: true}

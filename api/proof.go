@@ -14,34 +14,21 @@ import (
 )
 
 // withProof completes a response about a lease, a ticket or a conversion. It adds the vendor's values
-// (rule C8), and a proof if the caller asked for one (rule C6). A dry run grants nothing, so it gets
-// neither. A contract that the vendor has not bound to this cluster gets no proof.
+// (rule C8), the validity (rule C10), and a proof if the caller asked for one (rule C6). A dry run grants
+// nothing, so it gets only the validity. A contract that the vendor has not bound to this cluster gets no proof.
 func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, error) {
-	if c.dryRun || !c.prove && !o.GetLease().GetHasValues() {
+	// The validity alone is not worth waiting for a view that includes this write: each renewal brings it again.
+	v := s.Node.View()
+	if !c.dryRun && (c.prove || o.GetLease().GetHasValues()) {
+		var err error
+		if v, _, err = s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index}); err != nil {
+			return nil, unproven(o, err)
+		}
+	}
+	if a.body = withValidity(v, a.body, o.GetLease().GetLease()); c.dryRun {
 		return a, nil
 	}
-	// Look up the contract in a view that includes this write.
-	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.Index})
-	if err != nil {
-		return nil, unproven(o, err)
-	}
-	contract := v.ProvingContract(o)
-	switch body := a.body.(type) {
-	case apiv1.CheckoutDone:
-		if o.GetLease().GetHasValues() {
-			if values := v.Grant(o.GetLease().GetLease()).Values; len(values) > 0 {
-				body.Lease.Values = &values
-			}
-		}
-		body.Asked = c.asked
-		a.body = body
-	case apiv1.Renewed:
-		body.Values, body.Asked = valuesAfterMove(v, o.GetLease()), c.asked
-		a.body = body
-	case apiv1.Project:
-		body.Asked = c.asked
-		a.body = body
-	}
+	a.body = completed(c, v, a.body, o.GetLease())
 	if !c.prove {
 		return a, nil
 	}
@@ -49,7 +36,7 @@ func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, erro
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.prove(c, v, contract, c.requestKey, text)
+	proof, err := s.prove(c, v, v.ProvingContract(o), c.requestKey, text)
 	if err != nil {
 		return nil, unproven(o, err)
 	}
@@ -57,6 +44,43 @@ func (s *service) withProof(c *call, a *answer, o *fsmpb.Outcome) (*answer, erro
 		c.header.Set("Licet-Proof", proof)
 	}
 	return &answer{a.status, document{"application/json", text}}, nil
+}
+
+// completed adds the values and the question to a body. lease is nil for a ticket or a conversion.
+func completed(c *call, v *fsm.View, body any, lease *fsmpb.LeaseStatus) any {
+	switch body := body.(type) {
+	case apiv1.CheckoutDone:
+		if lease.GetHasValues() {
+			if values := v.Grant(lease.Lease).Values; len(values) > 0 {
+				body.Lease.Values = &values
+			}
+		}
+		body.Asked = c.asked
+		return body
+	case apiv1.Renewed:
+		body.Values, body.Asked = valuesAfterMove(v, lease), c.asked
+		return body
+	case apiv1.Project:
+		body.Asked = c.asked
+		return body
+	}
+	return body
+}
+
+func withValidity(v *fsm.View, body any, lease *fsmpb.LeaseRecord) any {
+	x := v.Validity(lease)
+	if x == nil {
+		return body
+	}
+	validity := &apiv1.Validity{Trial: x.Trial, Ends: x.Ends}
+	switch body := body.(type) {
+	case apiv1.CheckoutDone:
+		body.Lease.Validity = validity
+	case apiv1.Renewed:
+		body.Validity = validity
+		return body
+	}
+	return body
 }
 
 // valuesAfterMove returns the vendor's values for a renewed lease whose seats have moved, or nil. An empty set
@@ -78,11 +102,12 @@ func valuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]string
 // response to a request, or a document if request is empty. The result is empty if there is no such
 // chain.
 func (s *service) prove(c *call, v *fsm.View, contract, request string, content []byte) (string, error) {
-	chain := v.Origin
-	if c.readsNewProofs() {
-		chain = v.Endorsed
-	}
-	binding, origin := chain(contract)
+	return s.proveUntil(c, v, contract, request, content, 0)
+}
+
+// proveUntil is like prove, for content that may outlast the contract's present revision.
+func (s *service) proveUntil(c *call, v *fsm.View, contract, request string, content []byte, ms int64) (string, error) {
+	binding, origin := v.OriginUntil(contract, ms, c.readsNewProofs())
 	if origin == nil {
 		return "", nil
 	}
@@ -125,7 +150,7 @@ func proofVersion(h http.Header) (uint64, error) {
 	return n, nil
 }
 
-// signBorrow adds the token to a borrow, and the proof with its grant if the contract is bound to
+// signBorrow adds the token and the validity to a borrow, and the proof with its grant if the contract is bound to
 // this cluster.
 func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease *apiv1.Lease) error {
 	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.GetIndex()})
@@ -140,7 +165,14 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 	if lease.Token, err = s.Node.SignBorrow(c.ctx, b); err != nil {
 		return err
 	}
-	if lease.Proof, err = s.prove(c, v, contract, "", []byte(lease.Token)); err != nil || lease.Proof == "" || !c.readsNewProofs() {
+	if validity := v.Validity(record); validity != nil {
+		validity.SHA256 = signed.Sum([]byte(lease.Token))
+		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
+			return err
+		}
+	}
+	lease.Proof, err = s.proveUntil(c, v, contract, "", []byte(lease.Token), b.Expiry.UnixMilli())
+	if err != nil || lease.Proof == "" || !c.readsNewProofs() {
 		return err
 	}
 	grant.SHA256 = signed.Sum([]byte(lease.Token))

@@ -3,11 +3,22 @@ package client
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/names"
 )
+
+// Longest, as the BorrowDays of a checkout, asks for as many days as the pool and the contract allow (rule K4).
+const Longest = signed.MaxBorrowDays
+
+// BorrowText returns what a program stores of a new borrow, and later gives to a Verifier: the token, with its proof
+// and its validity.
+func BorrowText(l apiv1.Lease) string {
+	return strings.Join(strings.Fields(l.Proof+" "+l.SignedValidity+" "+l.Token), "\n")
+}
 
 // The reasons why a genuine borrow token is not valid here and now (rule K4).
 var (

@@ -57,6 +57,7 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 	lease := &apiv1.Lease{
 		ID: b.Lease, Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Count: b.Count, Since: b.Issued, Ends: b.Expiry, Borrow: true, Token: token,
 	}
+	lease.Validity = validityOf(b)
 	switch g := b.Grant; {
 	case g == nil && ask.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrow does not say which releases it covers; borrow again from an upgraded cluster", signed.ErrUnproven)
@@ -67,6 +68,13 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 		lease.Values = &g.Values
 	}
 	return lease, nil
+}
+
+func validityOf(b *signed.Borrow) *apiv1.Validity {
+	if b.Validity == nil {
+		return nil
+	}
+	return &apiv1.Validity{Trial: b.Validity.Trial, Ends: b.Validity.Ends}
 }
 
 // borrowed is a borrow with what verifies it.

@@ -229,6 +229,22 @@ func (s *Seat) Values() map[string]string {
 	return nil
 }
 
+// Trial reports whether the seat is a trial's (rule C10). Each renewal brings that up to date, and a borrow tells how
+// it was when it was made. It is false if the cluster is too old to say.
+func (s *Seat) Trial() bool {
+	v := s.lease.Load().Validity
+	return v != nil && v.Trial
+}
+
+// ContractEnds returns when the seat's contract and its grace period end, or its pool if that is earlier. It is as
+// recent as Trial. It is zero if there is no end, or the cluster is too old to say.
+func (s *Seat) ContractEnds() time.Time {
+	if v := s.lease.Load().Validity; v != nil && v.Ends != nil {
+		return *v.Ends
+	}
+	return time.Time{}
+}
+
 // Context returns a context that ends as soon as the seat must not be used any more. It has the
 // values of Hold's context.
 func (s *Seat) Context() context.Context { return s.ctx }

@@ -153,13 +153,16 @@ func (s *Seat) cameBack() bool {
 func (s *Seat) renewed(sent time.Duration, x apiv1.Renewed) {
 	s.id, s.failed, s.last = "", 0, nil
 	ends, was := s.ends, s.idle.warned
+	lease := s.Lease()
 	if x.Values != nil {
-		moved := s.Lease()
-		if moved.Values = x.Values; len(*x.Values) == 0 {
-			moved.Values = nil
+		if lease.Values = x.Values; len(*x.Values) == 0 {
+			lease.Values = nil
 		}
-		s.lease.Store(&moved)
 	}
+	if x.Validity != nil {
+		lease.Validity = x.Validity
+	}
+	s.lease.Store(&lease)
 	s.extend(sent, seconds(x.TTL))
 	if x.CutOff != "" {
 		s.ride(sent, x)

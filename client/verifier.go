@@ -102,6 +102,9 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 	if !b.Attach(grant) && from.proof != nil {
 		return nil, false, fmt.Errorf("%w: the part of its proof with the vendor's values is missing", signed.ErrUnproven)
 	}
+	if b.Validity, err = from.validity(text, token); err != nil {
+		return nil, false, err
+	}
 	now, clock := v.observe(b.Issued)
 	return b, from.proof != nil, errors.Join(borrowFaults(b, v.User, v.Client, now), from.fault(ErrBorrowEnded, now), clock)
 }
@@ -199,6 +202,15 @@ func (o origin) grant(text, token string) (*signed.Grant, error) {
 		return nil, err
 	}
 	return signed.VerifyGrant(document, o.keys, token)
+}
+
+// validity returns the validity for a borrow token, or nil if text has none.
+func (o origin) validity(text, token string) (*signed.Validity, error) {
+	document, err := signed.ReceivedBeside(text, signed.ValidityKind)
+	if err != nil || document == "" {
+		return nil, err
+	}
+	return signed.VerifyValidity(document, o.keys, token)
 }
 
 // origin returns the cluster key that the proof in text establishes. It returns the Verifier's own

@@ -68,14 +68,18 @@ func (l vendorKeys) statementsFor(id string, older bool) (list []string) {
 	return list
 }
 
-// Endorsed is like Origin, but begins with all statements that lead to the signer (rule C9).
-// Programs built with the client of b008f8e can't read these.
-func (v *View) Endorsed(contract string) (binding string, documents []string) {
+// OriginUntil is like Origin, for a proof that must last. A binding ends with its revision, so that can take
+// one that still waits. If endorsed, it begins with all statements that lead to the signer (rule C9). Programs built
+// with the client of b008f8e can't read these.
+func (v *View) OriginUntil(contract string, untilMs int64, endorsed bool) (binding string, documents []string) {
 	c, ok := v.heldContract(contract)
 	if !ok {
 		return "", nil
 	}
-	if documents = v.origin(c); documents != nil {
+	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs && c.continues(c.Doc.Ends()) && v.origin(c.Next) != nil {
+		c = c.Next
+	}
+	if documents = v.origin(c); documents != nil && endorsed {
 		documents = append(v.keysOf(c.Vendor).statementsFor(c.Signer, false), documents[slices.Index(documents, c.Binding):]...)
 	}
 	return c.Binding, documents

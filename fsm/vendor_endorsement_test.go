@@ -53,7 +53,7 @@ func TestEndorsementsModel(t *testing.T) {
 		if r.do(boundBody(t, testContract("acme", 1, map[string]uint64{"primary": 1}), keys[signer], clusterKey)).Refusal != nil {
 			return
 		}
-		binding, documents := checkRestored(t, r.s).View().Endorsed("acme")
+		binding, documents := checkRestored(t, r.s).View().OriginUntil("acme", 0, true)
 		for program := range keys {
 			if got := accepts(t, keys[program], binding, documents); got != leads[program][signer] {
 				t.Fatalf("the program with key %d accepts key %d: %v", program, signer, got)
@@ -70,7 +70,7 @@ func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 	r.must(boundBody(t, testContract("acme", 1, map[string]uint64{"primary": 1}), fresh, clusterKey))
 	r.refused(VendorKeyRevoked, statementBody(t, stating(r.now, testKey(13), nil), stolen))
 	r.refused(VendorKeyRevoked, statementBody(t, stating(r.now, vendorKey, fresh), stolen))
-	if binding, documents := r.s.View().Endorsed("acme"); accepts(t, stolen, binding, documents) {
+	if binding, documents := r.s.View().OriginUntil("acme", 0, true); accepts(t, stolen, binding, documents) {
 		t.Fatal("nothing leads from the stolen key to the new one")
 	}
 
@@ -85,7 +85,7 @@ func TestStolenKeyEndorsesItsReplacement(t *testing.T) {
 	}{{plain, 1}, {older, 2}, {plain, 2}, {later, 1}, {older, 1}} {
 		r.must(statementBody(t, step.statement, stolen))
 		checkOrigin(t, r.s, "acme", step.links)
-		if binding, documents := r.s.View().Endorsed("acme"); !accepts(t, stolen, binding, documents) || !accepts(t, fresh, binding, documents) {
+		if binding, documents := r.s.View().OriginUntil("acme", 0, true); !accepts(t, stolen, binding, documents) || !accepts(t, fresh, binding, documents) {
 			t.Fatalf("a program is locked out by %v", documents)
 		}
 	}

@@ -1382,7 +1382,7 @@ type BulkResult struct {
 //
 // Example: {"client":"ws-17","pool":"design","product":"cad","user":"ann@acme.example"}
 type Checkout struct {
-	// BorrowDays Borrows the seats for this many days (rule K4).
+	// BorrowDays Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow.
 	BorrowDays uint32 `json:"borrow_days,omitempty"`
 
 	// Client The host or device on which the seats are used.
@@ -2350,7 +2350,10 @@ type Lease struct {
 
 	// SeatNumbers Which of the company's own seats it has (rule V5).
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
-	Since       time.Time `json:"since"`
+
+	// SignedValidity The `validity` of a borrow as a signed document, to keep with the token.
+	SignedValidity string    `json:"signed_validity,omitempty"`
+	Since          time.Time `json:"since"`
 
 	// Token The signed token of a borrow; only in the answer to the checkout.
 	Token string `json:"token,omitempty"`
@@ -2361,6 +2364,9 @@ type Lease struct {
 	// Units The units that its seats take, if they take some (rule U2).
 	Units uint64 `json:"units,omitempty"`
 	User  string `json:"user"`
+
+	// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+	Validity *Validity `json:"validity,omitempty"`
 
 	// Values The vendor's values for the product (rule C8); only in the answer to the checkout or claim.
 	Values *map[string]string `json:"values,omitempty"`
@@ -3729,6 +3735,9 @@ type Renewed struct {
 	// TTL For how many seconds the lease lasts from now on. With `warned`, it is 1 during the last second, too.
 	TTL uint32 `json:"ttl"`
 
+	// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+	Validity *Validity `json:"validity,omitempty"`
+
 	// Values The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout.
 	Values *map[string]string `json:"values,omitempty"`
 
@@ -4671,6 +4680,15 @@ type UsageHour struct {
 
 // User The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.
 type User = string
+
+// Validity How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without `Licet-Prove`, a node that is behind may leave it out.
+type Validity struct {
+	// Ends When the contract and its grace period end, or the pool if that is earlier; absent if neither does.
+	Ends *time.Time `json:"ends,omitempty"`
+
+	// Trial The seats are a trial's.
+	Trial bool `json:"trial,omitempty"`
+}
 
 // Vendor Example: {"admitted":"2026-09-01T08:00:00Z","keys":["9f86d081884c7d65"],"name":"north"}
 type Vendor struct {

@@ -86,7 +86,7 @@ schemas:
       cost_centre: {type: string, minLength: 1, maxLength: 64, description: "Who pays for the seats, for reports. During an upgrade it is refused as `unsupported` until the cluster has adopted this version's rules."}
       seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of the one own seat that will do (rule V6). During an upgrade it is refused like `cost_centre`."}
       job: {type: string, minLength: 1, maxLength: 254, description: "What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`."}
-      borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for this many days (rule K4).}
+      borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow."}
       replaces: Replaced
       queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1).}
       head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8)."}

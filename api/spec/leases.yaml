@@ -168,7 +168,17 @@ schemas:
       token: {type: string, description: The signed token of a borrow; only in the answer to the checkout.}
       values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values for the product (rule C8); only in the answer to the checkout or claim."}
       proof: {type: string, description: "What leads from the vendor to the token; absent if the contract is for any cluster."}
+      validity: Validity
+      signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token."}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
+
+  Validity:
+    description: >-
+      How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without
+      `Licet-Prove`, a node that is behind may leave it out.
+    properties:
+      trial: {type: boolean, description: "The seats are a trial's."}
+      ends: {type: string, format: date-time, description: "When the contract and its grace period end, or the pool if that is earlier; absent if neither does."}
 
   LentSeat:
     required: [number]
@@ -207,6 +217,7 @@ schemas:
       warned: {type: boolean, description: "The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program."}
       ends: {type: string, format: date-time}
       values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout."}
+      validity: Validity
       anchor: {like: Lease}
       cut_off: {type: string, description: "The site that is cut off. Its node extended the lease by itself (rule S2)."}
       ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so."}
