@@ -29,6 +29,7 @@ import (
 //
 //	take, wait, cancel  take a seat; queue for it; queue, and cancel at the first callback
 //	check, value, cut, active, close, borrow, return
+//	activate, contract  borrow for as long as is allowed; say whether it is a trial, and its end
 //	spawn               start another program, which lives on
 //	catch               survive Ctrl-C
 //	fork                fork a process that checks its seat, closes it and ends

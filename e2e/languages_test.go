@@ -257,6 +257,7 @@ var trials = []trial{
 		a.expect("regained")
 		a.do("check", "held")
 	}},
+	{name: "laptop", newLibrary: true, run: (*application).activatesOnce},
 	{name: "borrow", alone: true, run: func(a *application) {
 		a.do("borrow")
 		end, err := time.Parse(time.RFC3339, a.expect("borrowed "))

@@ -138,7 +138,7 @@ func endSeat(v *visit) (*form, error) {
 		}
 		return []string{
 			fmt.Sprintf("%s loses %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
-			either(x.Borrow, "The seat is borrowed: the program on that machine may still run until "+v.moment(x.Ends)+".", "The program may close, and unsaved work may be lost."),
+			either(x.Borrow, "The seat is borrowed: the program on that machine may still run until "+v.moment(x.Ends)+". Another machine can borrow it at once.", "The program may close, and unsaved work may be lost."),
 		}, err
 	}
 	f.do = func(ctx context.Context) (string, error) {

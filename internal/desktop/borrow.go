@@ -127,9 +127,17 @@ func (s Store) inUse(r Request) (most uint64) {
 }
 
 // isMetBy reports whether a borrow is large and long enough. It is not if the cluster answers, and has ended it.
+// Only the cluster knows what is longest today. A borrow that it has ended goes even if no new one can be had,
+// because its seat may have moved to another machine.
 func (r Request) isMetBy(ctx context.Context, c *client.Client, e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.text())
-	return err == nil && b.Count >= r.Ask.Count && r.IsLongEnough(time.Until(b.Expiry)) && !e.hasEnded(ctx, c)
+	if err != nil {
+		return false
+	}
+	enough := b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))
+	// Another cluster of the vendor may have had a lease of the same number.
+	ended := e.Of(c.Endpoints()) && e.hasEnded(ctx, c)
+	return enough && !ended
 }
 
 // IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.

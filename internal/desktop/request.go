@@ -27,10 +27,7 @@ type Request struct {
 	Waits func()
 }
 
-// text is the token with its proof, as a Verifier takes them.
-func (e Entry) text() string {
-	return strings.Join(append(strings.Fields(e.Lease.Proof), e.Lease.Token), "\n")
-}
+func (e Entry) text() string { return client.BorrowText(e.Lease) }
 
 func (r Request) verifier(e Entry) *client.Verifier {
 	trusted := r.VendorKeys

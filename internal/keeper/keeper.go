@@ -123,6 +123,16 @@ func about(l apiv1.Lease) []string {
 	if l.Borrow {
 		fields = append(fields, "borrowed", "1", "expires", l.Ends.UTC().Format(time.RFC3339))
 	}
+	v := l.Validity
+	if v != nil && v.Trial {
+		fields = append(fields, "trial", "1")
+	}
+	if v != nil && v.Ends != nil {
+		// C has no portable way to read a time.
+		const day = 24 * 60 * 60
+		left := max(v.Ends.Unix()-time.Now().Unix()+day-1, 0) / day
+		fields = append(fields, "contract_ends", v.Ends.UTC().Format(time.RFC3339), "days_left", strconv.FormatInt(left, 10))
+	}
 	return fields
 }
 

@@ -92,13 +92,18 @@ void licet_active(licet_seat *seat);
 int licet_value(licet_seat *seat, const char *name, char *text, size_t size);
 
 /* The same for the seat's "pool", "lease" and "count", for when a borrowed seat "expires", and for
- * "cut_until": while the site is cut off, the time until which the seat lasts (RFC 3339). */
+ * "cut_until": while the site is cut off, the time until which the seat lasts (RFC 3339).
+ * A trial's seat has "trial". If its contract or pool has an end, a seat has "contract_ends"
+ * (RFC 3339) and "days_left", rounded up. */
 int licet_detail(licet_seat *seat, const char *name, char *text, size_t size);
 
 /* Returns the seat and frees it, within five seconds. It accepts NULL. */
 void licet_close(licet_seat *seat);
 
 #define LICET_TIME_SIZE 40
+
+/* As the days of a borrow: as many as the pool and the contract allow. */
+#define LICET_LONGEST 3650u
 
 /* Borrows a seat, so that licet_take needs no network for so many days. Unless expires is NULL, it
  * gets the end of the borrow (RFC 3339), and must have room for LICET_TIME_SIZE bytes. */

@@ -74,7 +74,10 @@ public:
     // One of the vendor's values from the contract, or "".
     std::string value(const std::string &name) const { return detail("value." + name); }
 
-    // The seat's "pool", "lease", "count", "expires" or "cut_until" (see licet_detail); or "".
+    // Whether the seat is a trial's.
+    bool trial() const { return !detail("trial").empty(); }
+
+    // The seat's "pool", "contract_ends", "days_left" and so on (see licet_detail); or "".
     std::string detail(const std::string &name) const {
         for (std::string text(64, 0);;) {
             const int length = licet_detail(get(), name.c_str(), &text[0], text.size());
@@ -143,6 +146,9 @@ private:
 
     std::unique_ptr<state> state_;
 };
+
+// As the days of a borrow: as many as the pool and the contract allow.
+constexpr unsigned longest = LICET_LONGEST;
 
 // Borrows a seat, so that a seat needs no network for so many days. Returns the end (RFC 3339).
 inline std::string borrow(const licet_request &wanted, unsigned days) {

@@ -97,6 +97,9 @@ namespace Licet
             }
         }
 
+        /// <summary>As the days of a borrow: as many as the pool and the contract allow.</summary>
+        public static int Longest => 3650;
+
         /// <summary>
         /// Whether the seat may be used now. It answers at once, except that it waits up to two
         /// seconds for a confirmation that is overdue, as after a sleep.
@@ -113,6 +116,12 @@ namespace Licet
 
         /// <summary>When the borrow ends, if the seat is borrowed.</summary>
         public DateTimeOffset? BorrowedUntil => child.Grant.Moment("expires");
+
+        /// <summary>Whether the seat is a trial's.</summary>
+        public bool IsTrial => child.Grant["trial"] != null;
+
+        /// <summary>When the seat's contract or pool ends, if an end is known.</summary>
+        public DateTimeOffset? ContractEnds => child.Grant.Moment("contract_ends");
 
         /// <summary>Until when the seat lasts, if its site is cut off.</summary>
         public DateTimeOffset? CutUntil => child.Grant.Moment("cut_until");

@@ -9,6 +9,6 @@ The program licet-seat, which is part of this package, runs as a child process a
 """
 
 from ._protocol import Error, Place, Request
-from ._seat import Seat, borrow, return_borrow, seat
+from ._seat import LONGEST, Seat, borrow, return_borrow, seat
 
-__all__ = ["Error", "Place", "Request", "Seat", "borrow", "return_borrow", "seat"]
+__all__ = ["LONGEST", "Error", "Place", "Request", "Seat", "borrow", "return_borrow", "seat"]

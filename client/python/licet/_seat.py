@@ -17,6 +17,9 @@ from ._protocol import Error, Place, Request
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+#: As the days of a borrow: as many as the pool and the contract allow.
+LONGEST = 3650
+
 
 class SeatBase:
     """What a seat does without waiting, with asyncio or without."""
@@ -44,6 +47,17 @@ class SeatBase:
         """When the borrow ends, or None if the seat is not borrowed."""
         expires = (self._child.grant or {}).get("expires")
         return _moment(expires) if expires else None
+
+    @property
+    def trial(self) -> bool:
+        """Whether the seat is a trial's."""
+        return "trial" in (self._child.grant or {})
+
+    @property
+    def contract_ends(self) -> datetime.datetime | None:
+        """When the seat's contract or pool ends, or None if no end is known."""
+        ends = (self._child.grant or {}).get("contract_ends")
+        return _moment(ends) if ends else None
 
     @property
     def cut_until(self) -> datetime.datetime | None:

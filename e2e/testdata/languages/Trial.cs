@@ -90,6 +90,13 @@ internal sealed class Trial : IProgress<Place>
             case "borrow":
                 Console.WriteLine("borrowed " + Seat.Borrow(request, 2).ToString("o"));
                 break;
+            case "activate":
+                Console.WriteLine("borrowed " + Seat.Borrow(request, Seat.Longest).ToString("o"));
+                break;
+            case "contract":
+                Console.WriteLine((seat.IsTrial ? "trial " : "bought ") +
+                    (seat.ContractEnds?.ToString("o") ?? "none"));
+                break;
             case "return":
                 Seat.ReturnBorrow(request);
                 Console.WriteLine("returned");

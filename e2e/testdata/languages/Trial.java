@@ -57,6 +57,11 @@ final class Trial {
       seat.active();
     } else if (command.equals("borrow")) {
       say("borrowed " + request.borrow(2));
+    } else if (command.equals("activate")) {
+      say("borrowed " + request.borrow(Request.LONGEST));
+    } else if (command.equals("contract")) {
+      say((seat.isTrial() ? "trial " : "bought ")
+          + seat.contractEnds().map(Object::toString).orElse("none"));
     } else if (command.equals("return")) {
       request.returnBorrow();
       say("returned");

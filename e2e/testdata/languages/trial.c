@@ -138,6 +138,11 @@ int main(void) {
             licet_active(seat);
         } else if (!strcmp(command, "borrow")) {
             answer(licet_borrow(&request, 2, text, &error), "borrowed", text);
+        } else if (!strcmp(command, "activate")) {
+            answer(licet_borrow(&request, LICET_LONGEST, text, &error), "borrowed", text);
+        } else if (!strcmp(command, "contract")) {
+            say(licet_detail(seat, "trial", NULL, 0) > 0 ? "trial" : "bought",
+                licet_detail(seat, "contract_ends", text, sizeof text) > 0 ? text : "none");
         } else if (!strcmp(command, "return")) {
             answer(licet_return_borrow(&request, &error), "returned", "");
         } else if (!strcmp(command, "settings")) {

@@ -87,6 +87,11 @@ int main(int argc, char **) {
                 seats.back().active();
             } else if (command == "borrow") {
                 say("borrowed " + licet::borrow(request, 2));
+            } else if (command == "activate") {
+                say("borrowed " + licet::borrow(request, licet::longest));
+            } else if (command == "contract") {
+                const std::string ends = seats.back().detail("contract_ends");
+                say((seats.back().trial() ? "trial " : "bought ") + (ends.empty() ? "none" : ends));
             } else if (command == "return") {
                 licet::return_borrow(request);
                 say("returned");

@@ -55,6 +55,9 @@ def use(seat: licet.Seat, command: str) -> None:
         say("held borrowed" if seat.borrowed_until else "held")
     elif command == "cut":
         say(f"cut {seat.cut_until.isoformat() if seat.cut_until else 'none'}")
+    elif command == "contract":
+        ends = seat.contract_ends
+        say(f"{'trial' if seat.trial else 'bought'} {ends.isoformat() if ends else 'none'}")
     elif command == "value":
         say(f"value {seat.values.get('edition')}")
     elif command == "active":
@@ -121,6 +124,8 @@ def main() -> None:
                                 "groups": groups, "count": 2, "ttl": 77})
             elif command == "borrow":
                 say(f"borrowed {licet.borrow('cad', 2, **request).isoformat()}")
+            elif command == "activate":
+                say(f"borrowed {licet.borrow('cad', licet.LONGEST, **request).isoformat()}")
             elif command == "return":
                 licet.return_borrow("cad", **request)
                 say("returned")

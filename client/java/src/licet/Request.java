@@ -22,6 +22,9 @@ import java.util.function.Consumer;
  * <p>To cancel a call that waits, interrupt its thread.
  */
 public final class Request {
+  /** As the days of a borrow: as many as the pool and the contract allow. */
+  public static final int LONGEST = 3650;
+
   private final Map<String, List<String>> fields = new LinkedHashMap<>();
   private Path program;
   private String sha256;

@@ -66,6 +66,16 @@ public final class Seat implements AutoCloseable {
     return moment("expires");
   }
 
+  /** Says whether the seat is a trial's. */
+  public boolean isTrial() {
+    return child.grant().containsKey("trial");
+  }
+
+  /** Returns when the seat's contract or pool ends, if an end is known. */
+  public Optional<Instant> contractEnds() {
+    return moment("contract_ends");
+  }
+
   /** Returns until when the seat lasts, if its site is cut off. */
   public Optional<Instant> cutUntil() {
     return moment("cut_until");

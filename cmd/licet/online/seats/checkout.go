@@ -24,7 +24,7 @@ const maxPatience = 7 * 24 * time.Hour
 const maxHeadStart = 30 * 24 * time.Hour
 
 func askFlags() []cli.Flag {
-	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, and work offline"})
+	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, or the \"longest\" time allowed, and work offline"})
 }
 
 // seatFlags are those of a checkout that is no borrow.
@@ -99,7 +99,7 @@ func checkoutOf(s *command.Session) (ask apiv1.Checkout, err error) {
 			return ask, s.Usagef("--%s is missing", flag)
 		}
 	}
-	numbers := map[string]uint64{"count": signed.MaxQuantity, "ttl": 30 * 24 * 3600, "borrow-days": 3650}
+	numbers := map[string]uint64{"count": signed.MaxQuantity, "ttl": 30 * 24 * 3600}
 	for flag, most := range numbers {
 		numbers[flag] = 0
 		if s.IsSet(flag) {
@@ -108,7 +108,7 @@ func checkoutOf(s *command.Session) (ask apiv1.Checkout, err error) {
 			}
 		}
 	}
-	ask.Count, ask.TTL, ask.BorrowDays = numbers["count"], uint32(numbers["ttl"]), uint32(numbers["borrow-days"]) //nolint:gosec // G115: it was held to its bounds when it was read
+	ask.Count, ask.TTL = numbers["count"], uint32(numbers["ttl"]) //nolint:gosec // G115: it was held to its bounds when it was read
 	if ask.CostCentre = s.String("cost-centre"); s.IsSet("cost-centre") {
 		if err := signed.CheckText("--cost-centre", ask.CostCentre, 64); err != nil {
 			return ask, s.Usagef("%v", err)
@@ -117,7 +117,16 @@ func checkoutOf(s *command.Session) (ask apiv1.Checkout, err error) {
 	if s.IsSet("groups") {
 		ask.Groups = strings.Split(s.String("groups"), ",")
 	}
-	return ask, readJobFlags(s, &ask)
+	return ask, cmp.Or(readBorrowDays(s, &ask), readJobFlags(s, &ask))
+}
+
+func readBorrowDays(s *command.Session, ask *apiv1.Checkout) (err error) {
+	if s.IsSet("borrow-days") {
+		if ask.BorrowDays, err = borrowDays(s.String("borrow-days")); err != nil {
+			return s.Usagef("--borrow-days: %v", err)
+		}
+	}
+	return nil
 }
 
 // readJobFlags reads --seat, --priority and --job.
@@ -209,7 +218,7 @@ func waitAndClaim(s *command.Session, c *client.Client, a *client.Answer[apiv1.C
 func secretOf(s *command.Session, x apiv1.CheckoutDone) (secret, what string) {
 	switch {
 	case x.Lease != nil && x.Lease.Borrow:
-		return s.WithProof(x.Lease.Proof, x.Lease.Token), "token"
+		return s.WithProof(x.Lease.Proof+" "+x.Lease.SignedValidity, x.Lease.Token), "token"
 	case x.Lease != nil:
 		return command.Clean(x.Lease.Handle), "handle"
 	case x.Ticket != nil:

@@ -39,7 +39,7 @@ func DesktopBorrow() *cli.Command {
 	return command.Verb{
 		Name: "borrow", Usage: "borrow a seat, to work without the network", Args: []string{"PRODUCT"}, Run: desktopBorrow,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days", Required: true},
+			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed", Required: true},
 			&cli.StringFlag{Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you have, or 1)"},
 			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
 			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"}),
@@ -101,8 +101,16 @@ func requestOf(s *command.Session) (r desktop.Request, c *client.Client, err err
 	return r, c, err
 }
 
+func borrowDays(text string) (uint32, error) {
+	if text == "longest" {
+		return client.Longest, nil
+	}
+	days, err := noun.Whole(text, 1, signed.MaxBorrowDays)
+	return uint32(days), err //nolint:gosec // G115: it was held to its bounds when it was read
+}
+
 func desktopBorrow(s *command.Session) error {
-	days, err := noun.Whole(s.String("days"), 1, 3650)
+	days, err := borrowDays(s.String("days"))
 	if err != nil {
 		return s.Usagef("--days: %v", err)
 	}
@@ -111,7 +119,7 @@ func desktopBorrow(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	if r.Ask.BorrowDays = uint32(days); s.IsSet("count") { //nolint:gosec // G115: it was held to its bounds when it was read
+	if r.Ask.BorrowDays = days; s.IsSet("count") {
 		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return s.Usagef("--count: %v", err)
 		}
@@ -120,18 +128,21 @@ func desktopBorrow(s *command.Session) error {
 	if err != nil {
 		return forPeople(err)
 	}
-	if !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
+	if days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("this borrow is shorter than the %s that you asked for, because its pool or contract ends. "+
 			"If you need it for longer, ask whoever looks after the licenses", noun.Count(days, "day"))
 	}
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
+		if v := lease.Validity; v != nil && v.Ends != nil {
+			p.Line("The %s lasts until %s.", map[bool]string{false: "license", true: "trial"}[v.Trial], noun.When(*v.Ends))
+		}
 	})
 }
 
 func withoutSecrets(l apiv1.Lease) apiv1.Lease {
-	l.Handle, l.Token, l.Proof = "", "", ""
+	l.Handle, l.Token, l.Proof, l.SignedValidity = "", "", "", ""
 	return l
 }
 

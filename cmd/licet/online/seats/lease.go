@@ -37,7 +37,8 @@ func Lease() *cli.Command {
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "reason", Usage: "reason `TEXT` for the holder and the audit trail"},
 				&cli.BoolFlag{Name: "force", Usage: "free own seats at once, although their job may still run"}),
 			About: "Seats of your own go to the next job only when this one has stopped and returned them, or the lease's time is up.\n" +
-				"Use --force if you know that the job is gone.",
+				"Use --force if you know that the job is gone.\n" +
+				"A borrowed seat is free at once, for a new laptop perhaps. But the old one can go on until the borrow's last day.",
 		}.Command(),
 	)
 }

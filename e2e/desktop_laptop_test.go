@@ -1,0 +1,64 @@
+package e2e
+
+import (
+	"html"
+	"net/url"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+// K4, C8, C10: a customer's administrator moves an activated seat to a new laptop, if the vendor allows it.
+func TestSeatMovesToANewLaptop(t *testing.T) {
+	t.Parallel()
+	c, seat := startCluster(t, setup{nodes: sites[:1]}), seatProgram(t)
+	sell := func(revision int, early string) {
+		terms := "trial_days: 9\nproducts:\n  cad: {model: floating, quantity: 1, borrow: {days: 30, early_return: " + early + "}}\n"
+		c.fails(0, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", revision, 1)+terms)))
+	}
+	sell(1, "false")
+	c.fails(0, "pool", "create", c.write("pool.yaml", "{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
+	c.fails(0, "pool", "activate", "desk")
+	c.fails(0, "token", "create", "desks", "--role", "client", "--pools", "desk", "--connection", c.path("desk.licet"))
+	hers := c.tokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "ACME SARL"}).Token
+	admin := []string{"LICET_ENDPOINTS=" + c.Endpoints()[0], "LICET_TOKEN=" + hers}
+	laptop := func(name string) []string {
+		return []string{"HOME=" + c.path(name), "XDG_CONFIG_HOME=" + c.path(name), "LICET_CONNECTION=" + c.path("desk.licet")}
+	}
+	wants := func(by string, env []string, code int, part, line string) {
+		t.Helper()
+		if got, out, errs := runBy(t, by, env, strings.Fields(line)...); got != code || !strings.Contains(out+errs, part) {
+			t.Fatalf("%s: wanted exit code %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
+		}
+	}
+	const activate = "borrow cad --days longest --client "
+	wants(seat, laptop("old"), 0, "The trial lasts until", activate+"old")
+	wants(seat, laptop("new"), 3, "1 of 1", activate+"new")
+	wants(program, admin, 3, "no early return", "lease revoke 1")
+	sell(2, "true")
+	wants(program, admin, 0, "has ended", "lease revoke 1")
+	wants(seat, laptop("new"), 0, "on new until", activate+"new")
+
+	// The old laptop goes on until it asks again.
+	wants(seat, laptop("old"), 0, "", "run desk cad --client old -- true")
+	wants(seat, laptop("old"), 3, "1 of 1", activate+"old")
+	wants(seat, laptop("old"), 4, "has borrowed no seat", "return cad --client old")
+
+	v, form := signedIn(c.nodes[0], hers), url.Values{}
+	v.wants(200, "/seats/2/end", "/pools/desk", "")
+	page := v.wants(200, "may still run until", "/seats/2/end", "").body
+	for _, x := range regexp.MustCompile(`name="(_\w+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
+		form.Set(x[1], html.UnescapeString(x[2]))
+	}
+	v.wants(200, "has ended", "/seats/2/end", form.Encode())
+
+	// The trial has 14 days of grace.
+	third := exec.CommandContext(t.Context(), seat, "keep", "1")
+	third.Env, third.Stdin = laptop("third"), strings.NewReader("borrow\tproduct=cad\tuser=ann\tdays=3650\n")
+	if said, err := third.Output(); err != nil || !regexp.MustCompile(`\ttrial=1\tcontract_ends=\S+\tdays_left=23\n`).Match(said) {
+		t.Errorf("%s%v", said, err)
+	}
+}
