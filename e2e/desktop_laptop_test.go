@@ -22,7 +22,7 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	sell(1, "false")
 	c.fails(0, "pool", "create", c.write("pool.yaml", "{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
 	c.fails(0, "pool", "activate", "desk")
-	c.fails(0, "token", "create", "desks", "--role", "client", "--pools", "desk", "--connection", c.path("desk.licet"))
+	c.fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", c.path("desk.licet"))
 	hers := c.tokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "ACME SARL"}).Token
 	admin := []string{"LICET_ENDPOINTS=" + c.Endpoints()[0], "LICET_TOKEN=" + hers}
 	laptop := func(name string) []string {
@@ -61,4 +61,12 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	if said, err := third.Output(); err != nil || !regexp.MustCompile(`\ttrial=1\tcontract_ends=\S+\tdays_left=23\n`).Match(said) {
 		t.Errorf("%s%v", said, err)
 	}
+
+	// A purchase in another pool takes the trial's place.
+	bought := "products:\n  cad: {model: floating, quantity: 1}\n"
+	c.fails(0, "contract", "apply", c.write("bought.contract", c.sign(contractYAML("bought", 1, 1)+bought)))
+	c.fails(0, "pool", "create", c.write("paid.yaml", "{name: paid, contract: bought, size: 1, products: {cad: {max_checkout_days: 365}}}"))
+	c.fails(0, "pool", "activate", "paid")
+	wants(seat, laptop("third"), 0, "from pool paid", "borrow cad --days longest --user ann")
+	wants(seat, laptop("new"), 0, "from pool desk", activate+"new")
 }

@@ -157,6 +157,7 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 			continue
 		}
 		ask := r.inPlaceOf(old)
+		ask.Pool = r.lastingPool(ctx, c, ask)
 		lease, err := checkout(ctx, c, ask)
 		switch code := client.CodeOf(err); {
 		case code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest:
@@ -174,6 +175,27 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 		err = advise(err, fmt.Sprintf("Your program has %d seats on this machine. Borrow as many, or close it first.", own[at].Lease.Count))
 	}
 	return lease, Entry{}, err
+}
+
+// lastingPool returns the pool for a request that replaces a lease. That is the lease's own, unless the borrow is to
+// be the longest and another lends for longer, as when a trial was followed by a purchase.
+func (r Request) lastingPool(ctx context.Context, c *client.Client, ask apiv1.Checkout) string {
+	if r.Ask.Pool != "" || r.Ask.BorrowDays != client.Longest {
+		return ask.Pool
+	}
+	dry, own := client.WithDryRun(ctx), ask.Pool
+	best, err := checkout(dry, c, r.Ask)
+	if err != nil || best.Pool == own {
+		return own
+	}
+	if here, err := checkout(dry, c, ask); err == nil && !best.Ends.After(here.Ends) {
+		return own
+	}
+	ask.Pool = best.Pool
+	if _, err := checkout(dry, c, ask); err != nil {
+		return own
+	}
+	return best.Pool
 }
 
 // isTooSmallFor reports whether a running program could not go on with the borrow.
