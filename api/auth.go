@@ -327,7 +327,9 @@ func (s *service) judgeHere(c *call, body *fsmpb.Body) error {
 
 func forbidden(p fsm.Principal, reason string) *problem {
 	out := refusal(fsm.Forbid(p, reason))
-	out.challenge = challengeScope
+	if out.challenge = challengeScope; p.Scope.Customer != "" {
+		out.next = "Check the name or number: what doesn't exist looks the same as what is another customer's. `licet token self` says what this token may do."
+	}
 	return out
 }
 

@@ -92,8 +92,12 @@ func (o *order) renewPools() error {
 		}
 		p := slices.MinFunc(pools, func(a, b fsm.PoolStatus) int { return cmp.Compare(a.ID, b.ID) })
 		next := proto.CloneOf(p.Pool.Pool)
-		if o.hasAll(p) {
-			next.Size = max(next.Size, x.size)
+		if w := o.wish; len(p.MoreContracts) > 0 && (w.Size != 0 || w.ValidUntilMs != 0) {
+			return unfit("size", "Leave out the size and the end. `licet pool change` changes the pool afterwards.", "Pool %s has the seats of other contracts, too.", p.Name)
+		}
+		// A pool that has all that its contracts grant is meant to grow with them.
+		if own, others := o.granted(p); p.Shared && own > 0 && p.Size >= own+others {
+			next.Size = min(max(next.Size, x.size+others), signed.MaxQuantity)
 		}
 		if o.grantWish(next); proto.Equal(next, p.Pool.Pool) {
 			continue
@@ -105,9 +109,21 @@ func (o *order) renewPools() error {
 	return nil
 }
 
-// hasAll reports whether a pool is meant to have all that the contract grants, so that it grows with it.
-func (o *order) hasAll(p fsm.PoolStatus) bool {
-	return p.Shared && slices.ContainsFunc(lotsOf(o.present().Doc), func(x lot) bool { return x.isIn(p) && p.Size >= x.size })
+// granted returns what the order's contract grants a pool so far, and what the pool's other contracts do.
+func (o *order) granted(p fsm.PoolStatus) (own, others uint64) {
+	for _, key := range p.Contracts() {
+		c, _ := o.state.Contract(key)
+		for _, x := range lotsOf(c.Doc) {
+			switch {
+			case !x.isIn(p):
+			case key == o.contract.Key():
+				own += x.size
+			case !c.Ended:
+				others += x.size
+			}
+		}
+	}
+	return own, others
 }
 
 func (o *order) grantWish(p *fsmpb.Pool) {

@@ -172,6 +172,26 @@ func TestOrderRenewsAndBuysMore(t *testing.T) {
 	f.fromDesktop(first, "cad", `,"pool":"part"`).refused(apiv1.CodeForbidden)
 }
 
+func TestOrderRenewsOneOfTwoPurchases(t *testing.T) {
+	f := newFixture(t)
+	f.onboard(shopOrder{Document: purchase(t, "a", 1, "Alder", 10)})
+	f.onboard(shopOrder{Document: purchase(t, "b", 1, "Alder", 4), Existing: true})
+	visitor{f, token, "a"}.define("PUT", "a", 14, `,"shared":true,"more_contracts":["b"]`).want(200)
+	f.send("POST", "/v1/customers", shopOrder{Document: purchase(t, "b", 2, "Alder", 6), Size: 3}).refused(apiv1.CodeInvalid)
+	if x := f.onboard(shopOrder{Document: purchase(t, "b", 2, "Alder", 6)}); x.Pools[0].Definition.Size != 16 {
+		t.Errorf("%+v", x.Pools[0])
+	}
+}
+
+func TestBoughtTrialIsNotDue(t *testing.T) {
+	f := newFixture(t)
+	f.onboard(shopOrder{Document: purchase(t, "trial", 1, "Alder", 1, func(c *signed.Contract) { c.TrialDays = 9 })})
+	f.onboard(shopOrder{Document: purchase(t, "bought", 1, "Alder", 5), Existing: true})
+	if list := f.node.view().Renewals(); len(list) != 1 || list[0].Contract.Key() != "bought" {
+		t.Errorf("%+v", list)
+	}
+}
+
 func TestOrderFollowsTheContract(t *testing.T) {
 	f := newFixture(t)
 	terms := func(c *signed.Contract) {

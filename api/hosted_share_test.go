@@ -62,7 +62,7 @@ func TestShareOfTheRate(t *testing.T) {
 // M6
 func TestShareOfWaitingRequests(t *testing.T) {
 	f, a, b := newSharersFixture(t)
-	defer api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "customer a", "192.0.2.9:1" })()
+	t.Cleanup(api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "customer a", "192.0.2.9:1" }))
 	wait := func(pool, bearer string) *reply {
 		f.take(pool, "cad", "ann", "").want(201)
 		x := ticket(f.take(pool, "cad", "bob", `,"queue":true`).want(202))

@@ -82,6 +82,7 @@ func TestNamesStayWithTheirOwners(t *testing.T) {
 	}{
 		"customers": {owner: birch, other: alder},
 		"vendor":    {owner: birch, other: alder.operator()},
+		"operator":  {company, company, `,"site":"lyon"`, `,"site":"paris"`},
 		"unhosted":  {owner: company, other: f.sellTo("cedar")},
 		"sites":     {company.makes(`"role":"site-operator","site":"lyon"`), company.makes(`"role":"site-operator","site":"paris"`), `,"site":"lyon"`, `,"site":"paris"`},
 	} {
@@ -133,6 +134,9 @@ func TestNothingPassesToAnotherCustomer(t *testing.T) {
 
 	f.putContract("second", 1, someUsers, soldTo("birch"))
 	birch.define("PUT", "lab", 20, `,"more_contracts":["second"]`).want(200)
+	// Her history stays when she has left.
+	birch.ask("DELETE", "tokens/2", "").want(200)
+	f.sellTo("next").define("PUT", "lab", 2, "").refused(apiv1.CodeCustomerDiffers)
 	// A company that runs its own cluster may change its name.
 	f.sellTo("before").open("own", "")
 	f.sellTo("after").define("PUT", "own", 2, "").want(200)

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/names"
 )
 
-// Longest, as the BorrowDays of a checkout, asks for as many days as the pool and the contract allow (rule K4).
+// Longest is the BorrowDays of a checkout that asks for as many days as the pool and the contract allow (rule K4).
 const Longest = signed.MaxBorrowDays
 
 // BorrowText returns what a program stores of a new borrow, and later gives to a Verifier: the token, with its proof

@@ -343,9 +343,7 @@ func (s *State) replaceContract(old, next *Contract) {
 	}
 	s.indexContract(next)
 	s.contracts.set(&s.digest, next.Key(), next)
-	if old != nil && old.Doc.Customer != next.Doc.Customer && s.customerGroups.groups > 0 {
-		s.rematch(s.contractPools(next.Key()), new(fsmpb.PoolChanged))
-	}
+	s.regroup(old, next)
 	s.revisePools(next)
 	s.answerRequests(next)
 }

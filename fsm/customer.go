@@ -42,7 +42,12 @@ func (t *tables) Hosts(customer string) (hosted bool) {
 
 // parts reports whether nothing may pass between two customers in the current command.
 func (s *State) parts(a, b string) bool {
-	return a != b && s.follows(CustomersAreApart) && (s.command.GetCustomer() != "" || s.Hosts(a) || s.Hosts(b))
+	return a != b && s.follows(CustomersAreApart) && (s.command.GetCustomer() != "" || s.hasHosted(a) || s.hasHosted(b))
+}
+
+// hasHosted is also true for a customer who has left, because her history stays.
+func (t *tables) hasHosted(customer string) bool {
+	return t.Hosts(customer) || slices.ContainsFunc(t.revokedOf(customer, 0, MaxTokens), func(x *Token) bool { return x.Scope.Site == "" })
 }
 
 // beyondShare refuses a customer's own command that would raise a number above the customer's share.

@@ -74,7 +74,8 @@ func (s *State) nameIsTaken(p *Pool) bool {
 	case s.parts(x.Customer, customer), site != "" && site != x.Site:
 		return true
 	}
-	return x.Customer != customer && x.Vendor == VendorOf(p.Contract) && s.isListed(p.Name)
+	otherSite := x.Site != p.Site && x.Site != "" && p.Site != ""
+	return (otherSite || x.Customer != customer && x.Vendor == VendorOf(p.Contract)) && s.isListed(p.Name)
 }
 
 // isListed reports whether a token would open a pool of this name, whoever has it.
@@ -124,6 +125,13 @@ func (s *State) settleGroups(old, next *Pool) *fsmpb.Refusal {
 		}
 	}
 	return nil
+}
+
+// regroup applies to a contract's pools that it has a new customer, whose groups they now mean. old may be nil.
+func (s *State) regroup(old, next *Contract) {
+	if old != nil && old.Doc.Customer != next.Doc.Customer && s.customerGroups.groups > 0 {
+		s.rematch(s.contractPools(next.Key()), new(fsmpb.PoolChanged))
+	}
 }
 
 // byOperator reports whether the current command's sender is limited to neither a customer nor a site.

@@ -1,6 +1,9 @@
 package fsm
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Renewal says what a customer has to renew next. If all has ended, it is what ended last.
 type Renewal struct {
@@ -38,8 +41,15 @@ func (v *View) Renewals() (list []Renewal) {
 	return list
 }
 
-// renewalsOf has an entry for each pool, because a contract for seats is of no use once all its pools have ended.
+// renewalsOf has an entry for each pool, because a contract for seats is of no use once all its pools have ended. A
+// trial that a purchase has followed has none.
 func (t *tables) renewalsOf(c *Contract) (list []Renewal) {
+	bought := func(x *Contract) bool {
+		return x.Doc.TrialDays == 0 && x.startMs() >= c.startMs() && x.endsMs() > c.endsMs()
+	}
+	if c.Doc.TrialDays > 0 && slices.ContainsFunc(t.customerContracts(c.Doc.Customer), bought) {
+		return nil
+	}
 	whole := Renewal{Contract: c, Due: c.Expires(), Ended: c.ended(t.clock)}
 	for _, p := range t.contractPools(c.Key()) {
 		r := whole

@@ -88,10 +88,7 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		s.checkoutAnywhere(o, ask)
 		return
 	}
-	if s.settleDays(ask, s.actor) && ask.Replaces == nil {
-		// Reports would take a refusal for ten years of demand. What is replaced, they find only in the body.
-		s.tellAsk(ask)
-	}
+	s.settleAndTellDays(ask)
 	r := &request{t: &s.tables, ask: ask, by: s.limited(s.actor)}
 	refusal := r.decide(asking)
 	s.tellOrigin(r.pool, ask)
@@ -123,6 +120,13 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	s.tellLostAsk(ask, false)
 	if o.Refusal = refusal; r.pool != nil {
 		s.noteDenial(r.pool, ask.Product, refusal.Code)
+	}
+}
+
+func (s *State) settleAndTellDays(ask *fsmpb.Checkout) {
+	if s.settleDays(ask, s.actor) && ask.Replaces == nil {
+		// Reports would take a refusal for ten years of demand. What is replaced, they find only in the body.
+		s.tellAsk(ask)
 	}
 }
 

@@ -164,7 +164,7 @@ func poolPage(v *visit) (*page, error) {
 	if d.RideOut > 0 {
 		p.Lead = noun.Joined(" ", strings.TrimSpace(p.Lead), "Its seats ride out a cut for "+inTime(d.RideOut)+".")
 	}
-	p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Delete", To: here + "/delete"})...)
+	p.Actions = append(p.Actions, v.offer(either(noun.Fixed(d), fsm.MayAdminister, fsm.MayManagePools), link{Text: "Delete", To: here + "/delete"})...)
 	if v.may(fsm.MayReadUse) {
 		p.Filter = v.finder("Find a person or machine")
 		v.holderTable(p, d.Name)

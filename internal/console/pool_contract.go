@@ -16,7 +16,7 @@ func addContract(v *visit) (*form, error) {
 		return nil, err
 	}
 	name, id, size := x.Definition.Name, "", uint64(0)
-	f := &form{Title: "Add a purchase to pool " + name, Lead: "The pool then draws on that contract, too. Load the contract first.", Back: address("pools", name)}
+	f := &form{Title: "Add a purchase to pool " + name, Lead: "The pool then draws on that contract, too. The contract must be loaded first.", Back: address("pools", name)}
 	f.line("contract", "Contract", &id).required().about(apiv1.CodeContractNotFound, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted).hint("Its name, as in the list of contracts.")
 	sizeInput(f, x, &size).hint("Empty: the pool grows by all that the contract has free.")
 	return v.replacing(f, x, func() error {
@@ -62,7 +62,7 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 	if fsm.IsOwn(x.Definition.Contract) {
 		return
 	}
-	add := v.offer(fsm.MayManagePools, link{Text: "Add a purchase", To: here + "/add-contract"})
+	add := v.offer(either(noun.Fixed(x.Definition), fsm.MayAdminister, fsm.MayManagePools), link{Text: "Add a purchase", To: here + "/add-contract"})
 	for _, w := range noun.PoolWarnings(*x, time.Now()) {
 		p.note("warn", nil, "P%s. %s", w.What[1:], w.Next)
 	}
@@ -88,6 +88,9 @@ func (v *visit) noteSupplies(p *page) error {
 	// These stop jobs, so they come first.
 	p.Notes, found.Notes = append(found.Notes, p.Notes...), nil
 	for _, x := range pools {
+		if d := x.Definition; v.who.Customer != "" && noun.Fixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
+			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to prolong it.", d.Name, noun.LastDay(*d.ValidUntil))
+		}
 		for _, w := range noun.PoolWarnings(x, time.Now()) {
 			found.note("warn", []link{{Text: "See the pool", To: address("pools", x.Definition.Name), Of: x.Definition.Name}}, "P%s. %s", w.What[1:], w.Next)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 func requestsPage(v *visit) (*page, error) {
-	p := &page{Title: "Requests to the vendor", Lead: "Tell your vendor the number of a request. It is answered when you load the contract that names this number.", Live: true}
+	p := &page{Title: "Requests to the vendor", Lead: "Tell your vendor the number of a request. It is answered when the contract that names this number is loaded.", Live: true}
 	p.Actions = v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request"})
 	own, err := v.ownContract()
 	if err != nil {

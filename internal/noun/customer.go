@@ -34,6 +34,9 @@ func Setup(x apiv1.CustomerSetup) []string {
 		}
 		lines = append(lines, fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", d.Name, p.State, either(d.Fixed != nil && *d.Fixed, ", fixed", ""),
 			Count(d.Size, either(p.Units == "", "seat", "unit")), Some(sorted(d.Products)), until))
+		if n := p.Use.Capacity; n != nil && *n < d.Size {
+			lines = append(lines, fmt.Sprintf("Today it can lend only %d of them. The contract says what it grants, and from when.", *n))
+		}
 	}
 	if len(x.WithoutPool) > 0 {
 		lines = append(lines, fmt.Sprintf("Nobody can use %s until you or the customer add it to a pool.", Some(x.WithoutPool)))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 )
 
 type pool = apiv1.Pool
@@ -130,7 +131,8 @@ var PoolProducts = Table[PoolProduct]{
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
 	{"borrowed", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
 	{"borrow days", inList, "May be borrowed", func(x PoolProduct) any {
-		return Code{fmt.Sprint(x.MaxCheckoutDays), either(x.MaxCheckoutDays == 0, "no", "for "+Count(x.MaxCheckoutDays, "day"))}
+		return Code{fmt.Sprint(x.MaxCheckoutDays), either(x.MaxCheckoutDays == 0, "no",
+			either(x.MaxCheckoutDays == signed.MaxBorrowDays, "as long as the contract allows", "for "+Count(x.MaxCheckoutDays, "day")))}
 	}},
 	{"low water", inList, "", func(x PoolProduct) any { return x.LowWater }},
 	{"restriction", inList, "", func(x PoolProduct) any {

@@ -146,7 +146,7 @@ func checkPerson(s *command.Session) error {
 func noteUnknownCustomer(s *command.Session, name string) {
 	all, err := contracts.AllContracts(s)
 	if err == nil && !slices.ContainsFunc(all.Value.Contracts, func(c apiv1.Contract) bool { return c.Customer == name }) {
-		s.Note("no contract is for %q, so the token reaches nothing yet; `licet contract list` shows the customers", name)
+		s.Note("no contract is for %q, so its tokens reach nothing yet; `licet contract list` shows the customers", name)
 	}
 }
 
@@ -180,6 +180,9 @@ func notStored(x apiv1.Token, err error) error {
 }
 
 func tokenList(s *command.Session) error {
+	if s.IsSet("customer") {
+		noteUnknownCustomer(s, s.String("customer"))
+	}
 	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
 			if s.Bool("revoked") {
@@ -308,7 +311,9 @@ func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
 		})
 		if err != nil {
-			s.Note("`licet audit list --actor %s` shows what it made", actor)
+			if x.Customer == "" {
+				s.Note("`licet audit list --actor %s` shows what it made", actor)
+			}
 			return
 		}
 		all.Rows = append(all.Rows, a.Value.Rows...)
