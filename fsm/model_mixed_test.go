@@ -163,6 +163,21 @@ func (m *mixedRun) rush(t *rapid.T) {
 	ask(0, seatmix.Releases[0])
 }
 
+// rushOnUnlikePurchases has an old release pass a ticket for a new one, which chance alone hardly ever brings about.
+func (m *mixedRun) rushOnUnlikePurchases(t *rapid.T) {
+	for _, id := range []string{"a", "b"} {
+		doc := worldOf(t, m.now).Contract(id, signed.Terms{})
+		doc.Products, doc.Terms, doc.Updates, doc.Extra = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 1}}, nil, nil, nil
+		if m.docs[id] = doc; id == "a" {
+			doc.Updates = map[string]time.Time{"cad": seatmix.Releases[1]}
+		}
+		m.step(contractBody(mustSign(t, doc, vendorKey)))
+	}
+	m.step(poolBody(&fsmpb.Pool{Name: "p0", Contract: "a", MoreContracts: []string{"b"}, Size: 2, QueueLimit: 5, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}, true))
+	m.step(activatePoolBody("p0", true))
+	m.rush(t)
+}
+
 func (m *mixedRun) touchLease(t *rapid.T) {
 	if m.s.leases.len() == 0 {
 		m.checkout(t)
@@ -334,6 +349,9 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 		m.asks = map[uint64]*fsmpb.Checkout{}
 	}
 	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
+	if oneIn(t, 10, "begins with a rush") {
+		m.rushOnUnlikePurchases(t)
+	}
 	seat := pick(t, "one seat", seatmix.Seats...)
 	for _, id := range []string{"a", "b", "c"} {
 		m.drawContract(t, id, seat)
