@@ -51,7 +51,8 @@ func newMarkedFixture(t *testing.T) (*fixture, map[string]request) {
 	return f, all
 }
 
-// furnish has a customer's administrator make one of everything, with the customer's name in all that is no name of both.
+// furnish has a customer's administrator make one of everything. Notes, machines and the names that the two customers
+// don't share contain the customer's name.
 func furnish(operator visitor, customer, instance string) {
 	x := operator.makes(`"role":"site-operator","customer":"` + customer + `"`)
 	do := func(status int, method, path, body string) *reply {
@@ -138,7 +139,7 @@ func variantsOf(op operation, sample request) (list []request) {
 	return list
 }
 
-// M1: every route of the API's own table, with every role of one customer, neither tells nor changes anything of another.
+// M1: no route of the API's own table lets any role of one customer read or change anything of another.
 func TestNoRouteCrossesCustomers(t *testing.T) {
 	var seen, served int
 	for _, op := range slices.DeleteFunc(slices.Clone(operations()), operation.open) {

@@ -268,7 +268,8 @@ func (f *forgetting) inGroups() {
 	}
 }
 
-// Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is none.
+// Group looks up a group of the view's customer, or of the cluster if it has none. It returns a refusal if there is
+// no such group.
 func (v *View) Group(name string) (*Group, *fsmpb.Refusal) {
 	if g, ok := v.groups.get(groupKey(v.customer, name)); ok {
 		return g, nil
