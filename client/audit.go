@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"strconv"
 	"time"
 
@@ -41,21 +40,15 @@ type AuditPage struct {
 // Audit lists one page of the audit trail, oldest row first. The node reads older rows from its own
 // audit files.
 func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
-	r := get("/v1/audit", append([]ReadOption{limit(page.Limit)}, options...))
+	r := routeListAudit.list(page.Limit, options)
 	if page.After != nil {
 		r.query.Set("after", strconv.FormatUint(*page.After, 10))
 	}
-	if page.Before != 0 {
-		r.query.Set("before", strconv.FormatUint(page.Before, 10))
-	}
+	r.number("before", page.Before)
 	for name, value := range map[string]string{"actor": page.Actor, "kind": page.Kind, "outcome": page.Outcome, "request_id": page.RequestID, "pool": page.Pool, "user": page.User} {
-		if value != "" {
-			r.query.Set(name, value)
-		}
+		r.set(name, value)
 	}
-	if page.Lease != 0 {
-		r.query.Set("lease", strconv.FormatUint(page.Lease, 10))
-	}
+	r.number("lease", page.Lease)
 	if page.WithoutRenewals {
 		r.query.Set("renewals", "false")
 	}
@@ -67,16 +60,7 @@ func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOptio
 	if page.Whole {
 		r.query.Set("row", "true")
 	}
-	return call[apiv1.AuditList](ctx, c, r, nil)
-}
-
-// AuditRow returns a row of the audit trail and, if the write was refused, why.
-func (c *Client) AuditRow(ctx context.Context, seq uint64, options ...ReadOption) (*Answer[apiv1.AuditRow], error) {
-	var err error
-	if seq == 0 {
-		err = refused(errors.New("seq: the value is missing"))
-	}
-	return call[apiv1.AuditRow](ctx, c, get("/v1/audit/"+strconv.FormatUint(seq, 10), options), err)
+	return call[apiv1.AuditList](ctx, c, r)
 }
 
 // SearchAudit calls Audit until the page is full or the trail ends. A single request searches only

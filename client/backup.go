@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -24,9 +23,9 @@ const (
 // applies only until the answer starts. After an error, w may hold a partial backup. Backup does
 // not verify what it writes.
 func (c *Client) Backup(ctx context.Context, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
-	r := get("/v1/backup", options)
+	r := routeGetBackup.read(options)
 	r.accept, r.sink = backupType, w
-	return call[struct{}](ctx, c, r, nil)
+	return call[struct{}](ctx, c, r)
 }
 
 // RestoreOf holds the arguments of Restore.
@@ -47,19 +46,13 @@ func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restor
 	if len(c.endpoints) != 1 {
 		return nil, refused(fmt.Errorf("it is not clear which of the %d endpoints is the leader", len(c.endpoints)))
 	}
-	r, err := change(ctx, "POST", "/v1/restore", nil)
-	if err == nil {
-		err = r.identify(ctx)
-	}
-	if err == nil {
-		r.once, r.here = true, true
-		r.query = url.Values{"into": {o.Into}}
-		if o.From != "" {
-			r.query.Set("from", o.From)
-		}
-		r.kind, r.source, r.length = backupType, o.Backup, o.Bytes
-	}
-	return call[apiv1.Restored](ctx, c, r, err)
+	r := routeRestoreBackup.change(ctx)
+	r.identify(ctx)
+	r.once, r.here = true, true
+	r.query.Set("into", o.Into)
+	r.set("from", o.From)
+	r.kind, r.source, r.length = backupType, o.Backup, o.Bytes
+	return call[apiv1.Restored](ctx, c, r)
 }
 
 // streams reports whether the request or its answer has a streamed body.

@@ -12,12 +12,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// call sends a request and decodes the answer. A non-nil err from building the request is returned
-// at once.
-func call[T any](ctx context.Context, c *Client, r *request, err error) (*Answer[T], error) {
-	if err != nil {
-		return nil, err
-	}
+// call sends a request and decodes the answer.
+func call[T any](ctx context.Context, c *Client, r *request) (_ *Answer[T], err error) {
 	a := new(Answer[T])
 	if a.Raw, err = c.callInto(ctx, r, &a.Meta, &a.Value); err != nil {
 		return nil, err
@@ -27,6 +23,9 @@ func call[T any](ctx context.Context, c *Client, r *request, err error) (*Answer
 
 // callInto is the part of call that needs no type. A program has a copy of the rest for each type of answer.
 func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any) (raw []byte, _ error) {
+	if r.refusal != nil {
+		return nil, r.refusal
+	}
 	got, failed := c.do(ctx, r)
 	if failed != nil {
 		return nil, failed

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -74,11 +73,9 @@ func (c *Client) ofVendor(ask apiv1.Checkout) apiv1.Checkout {
 
 func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	ask = c.ofVendor(ask)
-	r, err := write(ctx, "POST", "/v1/checkouts", ask)
-	if err == nil {
-		r.checks, r.borrows, r.hurried = seatsOf(ask).checks, ask.BorrowDays > 0, true
-	}
-	a, err := call[apiv1.CheckoutDone](ctx, c, r, err)
+	r := routeCheckout.write(ctx).with(ask)
+	r.checks, r.borrows, r.hurried = seatsOf(ask).checks, ask.BorrowDays > 0, true
+	a, err := call[apiv1.CheckoutDone](ctx, c, r)
 	c.giveBack(ctx, err)
 	if ask.BorrowDays > 0 {
 		adviseNoQueue(err)
@@ -91,13 +88,7 @@ func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.Ch
 
 // Explain reports the result of every condition of a checkout. It changes nothing (rule K7).
 func (c *Client) Explain(ctx context.Context, ask apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
-	r := get("/v1/checkouts/explain", options)
-	r.method = "POST"
-	var err error
-	if r.body, err = json.Marshal(c.ofVendor(ask)); err != nil {
-		return nil, refused(err)
-	}
-	return call[apiv1.Explanation](ctx, c, r, nil)
+	return call[apiv1.Explanation](ctx, c, routeExplainCheckout.read(options).with(c.ofVendor(ask)))
 }
 
 // Bulk sends up to 1,000 checkouts, renewals and check-ins as one write. Each succeeds or fails on
@@ -107,9 +98,7 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	if len(c.vendors) > 0 && slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.CheckIn == nil }) {
 		return nil, refused(errors.New("a bulk proves nothing to a client with vendor keys: take and renew seats one by one"))
 	}
-	r, err := write(ctx, "POST", "/v1/bulk", apiv1.Bulk{Items: items})
-	if err == nil {
-		r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })
-	}
-	return call[apiv1.BulkDone](ctx, c, r, err)
+	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
+	r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })
+	return call[apiv1.BulkDone](ctx, c, r)
 }

@@ -5,44 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 )
-
-// Members lists the members of the cluster.
-func (c *Client) Members(ctx context.Context) (*Answer[apiv1.MemberList], error) {
-	return call[apiv1.MemberList](ctx, c, get("/v1/cluster/members", nil), nil)
-}
-
-// MemberEndpoints lists where the members serve the API. Unlike Members, it also serves a customer's administrator.
-func (c *Client) MemberEndpoints(ctx context.Context) (*Answer[apiv1.EndpointList], error) {
-	return call[apiv1.EndpointList](ctx, c, get("/v1/cluster/endpoints", nil), nil)
-}
-
-// RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
-// or a join token. If an attempt breaks off and the retry finds no such member, the call succeeds.
-func (c *Client) RemoveMember(ctx context.Context, id string) (*Answer[struct{}], error) {
-	if err := checkNodeID(id); err != nil {
-		return nil, refused(err)
-	}
-	r, err := change(ctx, "DELETE", "/v1/cluster/members/"+url.PathEscape(id), nil)
-	return call[struct{}](ctx, c, r, err)
-}
-
-// ReplaceMember lets an empty node take the place of a current or former member. The node must
-// present a certificate for this id within half a minute. Members shows when it has joined. Until
-// then, you can repeat the call.
-func (c *Client) ReplaceMember(ctx context.Context, id string) (*Answer[struct{}], error) {
-	if err := checkNodeID(id); err != nil {
-		return nil, refused(err)
-	}
-	r, err := change(ctx, "POST", "/v1/cluster/members/"+url.PathEscape(id)+"/replace", nil)
-	return call[struct{}](ctx, c, r, err)
-}
 
 // TransferLeadership hands leadership to the named voter. If the name is empty, the cluster picks a
 // voter from the most preferred site, and among those the most up to date. An attempt with an
@@ -55,26 +23,17 @@ func (c *Client) TransferLeadership(ctx context.Context, to string) (*Answer[str
 		}
 		body.To = &to
 	}
-	r, err := change(ctx, "POST", "/v1/cluster/transfer", body)
-	if err == nil {
-		r.once = true
-	}
-	return call[struct{}](ctx, c, r, err)
-}
-
-// GossipKeys lists the gossip keys of each member. It identifies a key by a prefix of its hash.
-func (c *Client) GossipKeys(ctx context.Context) (*Answer[apiv1.GossipKeyList], error) {
-	return call[apiv1.GossipKeyList](ctx, c, get("/v1/cluster/gossip-key", nil), nil)
+	r := routeTransferLeadership.change(ctx).with(body)
+	r.once = true
+	return call[struct{}](ctx, c, r)
 }
 
 // RotateGossipKey switches all members to a new gossip key and removes the old one. An attempt with
 // an unknown outcome is not retried, because that could create a second key.
 func (c *Client) RotateGossipKey(ctx context.Context) (*Answer[apiv1.GossipKeyRotation], error) {
-	r, err := change(ctx, "POST", "/v1/cluster/gossip-key/rotate", nil)
-	if err == nil {
-		r.once = true
-	}
-	return call[apiv1.GossipKeyRotation](ctx, c, r, err)
+	r := routeRotateGossipKey.change(ctx)
+	r.once = true
+	return call[apiv1.GossipKeyRotation](ctx, c, r)
 }
 
 // CreateJoinToken creates a token that lets the named node join a cluster that requires one. lasts
@@ -92,8 +51,7 @@ func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Du
 		seconds := uint64(lasts / time.Second) //nolint:gosec // G115: a duration or a time after 1970, which is not negative
 		body.TTLSeconds = &seconds
 	}
-	r, err := change(ctx, "POST", "/v1/cluster/join-tokens", body)
-	return call[apiv1.JoinToken](ctx, c, r, err)
+	return call[apiv1.JoinToken](ctx, c, routeCreateJoinToken.change(ctx).with(body))
 }
 
 // Leave makes a node leave the cluster. The client must have only that node's endpoint, so that no
@@ -102,43 +60,41 @@ func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 	if len(c.endpoints) != 1 {
 		return nil, refused(fmt.Errorf("there are %d endpoints, so it is not clear which node is to leave", len(c.endpoints)))
 	}
-	r, err := change(ctx, "POST", "/v1/cluster/leave", nil)
-	if err == nil {
-		r.once, r.here = true, true
-	}
-	return call[struct{}](ctx, c, r, err)
+	r := routeLeaveCluster.change(ctx)
+	r.once, r.here = true, true
+	return call[struct{}](ctx, c, r)
 }
 
 // Status returns the status of the first node that answers. It tries each endpoint once. Use At to
 // ask a specific node.
 func (c *Client) Status(ctx context.Context) (*Answer[apiv1.NodeStatus], error) {
-	return call[apiv1.NodeStatus](ctx, c, local("/v1/status"), nil)
+	return call[apiv1.NodeStatus](ctx, c, routeGetStatus.local())
 }
 
 // Health checks that a node's process answers. It tries the endpoints as Status does.
 func (c *Client) Health(ctx context.Context) (*Answer[apiv1.Health], error) {
-	return call[apiv1.Health](ctx, c, local("/healthz"), nil)
+	return call[apiv1.Health](ctx, c, routeGetHealth.local())
 }
 
 // Ready checks that a node can serve requests now. If not, the error says why. It tries the
 // endpoints as Status does.
 func (c *Client) Ready(ctx context.Context) (*Answer[apiv1.Health], error) {
-	return call[apiv1.Health](ctx, c, local("/readyz"), nil)
+	return call[apiv1.Health](ctx, c, routeGetReadiness.local())
 }
 
 // OpenAPI returns the OpenAPI description of the HTTP interface, as YAML.
 func (c *Client) OpenAPI(ctx context.Context) (*Answer[[]byte], error) {
-	r := local("/v1/openapi.yaml")
+	r := routeGetDocument.local()
 	r.accept = "application/yaml"
-	return call[[]byte](ctx, c, r, nil)
+	return call[[]byte](ctx, c, r)
 }
 
 // Metrics returns a node's metrics in the Prometheus text format. It tries the endpoints as Status
 // does.
 func (c *Client) Metrics(ctx context.Context) (*Answer[[]byte], error) {
-	r := local("/metrics")
+	r := routeGetMetrics.local()
 	r.accept = "text/plain"
-	return call[[]byte](ctx, c, r, nil)
+	return call[[]byte](ctx, c, r)
 }
 
 // Profile fetches a pprof profile from a node. name is "allocs", "goroutine", "heap", or "profile"
@@ -146,13 +102,13 @@ func (c *Client) Metrics(ctx context.Context) (*Answer[[]byte], error) {
 // means 30 s. The node must have `http.profiling` set, or the call fails with profiling_off.
 // Profile tries the endpoints as Status does.
 func (c *Client) Profile(ctx context.Context, name string, length time.Duration) (*Answer[[]byte], error) {
-	r := local("/debug/pprof/" + url.PathEscape(name))
+	r := routeGetProfile.local(name)
 	r.accept = "application/octet-stream"
 	if name == "profile" {
 		r.wait = min(cmp.Or(length, 30*time.Second), MaxWait).Truncate(time.Second)
-		r.query = url.Values{"seconds": {strconv.Itoa(int(r.wait / time.Second))}}
+		r.query.Set("seconds", strconv.Itoa(int(r.wait/time.Second)))
 	}
-	return call[[]byte](ctx, c, r, nil)
+	return call[[]byte](ctx, c, r)
 }
 
 // checkNodeID makes sure that an id is safe in a URL path. The node does the full validation.

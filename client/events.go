@@ -44,15 +44,11 @@ type EventFilter struct {
 // last event. Leaving the loop stops all background work.
 func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.AuditRow, error] {
 	return func(yield func(apiv1.AuditRow, error) bool) {
-		r := get("/v1/events", nil)
+		r := routeFollowEvents.read(nil)
 		for name, value := range map[string]string{"pool": f.Pool, "user": f.User, "actor": f.Actor, "kind": f.Kind, "outcome": f.Outcome} {
-			if value != "" {
-				r.query.Set(name, value)
-			}
+			r.set(name, value)
 		}
-		if f.Ticket != 0 {
-			r.query.Set("ticket", strconv.FormatUint(f.Ticket, 10))
-		}
+		r.number("ticket", f.Ticket)
 		if f.After != nil {
 			r.query.Set("after", strconv.FormatUint(*f.After, 10))
 		}

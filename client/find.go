@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"strconv"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -10,9 +9,9 @@ import (
 // Find searches for people, machines, pools and products by a part of their names. The caller finds
 // only what their role may read.
 func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {
-	r := get("/v1/search", options)
+	r := routeFind.read(options)
 	r.query.Set("q", part)
-	return call[apiv1.Found](ctx, c, r, nil)
+	return call[apiv1.Found](ctx, c, r)
 }
 
 // PersonQuery selects a person's summary.
@@ -27,11 +26,9 @@ type PersonQuery struct {
 // PersonSummary says what a person holds and waits for, what happened to them lately, and whether
 // they would get a seat. People may ask about themselves, and the help desk about anybody.
 func (c *Client) PersonSummary(ctx context.Context, q PersonQuery, options ...ReadOption) (*Answer[apiv1.PersonSummary], error) {
-	r := get("/v1/person", options)
+	r := routeGetPerson.read(options)
 	r.query.Set("name", q.Name)
 	r.set("product", q.Product)
-	if q.Before != 0 {
-		r.query.Set("before", strconv.FormatUint(q.Before, 10))
-	}
-	return call[apiv1.PersonSummary](ctx, c, r, nil)
+	r.number("before", q.Before)
+	return call[apiv1.PersonSummary](ctx, c, r)
 }

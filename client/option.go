@@ -69,10 +69,9 @@ func WithCustomer(ctx context.Context, customer string) context.Context {
 	return context.WithValue(ctx, customerKey{}, customer)
 }
 
-// ofCustomer adds the context's customer to a request, which may be nil.
+// ofCustomer adds the context's customer to a request.
 func (r *request) ofCustomer(ctx context.Context) *request {
-	if customer, _ := ctx.Value(customerKey{}).(string); r != nil {
-		r.set("customer", customer)
-	}
+	customer, _ := ctx.Value(customerKey{}).(string)
+	r.set("customer", customer)
 	return r
 }

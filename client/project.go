@@ -9,23 +9,16 @@ import (
 // Projects lists one page of a pool's open projects, in name order. An empty after selects the
 // first page. most is the page size, and 0 means the node's default.
 func (c *Client) Projects(ctx context.Context, pool, after string, most int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
-	path, err := poolPath(pool, "/projects")
-	r := get(path, append([]ReadOption{limit(most)}, options...))
+	r := routeListProjects.list(most, options, pool)
 	r.set("after", after)
-	return call[apiv1.ProjectList](ctx, c, r, err)
+	return call[apiv1.ProjectList](ctx, c, r)
 }
 
 // ConvertProject switches an open project to a product of the other model. It needs the handle of
 // one of the project's connections (rule T5). A client with VendorKeys needs a proof of it, which
 // nodes of release b008f8e don't give.
 func (c *Client) ConvertProject(ctx context.Context, pool string, to apiv1.Conversion) (*Answer[apiv1.Project], error) {
-	path, err := poolPath(pool, "/projects/convert")
-	if err != nil {
-		return nil, err
-	}
-	r, err := write(ctx, "POST", path, to)
-	if err == nil {
-		r.checks = anyAnswer
-	}
-	return call[apiv1.Project](ctx, c, r, err)
+	r := routeConvertProject.write(ctx, pool).with(to)
+	r.checks = anyAnswer
+	return call[apiv1.Project](ctx, c, r)
 }

@@ -11,37 +11,23 @@ import (
 // MaxWait is the longest time that WaitTicket can wait.
 const MaxWait = 60 * time.Second
 
-// Ticket returns a ticket, without its handle.
-func (c *Client) Ticket(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Ticket], error) {
-	path, err := numbered("ticket", id, "")
-	return call[apiv1.Ticket](ctx, c, get(path, options), err)
-}
-
 // WaitTicket waits until a ticket's position changes or it gets an offer, and then returns the
 // ticket (rule Q3). It returns at once if there already is an offer, and after wait at the latest.
 // wait is in whole seconds, up to MaxWait. Waiting does not keep the ticket alive, so call
 // KeepTicket in between.
 func (c *Client) WaitTicket(ctx context.Context, id uint64, wait time.Duration, options ...ReadOption) (*Answer[apiv1.Ticket], error) {
-	path, err := numbered("ticket", id, "")
-	r := get(path, options)
+	r := routeGetTicket.read(options, id)
 	r.wait = min(max(wait, 0), MaxWait).Truncate(time.Second)
 	r.query.Set("wait", strconv.Itoa(int(r.wait/time.Second)))
-	return call[apiv1.Ticket](ctx, c, r, err)
+	return call[apiv1.Ticket](ctx, c, r)
 }
 
 // Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
 // most is the page size, and 0 means the node's default.
 func (c *Client) Tickets(ctx context.Context, pool string, after uint64, most int, options ...ReadOption) (*Answer[apiv1.TicketList], error) {
-	path, err := poolPath(pool, "/tickets")
-	r := get(path, append([]ReadOption{limit(most)}, options...))
-	r.after(after)
-	return call[apiv1.TicketList](ctx, c, r, err)
-}
-
-// KeepTicket keeps a ticket alive while its holder is still waiting (rule Q3).
-func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Answer[apiv1.Ticket], error) {
-	r, err := heldTicket(ctx, id, "/keep", handle)
-	return call[apiv1.Ticket](ctx, c, r, err)
+	r := routeListTickets.list(most, options, pool)
+	r.number("after", after)
+	return call[apiv1.TicketList](ctx, c, r)
 }
 
 // ClaimOffer turns a ticket's offer into a lease. The lease has the same handle as the ticket (rule
@@ -52,29 +38,12 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 
 // claim claims an offer. If wanted is set, a client with vendor keys also rejects any other seats.
 func (c *Client) claim(ctx context.Context, id uint64, handle string, wanted *seats) (*Answer[apiv1.CheckoutDone], error) {
-	r, err := heldTicket(ctx, id, "/claim", handle)
-	if err == nil {
-		r.checks, r.claims = anyAnswer, id
-		if wanted != nil {
-			r.checks = wanted.checks
-		}
+	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
+	r.checks, r.claims = anyAnswer, id
+	if wanted != nil {
+		r.checks = wanted.checks
 	}
-	a, err := call[apiv1.CheckoutDone](ctx, c, r, err)
+	a, err := call[apiv1.CheckoutDone](ctx, c, r)
 	c.giveBack(ctx, err)
 	return a, err
-}
-
-// LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is
-// already gone.
-func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
-	r, err := heldTicket(ctx, id, "/leave", handle)
-	return call[apiv1.TicketLeft](ctx, c, r, err)
-}
-
-func heldTicket(ctx context.Context, id uint64, verb, handle string) (*request, error) {
-	path, err := numbered("ticket", id, verb)
-	if err != nil {
-		return nil, err
-	}
-	return write(ctx, "POST", path, apiv1.Held{Handle: handle})
 }

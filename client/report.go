@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -32,15 +31,13 @@ type ReportQuestion struct {
 // Report runs a report on a node and streams it to w as JSON lines. The node stops working on it
 // when ctx ends.
 func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
-	r := get("/v1/reports/"+url.PathEscape(q.Kind), options)
+	r := routeGetReport.read(options, q.Kind)
 	r.accept, r.sink = "application/x-ndjson", w
 	r.moment("from", q.From)
 	r.moment("to", q.To)
 	seats := strings.ReplaceAll(strings.Trim(fmt.Sprint(q.Seats), "[]"), " ", ",")
 	for name, value := range map[string]string{"pool": q.Pool, "product": q.Product, "by": q.By, "per": q.Per, "seats": seats, "zone": q.Zone, "vendor": q.Vendor} {
-		if value != "" {
-			r.query.Set(name, value)
-		}
+		r.set(name, value)
 	}
 	for name, d := range map[string]time.Duration{"within": q.Within, "idle": q.Idle} {
 		if d != 0 {
@@ -50,5 +47,5 @@ func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, opti
 	if q.Names {
 		r.query.Set("names", "true")
 	}
-	return call[struct{}](ctx, c, r, nil)
+	return call[struct{}](ctx, c, r)
 }

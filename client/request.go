@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/fsm/signed"
 )
 
 // request describes one API call. It stays the same for all attempts.
@@ -50,6 +53,8 @@ type request struct {
 	sink   io.Writer
 	source io.Reader
 	length int64
+	// refusal is the first fault of the arguments. With one, nothing is sent.
+	refusal *Error
 }
 
 const (
@@ -58,67 +63,29 @@ const (
 	csvType     = "text/csv"
 )
 
-func get(path string, options []ReadOption) *request {
-	q := url.Values{}
-	for _, option := range options {
-		option(q)
+// refuse notes a fault of the arguments, unless err is nil.
+func (r *request) refuse(err error) {
+	if err != nil && r.refusal == nil {
+		r.refusal = refused(err)
 	}
-	// Move the secret out of the URL, because proxies log URLs.
-	handle := q.Get("handle")
-	q.Del("handle")
-	return &request{method: "GET", path: path, query: q, handle: handle}
 }
 
-// local builds a GET request about the node itself.
-func local(path string) *request { return &request{method: "GET", path: path, here: true} }
-
-// write builds a request that has a request id and honours WithDryRun.
-func write(ctx context.Context, method, path string, body any) (*request, error) {
-	r := &request{method: method, path: path, query: url.Values{}, changes: true}
-	if err := r.identify(ctx); err != nil {
-		return nil, err
-	}
-	revision, _ := ctx.Value(revisionKey{}).(uint64)
-	r.match = entityTag(revision)
-	if isDryRun(ctx) {
-		r.query.Set("dry_run", "true")
-		r.changes = false
-	}
-	if body != nil {
-		var err error
-		if r.body, err = json.Marshal(body); err != nil {
-			return nil, refused(err)
-		}
-	}
-	return r, nil
+// with gives the request a JSON body.
+func (r *request) with(body any) *request {
+	var err error
+	r.body, err = json.Marshal(body)
+	r.refuse(err)
+	return r
 }
 
 // identify sets the request id from the context, or generates a new one.
-func (r *request) identify(ctx context.Context) error {
+func (r *request) identify(ctx context.Context) {
 	id, given := ctx.Value(requestIDKey{}).(string)
 	if !given {
 		id = newRequestID()
 	}
-	if err := CheckRequestID(id); err != nil {
-		return refused(err)
-	}
+	r.refuse(CheckRequestID(id))
 	r.key = id
-	return nil
-}
-
-// change builds a request that administers the cluster itself. It has no request id and no dry run.
-func change(ctx context.Context, method, path string, body any) (*request, error) {
-	if isDryRun(ctx) {
-		return nil, refused(fmt.Errorf("%s %s has no dry run", method, path))
-	}
-	r := &request{method: method, path: path, changes: true}
-	if body != nil {
-		var err error
-		if r.body, err = json.Marshal(body); err != nil {
-			return nil, refused(err)
-		}
-	}
-	return r, nil
 }
 
 func (r *request) url(endpoint string) string {
@@ -138,6 +105,28 @@ func CheckRequestID(id string) error {
 		return fmt.Errorf("%.80q is not a request id (1 to 64 letters, digits and . _ : -)", id)
 	}
 	return nil
+}
+
+// ofContract limits a list to a contract, unless that is empty.
+func (r *request) ofContract(contract string) *request {
+	if contract != "" {
+		r.refuse(signed.CheckContractName("contract", contract))
+		r.query.Set("contract", contract)
+	}
+	return r
+}
+
+// set, number and moment add a parameter to the query, unless its value is zero.
+func (r *request) set(name, value string) {
+	if value != "" {
+		r.query.Set(name, value)
+	}
+}
+
+func (r *request) number(name string, n uint64) {
+	if n != 0 {
+		r.query.Set(name, strconv.FormatUint(n, 10))
+	}
 }
 
 func (r *request) moment(name string, at time.Time) {

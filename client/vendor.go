@@ -3,16 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"net/url"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 )
-
-// Vendors lists the cluster's vendors, including removed ones.
-func (c *Client) Vendors(ctx context.Context, options ...ReadOption) (*Answer[apiv1.VendorList], error) {
-	return call[apiv1.VendorList](ctx, c, get("/v1/vendors", options), nil)
-}
 
 // AdmitVendor admits a vendor, or brings back a removed one (rule V1). keys holds its public keys
 // as PEM, the most senior first.
@@ -30,8 +24,7 @@ func (c *Client) AdmitVendor(ctx context.Context, name string, keys []byte) (*An
 		}
 		admission.Keys += string(text)
 	}
-	r, err := write(ctx, "POST", "/v1/vendors", admission)
-	return call[apiv1.Vendor](ctx, c, r, err)
+	return call[apiv1.Vendor](ctx, c, routeAdmitVendor.write(ctx).with(admission))
 }
 
 // RenameVendor gives the cluster's first vendor a name. Until then it is called "first".
@@ -39,17 +32,7 @@ func (c *Client) RenameVendor(ctx context.Context, name, to string) (*Answer[api
 	if err := errors.Join(signed.CheckName("vendor", name), signed.CheckName("name", to)); err != nil {
 		return nil, refused(err)
 	}
-	r, err := write(ctx, "PATCH", "/v1/vendors/"+url.PathEscape(name), apiv1.VendorRenaming{Name: to})
-	return call[apiv1.Vendor](ctx, c, r, err)
-}
-
-// RemoveVendor parts with a vendor that has no pools and instances (rule V3).
-func (c *Client) RemoveVendor(ctx context.Context, name string) (*Answer[apiv1.Vendor], error) {
-	if err := signed.CheckName("vendor", name); err != nil {
-		return nil, refused(err)
-	}
-	r, err := write(ctx, "DELETE", "/v1/vendors/"+url.PathEscape(name), nil)
-	return call[apiv1.Vendor](ctx, c, r, err)
+	return call[apiv1.Vendor](ctx, c, routeRenameVendor.write(ctx, name).with(apiv1.VendorRenaming{Name: to}))
 }
 
 // ownQueue is how many requests may wait for own seats, unless the pool says otherwise.

@@ -20,6 +20,10 @@ routes:
       201: {description: The account., schema: AccountChanged, headers: [Location]}
     problems: [area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached,
       instance_removed, customer_limit_reached]
+    client: |
+      // CreateAccount creates an account. The account is active unless its State says otherwise (rules
+      // A1, A2).
+      CreateAccount(serial uint64, account apiv1.AccountCreation)
 
   - route: GET /v1/instances/{serial}/accounts/{account}
     operationId: getAccount
@@ -29,6 +33,7 @@ routes:
     responses:
       200: {description: The account., schema: Account, headers: [ETag]}
     problems: [account_not_found, instance_not_found, instance_reports, instance_removed]
+    client: Account(serial uint64, name string)
 
   - route: PATCH /v1/instances/{serial}/accounts/{account}
     operationId: changeAccount
@@ -43,6 +48,7 @@ routes:
       200: {description: The account., schema: AccountChanged}
     problems: [account_not_found, area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports,
       seat_limit_reached, instance_removed]
+    client: ChangeAccount(serial uint64, name string, change apiv1.AccountChange)
 
   - route: DELETE /v1/instances/{serial}/accounts/{account}
     operationId: deleteAccount
@@ -52,6 +58,7 @@ routes:
     responses:
       200: {description: The account as it was., schema: AccountChanged}
     problems: [account_not_found, instance_not_found, instance_reports, instance_removed]
+    client: DeleteAccount(serial uint64, name string)
 
   - route: POST /v1/instances/{serial}/dormant/block
     operationId: blockDormant
@@ -65,6 +72,10 @@ routes:
     responses:
       200: {description: The accounts that are blocked., schema: DormantAccounts}
     problems: [instance_not_found, instance_reports, instance_removed]
+    client: |
+      // BlockDormant blocks the accounts that DormantFor lists. Each gets its seat back at its next login
+      // if one is free (rule A9).
+      BlockDormant(serial uint64, days uint32)
 
   - route: PUT /v1/instances/{serial}/dormant/rule
     operationId: setDormancyRule
@@ -76,6 +87,10 @@ routes:
     responses:
       200: {description: The accounts that are blocked now., schema: DormantAccounts}
     problems: [instance_not_found, instance_reports, instance_removed]
+    client: |
+      // SetDormancyRule blocks dormant accounts as BlockDormant does, and keeps doing so whenever another
+      // account is due (rule A9).
+      SetDormancyRule(serial uint64, days uint32)
 
   - route: DELETE /v1/instances/{serial}/dormant/rule
     operationId: removeDormancyRule
@@ -86,6 +101,9 @@ routes:
     responses:
       204: {description: The instance has no such rule.}
     problems: [instance_not_found, instance_reports, instance_removed]
+    client: |
+      // RemoveDormancyRule undoes SetDormancyRule. Dormant accounts stay blocked until their next login.
+      RemoveDormancyRule(serial uint64)
 
   - route: GET /v1/instances/{serial}/totals
     operationId: getInstanceTotals
@@ -95,6 +113,7 @@ routes:
     responses:
       200: {description: The totals., schema: Totals}
     problems: [instance_not_found, instance_removed]
+    client: InstanceTotals(serial uint64)
 
   - route: GET /v1/instances/{serial}/export
     operationId: exportAccounts
@@ -131,6 +150,9 @@ routes:
       200: {description: What was created., schema: Imported}
     problems: [instance_not_found, staging_not_found, contract_ended, contract_not_started, import_refused, instance_reports, staging_incomplete,
       staging_mismatch, instance_removed, customer_limit_reached]
+    client: |
+      // ImportStaged is like ImportAccounts, but imports a list that was uploaded with Stage.
+      ImportStaged(serial uint64, list apiv1.StagedList)
 
   - route: DELETE /v1/instances/{serial}/stagings/{staging}
     operationId: dropStaged
@@ -188,6 +210,7 @@ routes:
     responses:
       200: {description: The totals., schema: Totals}
     problems: [contract_ambiguous, contract_not_found]
+    client: ContractTotals(contract string)
 
   - route: POST /v1/instances/{serial}/logins
     operationId: logIn
@@ -201,6 +224,10 @@ routes:
     responses:
       200: {description: "Yes, or why not.", schema: Login}
     problems: [instance_not_found, instance_reports]
+    client: |
+      // LogIn asks whether an account may log in, and records the day of the login (rule A8). A denial is
+      // returned in the answer, not as an error. Applications should use a Roster instead.
+      LogIn(serial uint64, name string)
 
   - route: GET /v1/instances/{serial}/permit
     operationId: getPermit
@@ -211,6 +238,10 @@ routes:
     responses:
       200: {description: The permit., schema: Permit}
     problems: [instance_not_found, instance_removed]
+    client: |
+      // Permit returns an instance's permit without verifying it (rule I7). A Roster or Headcount
+      // verifies, stores and renews the permit for you.
+      Permit(serial uint64)
 
 parameters:
   BlockMissing:

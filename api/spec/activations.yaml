@@ -23,6 +23,10 @@ routes:
     responses:
       200: {description: "Yes. The instance, with the account counted.", schema: Instance}
     problems: [area_not_found, instance_not_found, contract_ended, contract_not_started, report_missing, seat_limit_reached, instance_removed]
+    client: |
+      // AddReported counts one more account for a reporting instance, if a seat is free (rule I6).
+      // Applications should use a Headcount instead.
+      AddReported(serial uint64, area string)
 
   - route: DELETE /v1/instances/{serial}/report
     operationId: forgetReport
@@ -33,6 +37,10 @@ routes:
     responses:
       200: {description: The instance., schema: Instance}
     problems: [instance_not_found, report_missing, instance_removed]
+    client: |
+      // ForgetReport undoes the reports of an instance, so that the cluster can manage its accounts (rule
+      // I5).
+      ForgetReport(serial uint64)
 
 schemas:
   Addition:

@@ -35,6 +35,7 @@ routes:
     responses:
       200: {description: The row., schema: AuditRow}
     problems: [audit_row_not_found]
+    client: AuditRow(seq uint64)
 
   - route: GET /v1/events
     operationId: followEvents

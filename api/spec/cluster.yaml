@@ -7,6 +7,7 @@ routes:
     responses:
       200: {description: The members., schema: MemberList}
     problems: [unsupported]
+    client: Members()
 
   - route: GET /v1/cluster/endpoints
     operationId: listEndpoints
@@ -16,6 +17,9 @@ routes:
     responses:
       200: {description: Where the members serve this interface., schema: EndpointList}
     problems: [unsupported]
+    client: |
+      // MemberEndpoints lists where the members serve the API. Unlike Members, it also serves a customer's administrator.
+      MemberEndpoints()
 
   - route: DELETE /v1/cluster/members/{id}
     operationId: removeMember
@@ -28,6 +32,10 @@ routes:
     responses:
       204: {description: Done.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
+    client: |
+      // RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
+      // or a join token. If an attempt breaks off and the retry finds no such member, the call succeeds.
+      RemoveMember(id string)
 
   - route: POST /v1/cluster/members/{id}/replace
     operationId: replaceMember
@@ -40,6 +48,11 @@ routes:
     responses:
       204: {description: Done.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
+    client: |
+      // ReplaceMember lets an empty node take the place of a current or former member. The node must
+      // present a certificate for this id within half a minute. Members shows when it has joined. Until
+      // then, you can repeat the call.
+      ReplaceMember(id string)
 
   - route: POST /v1/cluster/transfer
     operationId: transferLeadership
@@ -62,6 +75,10 @@ routes:
     body: {schema: ClockChange, optional: true}
     responses:
       200: {description: The time before and after., schema: ClockSet}
+    client: |
+      // SetClusterTime sets the time back to the clocks of the nodes or, with Forward, has the cluster
+      // follow a jump of those clocks that it holds back (rule D5). It takes an operator.
+      SetClusterTime(change apiv1.ClockChange)
 
   - route: GET /v1/cluster/gossip-key
     operationId: listGossipKeys
@@ -72,6 +89,9 @@ routes:
     responses:
       200: {description: The members and their keys., schema: GossipKeyList}
     problems: [not_ready, timeout]
+    client: |
+      // GossipKeys lists the gossip keys of each member. It identifies a key by a prefix of its hash.
+      GossipKeys()
 
   - route: POST /v1/cluster/gossip-key/rotate
     operationId: rotateGossipKey
@@ -93,6 +113,7 @@ routes:
     responses:
       200: {description: The keys and the members., schema: SigningKeyList}
     problems: [not_ready, timeout]
+    client: SigningKeys()
 
   - route: POST /v1/cluster/signing-key/rotate
     operationId: rotateSigningKey
@@ -117,6 +138,9 @@ routes:
     responses:
       200: {description: The key that was retired., schema: SigningKey}
     problems: [signing_key_not_found, signing_key_in_use]
+    client: |
+      // RetireSigningKey invalidates a former signing key of the cluster and everything that it signed.
+      RetireSigningKey(id string)
 
   - route: POST /v1/cluster/join-tokens
     operationId: createJoinToken

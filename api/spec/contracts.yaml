@@ -19,6 +19,9 @@ routes:
     responses:
       200: {description: The contract., schema: Contract}
     problems: [customer_differs, vendor_removed, contract_elsewhere, contract_unbound, revision_conflict, revision_stale, vendor_key_limited, vendor_key_revoked, document_invalid]
+    client: |
+      // PutContract imports a signed contract or its next revision (rules C2, C3).
+      PutContract(document string)
 
   - route: GET /v1/contracts/{id}
     operationId: getContract
@@ -28,6 +31,9 @@ routes:
     responses:
       200: {description: The contract., schema: Contract}
     problems: [contract_ambiguous, contract_not_found]
+    client: |
+      // Contract returns a contract with its document.
+      Contract(id string)
 
   - route: GET /v1/contracts/{id}/usage
     operationId: getContractUsage
@@ -46,6 +52,7 @@ routes:
     responses:
       200: {description: "The shares, by site.", schema: ShareList}
     problems: [contract_ambiguous, contract_not_found]
+    client: Shares(contract string)
 
   - route: PUT /v1/contracts/{id}/shares/{site}
     operationId: putShare
@@ -70,6 +77,9 @@ routes:
     responses:
       200: {description: Contract and site., schema: Share}
     problems: [contract_ambiguous, contract_not_found]
+    client: |
+      // RemoveShare removes a site's share, so that the site has no limit.
+      RemoveShare(contract, site string)
 
 parameters:
   AfterContract:

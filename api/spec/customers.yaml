@@ -24,6 +24,10 @@ routes:
       200: {description: What the customer has of this contract., schema: CustomerSetup}
     problems: [customer_exists, customer_differs, document_invalid, revision_conflict, revision_stale, contract_ended, pool_exists, pool_name_taken,
       person_has_role, unsupported]
+    client: |
+      // AddCustomer loads a contract, and gives its customer a pool, a sign-in and a token for desktops. You can repeat it
+      // at any time: it completes what was interrupted, and returns the same secrets to the same caller.
+      AddCustomer(order apiv1.CustomerOrder)
 
 schemas:
   CustomerOrder:

@@ -15,6 +15,7 @@ routes:
     responses:
       200: {description: The group., schema: Group, headers: [ETag]}
     problems: [group_not_found]
+    client: Group(name string)
 
   - route: PUT /v1/groups/{group}
     operationId: putGroup
@@ -26,6 +27,7 @@ routes:
     responses:
       200: {description: What has changed., schema: GroupChange}
     problems: [group_limit_reached, customer_limit_reached]
+    client: PutGroup(name string, members apiv1.GroupMembers)
 
   - route: PATCH /v1/groups/{group}
     operationId: editGroup
@@ -36,6 +38,7 @@ routes:
     responses:
       200: {description: What has changed., schema: GroupChange}
     problems: [group_not_found, group_limit_reached, customer_limit_reached]
+    client: EditGroup(name string, edit apiv1.GroupEdit)
 
   - route: DELETE /v1/groups/{group}
     operationId: deleteGroup
@@ -45,6 +48,7 @@ routes:
     responses:
       200: {description: What has changed., schema: GroupChange}
     problems: [group_not_found, group_in_use]
+    client: DeleteGroup(name string)
 
 parameters:
   GroupName:

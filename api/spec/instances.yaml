@@ -19,6 +19,9 @@ routes:
       200: {description: "What a dry run would create, without `key`.", schema: Instance}
       201: {description: The instance., schema: Instance, headers: [Location]}
     problems: [contract_ambiguous, contract_not_found, contract_ended, contract_exhausted, instance_exists, share_exceeded, customer_limit_reached]
+    client: |
+      // CreateInstanceFor is like CreateInstance, but can set all fields, such as the site.
+      CreateInstanceFor(creation apiv1.InstanceCreation)
 
   - route: GET /v1/instances/{serial}
     operationId: getInstance
@@ -28,6 +31,7 @@ routes:
     responses:
       200: {description: The instance., schema: Instance, headers: [ETag]}
     problems: [instance_not_found, instance_removed]
+    client: Instance(serial uint64)
 
   - route: PATCH /v1/instances/{serial}
     operationId: resizeInstance
@@ -39,6 +43,10 @@ routes:
     responses:
       200: {description: The instance., schema: Instance}
     problems: [instance_not_found, contract_ended, contract_exhausted, share_exceeded, instance_removed]
+    client: |
+      // ChangeInstance changes the fields that are set in change. The allocation works as in
+      // ResizeInstance. An empty site removes the site.
+      ChangeInstance(serial uint64, change apiv1.InstanceChange)
 
   - route: DELETE /v1/instances/{serial}
     operationId: removeInstance
@@ -51,6 +59,9 @@ routes:
     responses:
       200: {description: The instance., schema: Instance}
     problems: [instance_not_found, instance_removed]
+    client: |
+      // RemoveInstance removes an instance (rule I3). The answer holds the instance as it was before.
+      RemoveInstance(serial uint64)
 
   - route: GET /v1/instances/{serial}/key
     operationId: getInstanceKey

@@ -6,6 +6,9 @@ routes:
     description: The signing keys verify license keys offline.
     responses:
       200: {description: The keys., schema: Keys}
+    client: |
+      // Keys returns the public keys of the accepted vendors and of the cluster.
+      Keys()
 
   - route: GET /v1/vendor-keys
     operationId: listVendorKeys
@@ -14,6 +17,7 @@ routes:
     description: A key can revoke itself and the later keys of its vendor. The role vendor sees only its own. The cluster accepts contracts that a key in force signed.
     responses:
       200: {description: The keys., schema: VendorKeyList}
+    client: VendorKeys()
 
   - route: POST /v1/vendor-keys
     operationId: changeVendorKeys
@@ -27,6 +31,9 @@ routes:
       200: {description: "The keys in the statement, as they are now.", schema: VendorKeyChange}
     problems: [vendor_key_taken, vendor_removed, vendor_key_not_found, last_vendor_key, vendor_key_limit_reached, vendor_key_limited, vendor_key_outranked, vendor_key_revoked,
       document_invalid]
+    client: |
+      // ChangeVendorKeys applies a vendor's signed statement about its keys (rule C2).
+      ChangeVendorKeys(statement string)
 
 schemas:
   PublicKey:

@@ -7,6 +7,10 @@ routes:
       The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools.
     responses:
       200: {description: Your seats., schema: MySeats}
+    client: |
+      // MySeats lists the caller's own leases and tickets. It needs an OpenID Connect token, or a client
+      // token for one user.
+      MySeats()
 
   - route: GET /v1/me/pools
     operationId: listMyPools
@@ -24,6 +28,7 @@ routes:
     responses:
       200: {description: It has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_token_needed, lease_outside]
+    client: ReturnMine(lease uint64)
 
   - route: GET /v1/leases
     operationId: listLeases
@@ -43,6 +48,9 @@ routes:
     responses:
       200: {description: "The lease, without its handle.", schema: Lease}
     problems: [lease_not_found, lease_ended]
+    client: |
+      // Lease returns a lease, without its handle.
+      Lease(id uint64)
 
   - route: DELETE /v1/leases/{lease}
     operationId: revokeLease
@@ -87,6 +95,7 @@ routes:
     responses:
       200: {description: It has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_not_returnable, borrow_token_invalid]
+    client: ReturnBorrow(token string)
 
 parameters:
   MayWait:

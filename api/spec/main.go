@@ -1,5 +1,5 @@
-// Spec generates api/openapi.yaml, api/route.gen.go and internal/noun/fields.gen.go from the YAML
-// files in this directory. `make generate` runs it.
+// Spec generates api/openapi.yaml, api/route.gen.go, client/route.gen.go and
+// internal/noun/fields.gen.go from the YAML files in this directory. `make generate` runs it.
 //
 // document.yaml is the beginning of the document. Every other file can have the sections of
 // [source]. Parameters, headers and schemas are written as in OpenAPI, with these shortcuts:
@@ -89,10 +89,14 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	client, err := all.client()
+	if err != nil {
+		return nil, err
+	}
 	components := append(as[object](take(&document, "components")), all.components()...)
 	document = append(document, entry("paths", paths), entry("components", components))
 	public, overlay := split(document)
-	made := map[string][]byte{"internal/noun/fields.gen.go": nouns, "api/route.gen.go": table}
+	made := map[string][]byte{"internal/noun/fields.gen.go": nouns, "api/route.gen.go": table, "client/route.gen.go": client}
 	for name, content := range map[string]any{"api/openapi.yaml": public, "api/apiv1/overlay.gen.yaml": overlay} {
 		text, err := yaml.MarshalWithOptions(compact(content), yaml.IndentSequence(true), yaml.UseLiteralStyleIfMultiline(true))
 		if err != nil {

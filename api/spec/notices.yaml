@@ -7,6 +7,7 @@ routes:
     responses:
       200: {description: The address., schema: Responsible, headers: [ETag]}
     problems: [contract_ambiguous, contract_not_found]
+    client: Responsible(contract string)
 
   - route: PUT /v1/contracts/{id}/responsible
     operationId: setResponsible
@@ -17,6 +18,9 @@ routes:
     responses:
       200: {description: The address., schema: Responsible}
     problems: [contract_ambiguous, contract_not_found]
+    client: |
+      // SetResponsible sets the address that receives a contract's notices (rule A6).
+      SetResponsible(contract, address string)
 
   - route: DELETE /v1/contracts/{id}/responsible
     operationId: resetResponsible
@@ -26,6 +30,7 @@ routes:
     responses:
       200: {description: The address., schema: Responsible}
     problems: [contract_ambiguous, contract_not_found]
+    client: ResetResponsible(contract string)
 
   - route: GET /v1/notices
     operationId: listNotices
@@ -45,6 +50,10 @@ routes:
     responses:
       200: {description: The notice., schema: Notice}
     problems: [webhook_not_found]
+    client: |
+      // TestNotice sends a test notice to an address or a webhook. Use Deliveries to see whether it
+      // arrived.
+      TestNotice(test apiv1.NoticeTest)
 
   - route: GET /v1/deliveries
     operationId: listDeliveries
@@ -63,6 +72,7 @@ routes:
     responses:
       200: {description: The delivery., schema: Delivery}
     problems: [delivery_not_found]
+    client: ResendDelivery(id uint64)
 
   - route: GET /v1/webhooks
     operationId: listWebhooks
@@ -70,6 +80,9 @@ routes:
     summary: Lists the webhooks that get notices.
     responses:
       200: {description: All webhooks., schema: WebhookList}
+    client: |
+      // Webhooks lists all webhooks. A receiver checks their requests with VerifyWebhook.
+      Webhooks()
 
   - route: PUT /v1/webhooks/{webhook}
     operationId: putWebhook
@@ -81,6 +94,7 @@ routes:
     responses:
       200: {description: The webhook., schema: Webhook}
     problems: [webhook_limit_reached]
+    client: PutWebhook(name string, definition apiv1.WebhookDefinition)
 
   - route: DELETE /v1/webhooks/{webhook}
     operationId: deleteWebhook
@@ -90,6 +104,7 @@ routes:
     responses:
       200: {description: The webhook that was removed., schema: Webhook}
     problems: [webhook_not_found]
+    client: DeleteWebhook(name string)
 
 parameters:
   WebhookName:

@@ -10,6 +10,9 @@ routes:
     responses:
       200: {description: The observation is taken., schema: Observed}
     problems: [too_many_watched]
+    client: |
+      // Observe tells the cluster what another license server has, and so keeps its watched pools up to date (rule O1).
+      Observe(x apiv1.Observation)
 
 schemas:
   Observation:

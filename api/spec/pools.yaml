@@ -21,6 +21,9 @@ routes:
       201: {description: The pool; it is inactive (rule P6)., schema: PoolChange, headers: [Location]}
     problems: [contract_ambiguous, contract_not_found, contract_ended, terms_exceeded, contract_exhausted, pool_exists, product_not_granted, share_exceeded,
       pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found]
+    client: |
+      // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
+      CreatePool(definition apiv1.PoolDefinition)
 
   - route: GET /v1/pools/{pool}
     operationId: getPool
@@ -30,6 +33,7 @@ routes:
     responses:
       200: {description: The pool., schema: Pool, headers: [ETag]}
     problems: [pool_not_found]
+    client: Pool(pool string)
 
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
@@ -64,6 +68,9 @@ routes:
     responses:
       200: {description: The pool., schema: PoolChange}
     problems: [pool_not_found]
+    client: |
+      // ActivatePool lets a pool start lending seats (rule P6).
+      ActivatePool(pool string)
 
   - route: POST /v1/pools/{pool}/deactivate
     operationId: deactivatePool
@@ -74,6 +81,9 @@ routes:
     responses:
       200: {description: The pool., schema: PoolChange}
     problems: [pool_not_found]
+    client: |
+      // DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
+      DeactivatePool(pool string)
 
   - route: POST /v1/seat-moves
     operationId: moveSeats
@@ -85,6 +95,10 @@ routes:
     responses:
       200: {description: "The pools as they are afterwards, those that gave first.", schema: PoolList}
     problems: [pool_not_found, product_not_in_pool, contract_exhausted, share_exceeded, pool_changed, pool_fixed]
+    client: |
+      // MoveSeats moves seats of a product between pools of a contract, and returns those pools. It makes
+      // all the moves or none (rule P10).
+      MoveSeats(product string, moves ...apiv1.SeatMove)
 
   - route: GET /v1/pools/{pool}/usage
     operationId: getUsage

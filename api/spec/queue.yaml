@@ -7,6 +7,7 @@ routes:
     responses:
       200: {description: It has ended., schema: TicketLeft}
     problems: [ticket_not_found]
+    client: LeaveMine(ticket uint64)
 
   - route: GET /v1/pools/{pool}/tickets
     operationId: listTickets
@@ -33,6 +34,9 @@ routes:
     responses:
       200: {description: "The ticket, without its handle.", schema: Ticket}
     problems: [ticket_not_found, ticket_gone]
+    client: |
+      // Ticket returns a ticket, without its handle.
+      Ticket(id uint64)
 
   - route: POST /v1/tickets/{ticket}/keep
     operationId: keepTicket
@@ -44,6 +48,7 @@ routes:
     responses:
       200: {description: The ticket., schema: Ticket}
     problems: [not_ticket_holder, ticket_not_found, ticket_gone]
+    client: KeepTicket(id uint64, handle string)
 
   - route: POST /v1/tickets/{ticket}/claim
     operationId: claimOffer
@@ -67,6 +72,10 @@ routes:
     responses:
       200: {description: It is gone., schema: TicketLeft}
     problems: [not_ticket_holder, ticket_not_found]
+    client: |
+      // LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is
+      // already gone.
+      LeaveQueue(id uint64, handle string)
 
 parameters:
   TicketID:

@@ -18,6 +18,7 @@ routes:
       200: {description: What a dry run would create., schema: LicenseRequest}
       201: {description: The request., schema: LicenseRequest, headers: [Location]}
     problems: [contract_ambiguous, contract_not_found, request_limit_reached, request_too_large, request_too_small]
+    client: OpenRequest(opening apiv1.LicenseRequestOpening)
 
   - route: GET /v1/requests/{request}
     operationId: getRequest
@@ -27,6 +28,7 @@ routes:
     responses:
       200: {description: The request., schema: LicenseRequest}
     problems: [request_not_found]
+    client: LicenseRequest(id uint64)
 
   - route: POST /v1/requests/{request}/close
     operationId: closeRequest
@@ -37,6 +39,7 @@ routes:
     responses:
       200: {description: The request., schema: LicenseRequest}
     problems: [request_not_found, request_closed]
+    client: CloseRequest(id uint64, closing apiv1.LicenseRequestClosing)
 
 parameters:
   LicenseRequestFilter:

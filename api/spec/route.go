@@ -46,7 +46,12 @@ type route struct {
 	Responses map[int]response `yaml:"responses"`
 	// Handler is needed only if that is not the service's method named by OperationID.
 	Handler string `yaml:"handler"`
-	tag     string
+	// Client declares the method of package client, unless that does more than map to the route:
+	// `Name(parameters)` as in Go, without the context and the options of a read. The parameters fill
+	// the path, and the others are the body or its fields. Comment lines may come first; without them,
+	// Summary is the comment.
+	Client string `yaml:"client"`
+	tag    string
 }
 
 type content struct {

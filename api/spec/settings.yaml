@@ -6,6 +6,7 @@ routes:
     description: Their revision is only in `ETag`, so that you can send the body back with a change.
     responses:
       200: {description: The settings., schema: Settings, headers: [ETag]}
+    client: Settings()
 
   - route: PATCH /v1/settings
     operationId: updateSettings
@@ -14,6 +15,7 @@ routes:
     body: {schema: SettingsChange}
     responses:
       200: {description: The settings., schema: Settings}
+    client: UpdateSettings(change apiv1.SettingsChange)
 
   - route: GET /v1/prices
     operationId: listPrices
@@ -21,6 +23,7 @@ routes:
     summary: Lists what a seat of each product costs for a year.
     responses:
       200: {description: The prices that were noted., schema: PriceList}
+    client: Prices()
 
   - route: PUT /v1/prices/{product}
     operationId: putPrice
@@ -32,6 +35,7 @@ routes:
     responses:
       200: {description: The price., schema: Price}
     problems: [no_pool, product_ambiguous, unsupported]
+    client: PutPrice(product string, change apiv1.PriceChange)
 
 schemas:
   Price:

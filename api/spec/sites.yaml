@@ -11,6 +11,10 @@ routes:
     responses:
       200: {description: What was freed., schema: DarkSite}
     problems: [nothing_anchored, site_answers, unsupported]
+    client: |
+      // DeclareDark frees the seats that wait for a site which has lost power (rule S5). It takes an
+      // operator. If programs still run there, their seats are then in use twice.
+      DeclareDark(site string)
 
   - route: GET /v1/cluster/exposure
     operationId: getExposure
@@ -19,6 +23,7 @@ routes:
     description: It reads all leases. Borrows and lingering seats need no renewals, and are left out.
     responses:
       200: {description: The seats in use., schema: Exposure}
+    client: Exposure()
 
 parameters:
   RideOut:

@@ -24,6 +24,9 @@ routes:
       201: {description: The token. Only this answer shows its secret., schema: Token, headers: [Location]}
     problems: [vendor_needed, vendor_not_found, vendor_removed, instance_not_found, pool_not_found, token_expired, token_limit_reached, instance_removed,
       person_has_role, customer_limit_reached]
+    client: |
+      // CreateToken creates an API token. Only this answer contains its secret.
+      CreateToken(token apiv1.TokenCreation)
 
   - route: POST /v1/tokens/bootstrap
     operationId: bootstrapTokens
@@ -44,6 +47,7 @@ routes:
     summary: Shows who you are to the cluster, and what you may do.
     responses:
       200: {description: "Your name, role and scope.", schema: Principal}
+    client: Principal()
 
   - route: GET /v1/tokens/{token}
     operationId: getToken
@@ -53,6 +57,7 @@ routes:
     responses:
       200: {description: The token., schema: Token, headers: [ETag]}
     problems: [token_not_found]
+    client: Token(id uint64)
 
   - route: DELETE /v1/tokens/{token}
     operationId: revokeToken
@@ -65,6 +70,10 @@ routes:
     responses:
       200: {description: The token that was revoked., schema: Token}
     problems: [token_not_found, last_operator_token]
+    client: |
+      // RevokeToken revokes a token and returns it as it was before. Each node rejects the token as soon
+      // as it has applied the revocation.
+      RevokeToken(id uint64)
 
   - route: PATCH /v1/tokens/{token}
     operationId: limitToken
@@ -78,6 +87,7 @@ routes:
     responses:
       200: {description: The token., schema: Token}
     problems: [token_not_found, pool_not_found, vendor_not_found, vendor_removed]
+    client: LimitToken(id uint64, limits apiv1.TokenLimits)
 
 parameters:
   TokenID:

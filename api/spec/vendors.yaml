@@ -6,6 +6,7 @@ routes:
     description: The role vendor sees only itself.
     responses:
       200: {description: The vendors., schema: VendorList}
+    client: Vendors()
 
   - route: POST /v1/vendors
     operationId: admitVendor
@@ -41,6 +42,7 @@ routes:
     responses:
       200: {description: The vendor., schema: Vendor}
     problems: [vendor_not_found, vendor_in_use, vendor_removed]
+    client: RemoveVendor(name string)
 
 parameters:
   VendorName:

@@ -1,0 +1,551 @@
+// Code generated from api/spec by `make generate`. DO NOT EDIT.
+
+package client
+
+import (
+	"context"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+const (
+	routeListAccounts       route = "GET /v1/instances/{serial}/accounts"
+	routeCreateAccount      route = "POST /v1/instances/{serial}/accounts"
+	routeGetAccount         route = "GET /v1/instances/{serial}/accounts/{account}"
+	routeChangeAccount      route = "PATCH /v1/instances/{serial}/accounts/{account}"
+	routeDeleteAccount      route = "DELETE /v1/instances/{serial}/accounts/{account}"
+	routeBlockDormant       route = "POST /v1/instances/{serial}/dormant/block"
+	routeSetDormancyRule    route = "PUT /v1/instances/{serial}/dormant/rule"
+	routeRemoveDormancyRule route = "DELETE /v1/instances/{serial}/dormant/rule"
+	routeGetInstanceTotals  route = "GET /v1/instances/{serial}/totals"
+	routeExportAccounts     route = "GET /v1/instances/{serial}/export"
+	routeImportAccounts     route = "POST /v1/instances/{serial}/imports"
+	routeImportStaged       route = "POST /v1/instances/{serial}/imports/staged"
+	routeDropStaged         route = "DELETE /v1/instances/{serial}/stagings/{staging}"
+	routeStageAccounts      route = "PUT /v1/instances/{serial}/stagings/{staging}/{part}"
+	routeSyncAccounts       route = "POST /v1/instances/{serial}/syncs"
+	routeSyncStaged         route = "POST /v1/instances/{serial}/syncs/staged"
+	routeGetContractTotals  route = "GET /v1/contracts/{id}/totals"
+	routeLogIn              route = "POST /v1/instances/{serial}/logins"
+	routeGetPermit          route = "GET /v1/instances/{serial}/permit"
+	routeActivate           route = "POST /v1/activations"
+	routeAddReported        route = "POST /v1/instances/{serial}/additions"
+	routeForgetReport       route = "DELETE /v1/instances/{serial}/report"
+	routeListAudit          route = "GET /v1/audit"
+	routeGetAuditRow        route = "GET /v1/audit/{seq}"
+	routeFollowEvents       route = "GET /v1/events"
+	routeShowPerson         route = "POST /v1/people/search"
+	routeForgetPerson       route = "POST /v1/people/forget"
+	routeGetReport          route = "GET /v1/reports/{report}"
+	routeCheckout           route = "POST /v1/checkouts"
+	routeExplainCheckout    route = "POST /v1/checkouts/explain"
+	routeBulk               route = "POST /v1/bulk"
+	routeListMembers        route = "GET /v1/cluster/members"
+	routeListEndpoints      route = "GET /v1/cluster/endpoints"
+	routeRemoveMember       route = "DELETE /v1/cluster/members/{id}"
+	routeReplaceMember      route = "POST /v1/cluster/members/{id}/replace"
+	routeTransferLeadership route = "POST /v1/cluster/transfer"
+	routeSetClock           route = "POST /v1/cluster/clock"
+	routeListGossipKeys     route = "GET /v1/cluster/gossip-key"
+	routeRotateGossipKey    route = "POST /v1/cluster/gossip-key/rotate"
+	routeListSigningKeys    route = "GET /v1/cluster/signing-key"
+	routeRotateSigningKey   route = "POST /v1/cluster/signing-key/rotate"
+	routeRetireSigningKey   route = "DELETE /v1/cluster/signing-key/{key}"
+	routeCreateJoinToken    route = "POST /v1/cluster/join-tokens"
+	routeLeaveCluster       route = "POST /v1/cluster/leave"
+	routeGetBackup          route = "GET /v1/backup"
+	routeRestoreBackup      route = "POST /v1/restore"
+	routeListContracts      route = "GET /v1/contracts"
+	routePutContract        route = "POST /v1/contracts"
+	routeGetContract        route = "GET /v1/contracts/{id}"
+	routeGetContractUsage   route = "GET /v1/contracts/{id}/usage"
+	routeListShares         route = "GET /v1/contracts/{id}/shares"
+	routePutShare           route = "PUT /v1/contracts/{id}/shares/{site}"
+	routeRemoveShare        route = "DELETE /v1/contracts/{id}/shares/{site}"
+	routeListCustomers      route = "GET /v1/customers"
+	routeAddCustomer        route = "POST /v1/customers"
+	routeListGroups         route = "GET /v1/groups"
+	routeGetGroup           route = "GET /v1/groups/{group}"
+	routePutGroup           route = "PUT /v1/groups/{group}"
+	routeEditGroup          route = "PATCH /v1/groups/{group}"
+	routeDeleteGroup        route = "DELETE /v1/groups/{group}"
+	routeListInstances      route = "GET /v1/instances"
+	routeCreateInstance     route = "POST /v1/instances"
+	routeGetInstance        route = "GET /v1/instances/{serial}"
+	routeResizeInstance     route = "PATCH /v1/instances/{serial}"
+	routeRemoveInstance     route = "DELETE /v1/instances/{serial}"
+	routeGetInstanceKey     route = "GET /v1/instances/{serial}/key"
+	routeGetKeys            route = "GET /v1/keys"
+	routeListVendorKeys     route = "GET /v1/vendor-keys"
+	routeChangeVendorKeys   route = "POST /v1/vendor-keys"
+	routeGetMySeats         route = "GET /v1/me/seats"
+	routeListMyPools        route = "GET /v1/me/pools"
+	routeReturnMyLease      route = "DELETE /v1/me/leases/{lease}"
+	routeListLeases         route = "GET /v1/leases"
+	routeGetLease           route = "GET /v1/leases/{lease}"
+	routeRevokeLease        route = "DELETE /v1/leases/{lease}"
+	routeRenewLease         route = "POST /v1/leases/{lease}/renew"
+	routeReturnLease        route = "POST /v1/leases/{lease}/return"
+	routeReturnBorrow       route = "POST /v1/borrows/return"
+	routeGetHealth          route = "GET /healthz"
+	routeGetReadiness       route = "GET /readyz"
+	routeGetDocument        route = "GET /v1/openapi.yaml"
+	routeGetMetrics         route = "GET /metrics"
+	routeGetProfile         route = "GET /debug/pprof/{profile}"
+	routeGetStatus          route = "GET /v1/status"
+	routeGetResponsible     route = "GET /v1/contracts/{id}/responsible"
+	routeSetResponsible     route = "PUT /v1/contracts/{id}/responsible"
+	routeResetResponsible   route = "DELETE /v1/contracts/{id}/responsible"
+	routeListNotices        route = "GET /v1/notices"
+	routeTestNotice         route = "POST /v1/notices/test"
+	routeListDeliveries     route = "GET /v1/deliveries"
+	routeResendDelivery     route = "POST /v1/deliveries/{delivery}/resend"
+	routeListWebhooks       route = "GET /v1/webhooks"
+	routePutWebhook         route = "PUT /v1/webhooks/{webhook}"
+	routeDeleteWebhook      route = "DELETE /v1/webhooks/{webhook}"
+	routeObserveServer      route = "POST /v1/observations"
+	routeFind               route = "GET /v1/search"
+	routeGetPerson          route = "GET /v1/person"
+	routeListPools          route = "GET /v1/pools"
+	routeCreatePool         route = "POST /v1/pools"
+	routeGetPool            route = "GET /v1/pools/{pool}"
+	routeReplacePool        route = "PUT /v1/pools/{pool}"
+	routeDeletePool         route = "DELETE /v1/pools/{pool}"
+	routeActivatePool       route = "POST /v1/pools/{pool}/activate"
+	routeDeactivatePool     route = "POST /v1/pools/{pool}/deactivate"
+	routeMoveSeats          route = "POST /v1/seat-moves"
+	routeGetUsage           route = "GET /v1/pools/{pool}/usage"
+	routeListProjects       route = "GET /v1/pools/{pool}/projects"
+	routeConvertProject     route = "POST /v1/pools/{pool}/projects/convert"
+	routeLeaveMyTicket      route = "DELETE /v1/me/tickets/{ticket}"
+	routeListTickets        route = "GET /v1/pools/{pool}/tickets"
+	routeGetTicket          route = "GET /v1/tickets/{ticket}"
+	routeKeepTicket         route = "POST /v1/tickets/{ticket}/keep"
+	routeClaimOffer         route = "POST /v1/tickets/{ticket}/claim"
+	routeLeaveQueue         route = "POST /v1/tickets/{ticket}/leave"
+	routeListRequests       route = "GET /v1/requests"
+	routeOpenRequest        route = "POST /v1/requests"
+	routeGetRequest         route = "GET /v1/requests/{request}"
+	routeCloseRequest       route = "POST /v1/requests/{request}/close"
+	routeGetSettings        route = "GET /v1/settings"
+	routeUpdateSettings     route = "PATCH /v1/settings"
+	routeListPrices         route = "GET /v1/prices"
+	routePutPrice           route = "PUT /v1/prices/{product}"
+	routeDeclareDark        route = "POST /v1/sites/{site}/dark"
+	routeGetExposure        route = "GET /v1/cluster/exposure"
+	routeListTokens         route = "GET /v1/tokens"
+	routeCreateToken        route = "POST /v1/tokens"
+	routeBootstrapTokens    route = "POST /v1/tokens/bootstrap"
+	routeGetPrincipal       route = "GET /v1/tokens/self"
+	routeGetToken           route = "GET /v1/tokens/{token}"
+	routeRevokeToken        route = "DELETE /v1/tokens/{token}"
+	routeLimitToken         route = "PATCH /v1/tokens/{token}"
+	routeListVendors        route = "GET /v1/vendors"
+	routeAdmitVendor        route = "POST /v1/vendors"
+	routeRenameVendor       route = "PATCH /v1/vendors/{vendor}"
+	routeRemoveVendor       route = "DELETE /v1/vendors/{vendor}"
+)
+
+// CreateAccount creates an account. The account is active unless its State says otherwise (rules
+// A1, A2).
+func (c *Client) CreateAccount(ctx context.Context, serial uint64, account apiv1.AccountCreation) (*Answer[apiv1.AccountChanged], error) {
+	return call[apiv1.AccountChanged](ctx, c, routeCreateAccount.write(ctx, serial).with(account))
+}
+
+// Account returns an account.
+func (c *Client) Account(ctx context.Context, serial uint64, name string, options ...ReadOption) (*Answer[apiv1.Account], error) {
+	return call[apiv1.Account](ctx, c, routeGetAccount.read(options, serial, name))
+}
+
+// ChangeAccount blocks or unblocks an account, moves it to another area, renames it, or exempts it from being dormant (rules A1, A2, A4, A9).
+func (c *Client) ChangeAccount(ctx context.Context, serial uint64, name string, change apiv1.AccountChange) (*Answer[apiv1.AccountChanged], error) {
+	return call[apiv1.AccountChanged](ctx, c, routeChangeAccount.write(ctx, serial, name).with(change))
+}
+
+// DeleteAccount removes an account for good (rule A4).
+func (c *Client) DeleteAccount(ctx context.Context, serial uint64, name string) (*Answer[apiv1.AccountChanged], error) {
+	return call[apiv1.AccountChanged](ctx, c, routeDeleteAccount.write(ctx, serial, name))
+}
+
+// BlockDormant blocks the accounts that DormantFor lists. Each gets its seat back at its next login
+// if one is free (rule A9).
+func (c *Client) BlockDormant(ctx context.Context, serial uint64, days uint32) (*Answer[apiv1.DormantAccounts], error) {
+	return call[apiv1.DormantAccounts](ctx, c, routeBlockDormant.write(ctx, serial).with(apiv1.Dormancy{Days: days}))
+}
+
+// SetDormancyRule blocks dormant accounts as BlockDormant does, and keeps doing so whenever another
+// account is due (rule A9).
+func (c *Client) SetDormancyRule(ctx context.Context, serial uint64, days uint32) (*Answer[apiv1.DormantAccounts], error) {
+	return call[apiv1.DormantAccounts](ctx, c, routeSetDormancyRule.write(ctx, serial).with(apiv1.Dormancy{Days: days}))
+}
+
+// RemoveDormancyRule undoes SetDormancyRule. Dormant accounts stay blocked until their next login.
+func (c *Client) RemoveDormancyRule(ctx context.Context, serial uint64) (*Answer[struct{}], error) {
+	return call[struct{}](ctx, c, routeRemoveDormancyRule.write(ctx, serial))
+}
+
+// InstanceTotals returns maximum, active and blocked accounts of an instance by area (rule A5).
+func (c *Client) InstanceTotals(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Totals], error) {
+	return call[apiv1.Totals](ctx, c, routeGetInstanceTotals.read(options, serial))
+}
+
+// ImportStaged is like ImportAccounts, but imports a list that was uploaded with Stage.
+func (c *Client) ImportStaged(ctx context.Context, serial uint64, list apiv1.StagedList) (*Answer[apiv1.Imported], error) {
+	return call[apiv1.Imported](ctx, c, routeImportStaged.write(ctx, serial).with(list))
+}
+
+// ContractTotals returns maximum, active and blocked accounts over all instances of a contract by area (rule A5).
+func (c *Client) ContractTotals(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.Totals], error) {
+	return call[apiv1.Totals](ctx, c, routeGetContractTotals.read(options, contract))
+}
+
+// LogIn asks whether an account may log in, and records the day of the login (rule A8). A denial is
+// returned in the answer, not as an error. Applications should use a Roster instead.
+func (c *Client) LogIn(ctx context.Context, serial uint64, name string, options ...ReadOption) (*Answer[apiv1.Login], error) {
+	return call[apiv1.Login](ctx, c, routeLogIn.read(options, serial).with(apiv1.LoginQuestion{Name: name}))
+}
+
+// Permit returns an instance's permit without verifying it (rule I7). A Roster or Headcount
+// verifies, stores and renews the permit for you.
+func (c *Client) Permit(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Permit], error) {
+	return call[apiv1.Permit](ctx, c, routeGetPermit.read(options, serial))
+}
+
+// AddReported counts one more account for a reporting instance, if a seat is free (rule I6).
+// Applications should use a Headcount instead.
+func (c *Client) AddReported(ctx context.Context, serial uint64, area string) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeAddReported.write(ctx, serial).with(apiv1.Addition{Area: area}))
+}
+
+// ForgetReport undoes the reports of an instance, so that the cluster can manage its accounts (rule
+// I5).
+func (c *Client) ForgetReport(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeForgetReport.write(ctx, serial))
+}
+
+// AuditRow returns a row of the audit trail, with the reason if the write was refused.
+func (c *Client) AuditRow(ctx context.Context, seq uint64, options ...ReadOption) (*Answer[apiv1.AuditRow], error) {
+	return call[apiv1.AuditRow](ctx, c, routeGetAuditRow.read(options, seq))
+}
+
+// Members lists the members of the cluster.
+func (c *Client) Members(ctx context.Context) (*Answer[apiv1.MemberList], error) {
+	return call[apiv1.MemberList](ctx, c, routeListMembers.read(nil))
+}
+
+// MemberEndpoints lists where the members serve the API. Unlike Members, it also serves a customer's administrator.
+func (c *Client) MemberEndpoints(ctx context.Context) (*Answer[apiv1.EndpointList], error) {
+	return call[apiv1.EndpointList](ctx, c, routeListEndpoints.read(nil))
+}
+
+// RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
+// or a join token. If an attempt breaks off and the retry finds no such member, the call succeeds.
+func (c *Client) RemoveMember(ctx context.Context, id string) (*Answer[struct{}], error) {
+	return call[struct{}](ctx, c, routeRemoveMember.change(ctx, id))
+}
+
+// ReplaceMember lets an empty node take the place of a current or former member. The node must
+// present a certificate for this id within half a minute. Members shows when it has joined. Until
+// then, you can repeat the call.
+func (c *Client) ReplaceMember(ctx context.Context, id string) (*Answer[struct{}], error) {
+	return call[struct{}](ctx, c, routeReplaceMember.change(ctx, id))
+}
+
+// SetClusterTime sets the time back to the clocks of the nodes or, with Forward, has the cluster
+// follow a jump of those clocks that it holds back (rule D5). It takes an operator.
+func (c *Client) SetClusterTime(ctx context.Context, change apiv1.ClockChange) (*Answer[apiv1.ClockSet], error) {
+	return call[apiv1.ClockSet](ctx, c, routeSetClock.write(ctx).with(change))
+}
+
+// GossipKeys lists the gossip keys of each member. It identifies a key by a prefix of its hash.
+func (c *Client) GossipKeys(ctx context.Context) (*Answer[apiv1.GossipKeyList], error) {
+	return call[apiv1.GossipKeyList](ctx, c, routeListGossipKeys.read(nil))
+}
+
+// SigningKeys shows the cluster's signing keys, and which members can sign with the current one.
+func (c *Client) SigningKeys(ctx context.Context) (*Answer[apiv1.SigningKeyList], error) {
+	return call[apiv1.SigningKeyList](ctx, c, routeListSigningKeys.read(nil))
+}
+
+// RetireSigningKey invalidates a former signing key of the cluster and everything that it signed.
+func (c *Client) RetireSigningKey(ctx context.Context, id string) (*Answer[apiv1.SigningKey], error) {
+	return call[apiv1.SigningKey](ctx, c, routeRetireSigningKey.write(ctx, id))
+}
+
+// PutContract imports a signed contract or its next revision (rules C2, C3).
+func (c *Client) PutContract(ctx context.Context, document string) (*Answer[apiv1.Contract], error) {
+	return call[apiv1.Contract](ctx, c, routePutContract.write(ctx).with(apiv1.ContractImport{Document: document}))
+}
+
+// Contract returns a contract with its document.
+func (c *Client) Contract(ctx context.Context, id string, options ...ReadOption) (*Answer[apiv1.Contract], error) {
+	return call[apiv1.Contract](ctx, c, routeGetContract.read(options, id))
+}
+
+// Shares lists what sites may have of a contract, and what they have.
+func (c *Client) Shares(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.ShareList], error) {
+	return call[apiv1.ShareList](ctx, c, routeListShares.read(options, contract))
+}
+
+// RemoveShare removes a site's share, so that the site has no limit.
+func (c *Client) RemoveShare(ctx context.Context, contract, site string) (*Answer[apiv1.Share], error) {
+	return call[apiv1.Share](ctx, c, routeRemoveShare.write(ctx, contract, site))
+}
+
+// AddCustomer loads a contract, and gives its customer a pool, a sign-in and a token for desktops. You can repeat it
+// at any time: it completes what was interrupted, and returns the same secrets to the same caller.
+func (c *Client) AddCustomer(ctx context.Context, order apiv1.CustomerOrder) (*Answer[apiv1.CustomerSetup], error) {
+	return call[apiv1.CustomerSetup](ctx, c, routeAddCustomer.write(ctx).with(order))
+}
+
+// Group returns a group with its members.
+func (c *Client) Group(ctx context.Context, name string, options ...ReadOption) (*Answer[apiv1.Group], error) {
+	return call[apiv1.Group](ctx, c, routeGetGroup.read(options, name).ofCustomer(ctx))
+}
+
+// PutGroup creates a group, or replaces its members (rule W2).
+func (c *Client) PutGroup(ctx context.Context, name string, members apiv1.GroupMembers) (*Answer[apiv1.GroupChange], error) {
+	return call[apiv1.GroupChange](ctx, c, routePutGroup.write(ctx, name).with(members).ofCustomer(ctx))
+}
+
+// EditGroup removes members from a group, and then adds others.
+func (c *Client) EditGroup(ctx context.Context, name string, edit apiv1.GroupEdit) (*Answer[apiv1.GroupChange], error) {
+	return call[apiv1.GroupChange](ctx, c, routeEditGroup.write(ctx, name).with(edit).ofCustomer(ctx))
+}
+
+// DeleteGroup deletes a group that no pool names.
+func (c *Client) DeleteGroup(ctx context.Context, name string) (*Answer[apiv1.GroupChange], error) {
+	return call[apiv1.GroupChange](ctx, c, routeDeleteGroup.write(ctx, name).ofCustomer(ctx))
+}
+
+// CreateInstanceFor is like CreateInstance, but can set all fields, such as the site.
+func (c *Client) CreateInstanceFor(ctx context.Context, creation apiv1.InstanceCreation) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeCreateInstance.write(ctx).with(creation))
+}
+
+// Instance returns an instance.
+func (c *Client) Instance(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeGetInstance.read(options, serial))
+}
+
+// ChangeInstance changes the fields that are set in change. The allocation works as in
+// ResizeInstance. An empty site removes the site.
+func (c *Client) ChangeInstance(ctx context.Context, serial uint64, change apiv1.InstanceChange) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeResizeInstance.write(ctx, serial).with(change))
+}
+
+// RemoveInstance removes an instance (rule I3). The answer holds the instance as it was before.
+func (c *Client) RemoveInstance(ctx context.Context, serial uint64) (*Answer[apiv1.Instance], error) {
+	return call[apiv1.Instance](ctx, c, routeRemoveInstance.write(ctx, serial))
+}
+
+// Keys returns the public keys of the accepted vendors and of the cluster.
+func (c *Client) Keys(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Keys], error) {
+	return call[apiv1.Keys](ctx, c, routeGetKeys.read(options))
+}
+
+// VendorKeys lists the keys of vendors, in force or revoked, the most senior first.
+func (c *Client) VendorKeys(ctx context.Context, options ...ReadOption) (*Answer[apiv1.VendorKeyList], error) {
+	return call[apiv1.VendorKeyList](ctx, c, routeListVendorKeys.read(options))
+}
+
+// ChangeVendorKeys applies a vendor's signed statement about its keys (rule C2).
+func (c *Client) ChangeVendorKeys(ctx context.Context, statement string) (*Answer[apiv1.VendorKeyChange], error) {
+	return call[apiv1.VendorKeyChange](ctx, c, routeChangeVendorKeys.write(ctx).with(apiv1.VendorStatement{Statement: statement}))
+}
+
+// MySeats lists the caller's own leases and tickets. It needs an OpenID Connect token, or a client
+// token for one user.
+func (c *Client) MySeats(ctx context.Context, options ...ReadOption) (*Answer[apiv1.MySeats], error) {
+	return call[apiv1.MySeats](ctx, c, routeGetMySeats.read(options))
+}
+
+// ReturnMine returns a lease of your own without its handle. A borrow needs its token.
+func (c *Client) ReturnMine(ctx context.Context, lease uint64) (*Answer[apiv1.LeaseEnded], error) {
+	return call[apiv1.LeaseEnded](ctx, c, routeReturnMyLease.write(ctx, lease))
+}
+
+// Lease returns a lease, without its handle.
+func (c *Client) Lease(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Lease], error) {
+	return call[apiv1.Lease](ctx, c, routeGetLease.read(options, id))
+}
+
+// ReturnBorrow returns a borrow early, with its token (rule K4).
+func (c *Client) ReturnBorrow(ctx context.Context, token string) (*Answer[apiv1.LeaseEnded], error) {
+	return call[apiv1.LeaseEnded](ctx, c, routeReturnBorrow.write(ctx).with(apiv1.BorrowReturn{Token: token}))
+}
+
+// Responsible returns the address that is notified when a limit stops somebody (rule A6).
+func (c *Client) Responsible(ctx context.Context, contract string, options ...ReadOption) (*Answer[apiv1.Responsible], error) {
+	return call[apiv1.Responsible](ctx, c, routeGetResponsible.read(options, contract))
+}
+
+// SetResponsible sets the address that receives a contract's notices (rule A6).
+func (c *Client) SetResponsible(ctx context.Context, contract, address string) (*Answer[apiv1.Responsible], error) {
+	return call[apiv1.Responsible](ctx, c, routeSetResponsible.write(ctx, contract).with(apiv1.ResponsibleChange{Address: address}))
+}
+
+// ResetResponsible goes back to notifying the contract's own address (rule A6).
+func (c *Client) ResetResponsible(ctx context.Context, contract string) (*Answer[apiv1.Responsible], error) {
+	return call[apiv1.Responsible](ctx, c, routeResetResponsible.write(ctx, contract))
+}
+
+// TestNotice sends a test notice to an address or a webhook. Use Deliveries to see whether it
+// arrived.
+func (c *Client) TestNotice(ctx context.Context, test apiv1.NoticeTest) (*Answer[apiv1.Notice], error) {
+	return call[apiv1.Notice](ctx, c, routeTestNotice.write(ctx).with(test))
+}
+
+// ResendDelivery repeats a delivery at once, even if it was given up.
+func (c *Client) ResendDelivery(ctx context.Context, id uint64) (*Answer[apiv1.Delivery], error) {
+	return call[apiv1.Delivery](ctx, c, routeResendDelivery.write(ctx, id))
+}
+
+// Webhooks lists all webhooks. A receiver checks their requests with VerifyWebhook.
+func (c *Client) Webhooks(ctx context.Context, options ...ReadOption) (*Answer[apiv1.WebhookList], error) {
+	return call[apiv1.WebhookList](ctx, c, routeListWebhooks.read(options))
+}
+
+// PutWebhook makes or replaces a webhook.
+func (c *Client) PutWebhook(ctx context.Context, name string, definition apiv1.WebhookDefinition) (*Answer[apiv1.Webhook], error) {
+	return call[apiv1.Webhook](ctx, c, routePutWebhook.write(ctx, name).with(definition))
+}
+
+// DeleteWebhook removes a webhook.
+func (c *Client) DeleteWebhook(ctx context.Context, name string) (*Answer[apiv1.Webhook], error) {
+	return call[apiv1.Webhook](ctx, c, routeDeleteWebhook.write(ctx, name))
+}
+
+// Observe tells the cluster what another license server has, and so keeps its watched pools up to date (rule O1).
+func (c *Client) Observe(ctx context.Context, x apiv1.Observation) (*Answer[apiv1.Observed], error) {
+	return call[apiv1.Observed](ctx, c, routeObserveServer.write(ctx).with(x))
+}
+
+// CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
+func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolDefinition) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routeCreatePool.write(ctx).with(definition))
+}
+
+// Pool returns a pool and its use.
+func (c *Client) Pool(ctx context.Context, pool string, options ...ReadOption) (*Answer[apiv1.Pool], error) {
+	return call[apiv1.Pool](ctx, c, routeGetPool.read(options, pool))
+}
+
+// ActivatePool lets a pool start lending seats (rule P6).
+func (c *Client) ActivatePool(ctx context.Context, pool string) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routeActivatePool.write(ctx, pool))
+}
+
+// DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
+func (c *Client) DeactivatePool(ctx context.Context, pool string) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routeDeactivatePool.write(ctx, pool))
+}
+
+// MoveSeats moves seats of a product between pools of a contract, and returns those pools. It makes
+// all the moves or none (rule P10).
+func (c *Client) MoveSeats(ctx context.Context, product string, moves ...apiv1.SeatMove) (*Answer[apiv1.PoolList], error) {
+	return call[apiv1.PoolList](ctx, c, routeMoveSeats.write(ctx).with(apiv1.SeatMoves{Product: product, Moves: moves}))
+}
+
+// LeaveMine gives up a ticket of your own without its handle.
+func (c *Client) LeaveMine(ctx context.Context, ticket uint64) (*Answer[apiv1.TicketLeft], error) {
+	return call[apiv1.TicketLeft](ctx, c, routeLeaveMyTicket.write(ctx, ticket))
+}
+
+// Ticket returns a ticket, without its handle.
+func (c *Client) Ticket(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Ticket], error) {
+	return call[apiv1.Ticket](ctx, c, routeGetTicket.read(options, id))
+}
+
+// KeepTicket keeps a ticket whose holder still waits (rule Q3).
+func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Answer[apiv1.Ticket], error) {
+	return call[apiv1.Ticket](ctx, c, routeKeepTicket.write(ctx, id).with(apiv1.Held{Handle: handle}))
+}
+
+// LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is
+// already gone.
+func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
+	return call[apiv1.TicketLeft](ctx, c, routeLeaveQueue.write(ctx, id).with(apiv1.Held{Handle: handle}))
+}
+
+// OpenRequest asks the vendor for more seats, or to move seats between areas (rule A7).
+func (c *Client) OpenRequest(ctx context.Context, opening apiv1.LicenseRequestOpening) (*Answer[apiv1.LicenseRequest], error) {
+	return call[apiv1.LicenseRequest](ctx, c, routeOpenRequest.write(ctx).with(opening))
+}
+
+// LicenseRequest returns a license request.
+func (c *Client) LicenseRequest(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.LicenseRequest], error) {
+	return call[apiv1.LicenseRequest](ctx, c, routeGetRequest.read(options, id))
+}
+
+// CloseRequest rejects or withdraws an open license request (rule A7).
+func (c *Client) CloseRequest(ctx context.Context, id uint64, closing apiv1.LicenseRequestClosing) (*Answer[apiv1.LicenseRequest], error) {
+	return call[apiv1.LicenseRequest](ctx, c, routeCloseRequest.write(ctx, id).with(closing))
+}
+
+// Settings returns the replicated settings.
+func (c *Client) Settings(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Settings], error) {
+	return call[apiv1.Settings](ctx, c, routeGetSettings.read(options))
+}
+
+// UpdateSettings changes the replicated settings that you name.
+func (c *Client) UpdateSettings(ctx context.Context, change apiv1.SettingsChange) (*Answer[apiv1.Settings], error) {
+	return call[apiv1.Settings](ctx, c, routeUpdateSettings.write(ctx).with(change))
+}
+
+// Prices lists what a seat of each product costs for a year.
+func (c *Client) Prices(ctx context.Context, options ...ReadOption) (*Answer[apiv1.PriceList], error) {
+	return call[apiv1.PriceList](ctx, c, routeListPrices.read(options))
+}
+
+// PutPrice notes what a seat of a product costs for a year, for the amounts in reports.
+func (c *Client) PutPrice(ctx context.Context, product string, change apiv1.PriceChange) (*Answer[apiv1.Price], error) {
+	return call[apiv1.Price](ctx, c, routePutPrice.write(ctx, product).with(change))
+}
+
+// DeclareDark frees the seats that wait for a site which has lost power (rule S5). It takes an
+// operator. If programs still run there, their seats are then in use twice.
+func (c *Client) DeclareDark(ctx context.Context, site string) (*Answer[apiv1.DarkSite], error) {
+	return call[apiv1.DarkSite](ctx, c, routeDeclareDark.write(ctx, site))
+}
+
+// Exposure counts the seats that would end if their holder's site were cut off (rule S6).
+func (c *Client) Exposure(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Exposure], error) {
+	return call[apiv1.Exposure](ctx, c, routeGetExposure.read(options))
+}
+
+// CreateToken creates an API token. Only this answer contains its secret.
+func (c *Client) CreateToken(ctx context.Context, token apiv1.TokenCreation) (*Answer[apiv1.Token], error) {
+	return call[apiv1.Token](ctx, c, routeCreateToken.write(ctx).with(token))
+}
+
+// Principal shows who you are to the cluster, and what you may do.
+func (c *Client) Principal(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Principal], error) {
+	return call[apiv1.Principal](ctx, c, routeGetPrincipal.read(options))
+}
+
+// Token returns a token, without its secret.
+func (c *Client) Token(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Token], error) {
+	return call[apiv1.Token](ctx, c, routeGetToken.read(options, id))
+}
+
+// RevokeToken revokes a token and returns it as it was before. Each node rejects the token as soon
+// as it has applied the revocation.
+func (c *Client) RevokeToken(ctx context.Context, id uint64) (*Answer[apiv1.Token], error) {
+	return call[apiv1.Token](ctx, c, routeRevokeToken.write(ctx, id))
+}
+
+// LimitToken changes the pools or limits of a client's token, which keeps its secret.
+func (c *Client) LimitToken(ctx context.Context, id uint64, limits apiv1.TokenLimits) (*Answer[apiv1.Token], error) {
+	return call[apiv1.Token](ctx, c, routeLimitToken.write(ctx, id).with(limits))
+}
+
+// Vendors lists the vendors, including removed ones.
+func (c *Client) Vendors(ctx context.Context, options ...ReadOption) (*Answer[apiv1.VendorList], error) {
+	return call[apiv1.VendorList](ctx, c, routeListVendors.read(options))
+}
+
+// RemoveVendor parts with a vendor that has no pools and instances (rule V3).
+func (c *Client) RemoveVendor(ctx context.Context, name string) (*Answer[apiv1.Vendor], error) {
+	return call[apiv1.Vendor](ctx, c, routeRemoveVendor.write(ctx, name))
+}

@@ -1,0 +1,106 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/licet/licet/fsm/signed"
+)
+
+// route is a method and a path, as api/spec has them. Its methods begin a request; their ids fill the
+// path's parameters in order.
+type route string
+
+func (rt route) request(ids []any) *request {
+	method, rest, _ := strings.Cut(string(rt), " ")
+	r := &request{method: method, query: url.Values{}}
+	var faults error
+	for _, id := range ids {
+		var before, name string
+		before, rest, _ = strings.Cut(rest, "{")
+		name, rest, _ = strings.Cut(rest, "}")
+		text := fmt.Sprint(id)
+		faults = errors.Join(faults, checkID(before, name, text))
+		r.path += before + url.PathEscape(text)
+	}
+	r.path += rest
+	r.refuse(faults)
+	return r
+}
+
+// checkID refuses a parameter of a path that is missing, or that would lead to another route.
+func checkID(before, name, id string) error {
+	switch name {
+	case "id":
+		if before == "/v1/contracts/" {
+			return signed.CheckContractName("contract", id)
+		}
+		return checkNodeID(id)
+	case "key":
+		return signed.CheckKeyID(name, id)
+	case "group", "pool", "site", "staging", "vendor", "webhook":
+		return signed.CheckName(name, id)
+	case "account":
+		if id == "" || strings.Contains(id, "/") || id[0] == '.' {
+			return fmt.Errorf("account: %.80q is not an account name", id)
+		}
+	case "lease", "seq", "serial", "ticket", "token":
+		if id == "0" {
+			return fmt.Errorf("%s: the value is missing", name)
+		}
+	case "delivery", "request":
+		if id == "0" {
+			return fmt.Errorf("%s: its number is missing", name)
+		}
+	}
+	return nil
+}
+
+// read begins a request that changes nothing.
+func (rt route) read(options []ReadOption, ids ...any) *request {
+	r := rt.request(ids)
+	for _, option := range options {
+		option(r.query)
+	}
+	// Move the secret out of the URL, because proxies log URLs.
+	r.handle = r.query.Get("handle")
+	r.query.Del("handle")
+	return r
+}
+
+// list begins a request for a page of most items. 0 means the node's default.
+func (rt route) list(most int, options []ReadOption, ids ...any) *request {
+	return rt.read(append([]ReadOption{limit(most)}, options...), ids...)
+}
+
+// local begins a request about the node itself.
+func (rt route) local(ids ...any) *request {
+	r := rt.request(ids)
+	r.here = true
+	return r
+}
+
+// write begins a request that has a request id and honours WithDryRun.
+func (rt route) write(ctx context.Context, ids ...any) *request {
+	r := rt.request(ids)
+	r.identify(ctx)
+	revision, _ := ctx.Value(revisionKey{}).(uint64)
+	r.match, r.changes = entityTag(revision), !isDryRun(ctx)
+	if !r.changes {
+		r.query.Set("dry_run", "true")
+	}
+	return r
+}
+
+// change begins a request that administers the cluster itself. It has no request id and no dry run.
+func (rt route) change(ctx context.Context, ids ...any) *request {
+	r := rt.request(ids)
+	r.changes = true
+	if isDryRun(ctx) {
+		r.refuse(fmt.Errorf("%s %s has no dry run", r.method, r.path))
+	}
+	return r
+}
