@@ -26,14 +26,13 @@ func (a *Account) Exempt(nowMs int64) (exempt bool, untilMs int64) {
 }
 
 // exemptAccount begins or ends an exemption. A dormant account gets its seat back with it, if one is free.
-func (s *State) exemptAccount(o *fsmpb.Outcome, cmd *fsmpb.ExemptAccount) {
+func (s *State) exemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.UntilMs != 0 && (!cmd.Exempt || cmd.UntilMs <= s.clock.WallMs || cmd.UntilMs > maxDateMs) {
-		o.Refusal = invalid(errors.New("exempt_until: an exemption must end between now and the year 9900"))
-		return
+		return nil, invalid(errors.New("exempt_until: an exemption must end between now and the year 9900"))
 	}
 	i, a, refusal := s.namedAccount(cmd.Serial, cmd.Name)
-	if o.Refusal = refusal; refusal != nil {
-		return
+	if refusal != nil {
+		return nil, refusal
 	}
 	until := min(a.ExemptMs, s.clock.WallMs)
 	if cmd.Exempt {
@@ -43,7 +42,7 @@ func (s *State) exemptAccount(o *fsmpb.Outcome, cmd *fsmpb.ExemptAccount) {
 	next := edit(a)
 	next.ExemptMs = until
 	s.setAccount(next)
-	o.Result = s.accountResult(i, next)
+	return s.accountResult(i, next), nil
 }
 
 // wakeAccount gives a dormant account a free seat. It returns the account unchanged if there is none.
@@ -108,27 +107,26 @@ func (t *tables) longestIdle(serial uint64) (a *Account) {
 }
 
 // blockDormant blocks the accounts that have not logged in for cmd.Days days (rule A9).
-func (s *State) blockDormant(o *fsmpb.Outcome, cmd *fsmpb.BlockDormant) {
+func (s *State) blockDormant(cmd *fsmpb.BlockDormant) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.Days == 0 || cmd.Days > MaxDormantDays {
-		o.Refusal = invalid(fmt.Errorf("days: %d is not between 1 and %d", cmd.Days, MaxDormantDays))
-		return
+		return nil, invalid(fmt.Errorf("days: %d is not between 1 and %d", cmd.Days, MaxDormantDays))
 	}
 	i, refusal := s.managedInstance(cmd.Serial)
-	if o.Refusal = refusal; refusal == nil {
-		o.Result = &fsmpb.Outcome_Dormant{Dormant: s.beginDormancy(edit(i), cmd.Days, expireLimit)}
+	if refusal != nil {
+		return nil, refusal
 	}
+	return &fsmpb.Outcome_Dormant{Dormant: s.beginDormancy(edit(i), cmd.Days, expireLimit)}, nil
 }
 
 // putDormancyRule sets or removes an instance's standing rule. A new rule applies at once, so that
 // its dry run shows whom it blocks (rule A9).
-func (s *State) putDormancyRule(o *fsmpb.Outcome, cmd *fsmpb.PutDormancyRule) {
+func (s *State) putDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.Days > MaxDormantDays {
-		o.Refusal = invalid(fmt.Errorf("days: %d exceeds the limit of %d", cmd.Days, MaxDormantDays))
-		return
+		return nil, invalid(fmt.Errorf("days: %d exceeds the limit of %d", cmd.Days, MaxDormantDays))
 	}
 	i, refusal := s.managedInstance(cmd.Serial)
-	if o.Refusal = refusal; refusal != nil {
-		return
+	if refusal != nil {
+		return nil, refusal
 	}
 	next := edit(i)
 	next.DormantDays = cmd.Days
@@ -138,7 +136,7 @@ func (s *State) putDormancyRule(o *fsmpb.Outcome, cmd *fsmpb.PutDormancyRule) {
 	} else {
 		done = s.beginDormancy(next, cmd.Days, expireLimit)
 	}
-	o.Result = &fsmpb.Outcome_Dormant{Dormant: done}
+	return &fsmpb.Outcome_Dormant{Dormant: done}, nil
 }
 
 // beginDormancy creates one notice for all accounts that have been idle for the given days. It

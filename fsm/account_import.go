@@ -6,25 +6,22 @@ import "github.com/licet/licet/fsm/fsmpb"
 const maxRejected = 1000
 
 // importAccounts creates all accounts of a list, or none (rule A2).
-func (s *State) importAccounts(o *fsmpb.Outcome, cmd *fsmpb.ImportAccounts) {
+func (s *State) importAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.openManagedInstance(cmd.Serial)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	list, refusal := s.listed(cmd.Serial, cmd.Accounts, cmd.Staged)
 	if refusal == nil {
 		refusal = s.accountsFull(i, nil, list...)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	done := &fsmpb.ImportDone{Serial: i.Serial}
-	o.Result = &fsmpb.Outcome_Imported{Imported: done}
+	result := &fsmpb.Outcome_Imported{Imported: done}
 	if s.rejectRows(i, list, done); done.RejectedTotal > 0 {
-		o.Refusal = refuse(ImportRefused, "serial", i.Serial, "rows", uint64(len(list)), "rejected", done.RejectedTotal)
-		return
+		return result, refuse(ImportRefused, "serial", i.Serial, "rows", uint64(len(list)), "rejected", done.RejectedTotal)
 	}
 	for _, a := range list {
 		if earlier, taken := s.accounts.get(accountKey(i.Serial, a.Name)); taken {
@@ -40,6 +37,7 @@ func (s *State) importAccounts(o *fsmpb.Outcome, cmd *fsmpb.ImportAccounts) {
 	}
 	s.keepIDs(i, list)
 	s.commitStaging(i.Serial, cmd.Staged)
+	return result, nil
 }
 
 // rejectRows records in done every row that can't be imported. Earlier rows get the free seats

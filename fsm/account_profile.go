@@ -11,16 +11,14 @@ const MaxProfile = 4 << 10
 
 // putProfile replaces an account's directory profile. It needs no seat, so it works in a full area
 // too.
-func (s *State) putProfile(o *fsmpb.Outcome, cmd *fsmpb.PutProfile) {
+func (s *State) putProfile(cmd *fsmpb.PutProfile) (fsmpb.Result, *fsmpb.Refusal) {
 	size := cmd.GetProfile().SizeVT()
 	if size > MaxProfile {
-		o.Refusal = invalid(fmt.Errorf("profile: %d bytes exceed the limit of %d", size, MaxProfile))
-		return
+		return nil, invalid(fmt.Errorf("profile: %d bytes exceed the limit of %d", size, MaxProfile))
 	}
 	i, a, refusal := s.namedAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	next := edit(a)
 	next.ChangedMs, next.Profile = s.clock.WallMs, nil
@@ -28,5 +26,5 @@ func (s *State) putProfile(o *fsmpb.Outcome, cmd *fsmpb.PutProfile) {
 		next.Profile = cmd.Profile
 	}
 	s.putAccount(i, a, next)
-	o.Result = s.accountResult(i, next)
+	return s.accountResult(i, next), nil
 }

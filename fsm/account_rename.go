@@ -5,15 +5,13 @@ import (
 )
 
 // renameAccount renames an account. It needs no seat, so it works in a full area too (rule A1).
-func (s *State) renameAccount(o *fsmpb.Outcome, cmd *fsmpb.RenameAccount) {
+func (s *State) renameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := CheckAccountName("new name", cmd.NewName); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	i, a, refusal := s.namedAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	next := edit(a)
 	next.Name = cmd.NewName
@@ -23,14 +21,12 @@ func (s *State) renameAccount(o *fsmpb.Outcome, cmd *fsmpb.RenameAccount) {
 	}
 	switch {
 	case other != nil && !cmd.Merge:
-		o.Refusal = refuse(AccountExists, "serial", cmd.Serial, "account", other.Name)
-		return
+		return nil, refuse(AccountExists, "serial", cmd.Serial, "account", other.Name)
 	case other != nil:
 		next = merged(other, a)
 		next.Name = cmd.NewName
 	case a.Name == cmd.NewName:
-		o.Result = s.accountResult(i, a)
-		return
+		return s.accountResult(i, a), nil
 	}
 	next.ChangedMs = s.clock.WallMs
 	if cmd.KeepId {
@@ -44,7 +40,7 @@ func (s *State) renameAccount(o *fsmpb.Outcome, cmd *fsmpb.RenameAccount) {
 	if other != nil && a.Active() && other.Active() {
 		s.endEpisode(i, a.Area)
 	}
-	o.Result = s.accountResult(i, next)
+	return s.accountResult(i, next), nil
 }
 
 // directoryAccount guesses which of two accounts the directory knows. It picks other, unless other

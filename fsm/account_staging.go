@@ -102,27 +102,25 @@ func lineOf(n int, a *fsmpb.ListedAccount) uint32 {
 }
 
 // stageAccounts stores one part of a list for a later import or sync.
-func (s *State) stageAccounts(o *fsmpb.Outcome, cmd *fsmpb.StageAccounts) {
+func (s *State) stageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := errors.Join(signed.CheckName("staging", cmd.Staging), checkPart(cmd.Part), checkListed(cmd.Accounts)); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	i, refusal := s.managedInstance(cmd.Serial)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	s.dropOldStagings()
 	x := &Stage{Serial: cmd.Serial, Staging: cmd.Staging, Part: cmd.Part, StagedMs: s.clock.WallMs, Accounts: cmd.Accounts}
 	x.size = x.proto().SizeVT()
-	if o.Refusal = s.stageable(i, x); o.Refusal != nil {
-		return
+	if refusal := s.stageable(i, x); refusal != nil {
+		return nil, refusal
 	}
 	s.putStage(x)
 	sum, _ := s.stagings.Get(x.staging())
-	o.Result = &fsmpb.Outcome_Staged{Staged: &fsmpb.StageDone{
+	return &fsmpb.Outcome_Staged{Staged: &fsmpb.StageDone{
 		Serial: x.Serial, Staging: x.Staging, Parts: uint32(sum.parts), Accounts: uint32(sum.accounts), ExpiresMs: sum.lastMs + StagingTTL*1000, //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
-	}}
+	}}, nil
 }
 
 // stageable refuses a part that would exceed the staging limits.

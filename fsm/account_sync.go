@@ -27,21 +27,19 @@ const (
 //
 // Accounts that are missing from the list stay unchanged, or are blocked up to a limit that the
 // command sets. The limit keeps a partial answer from the directory from locking people out.
-func (s *State) syncAccounts(o *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
+func (s *State) syncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.openManagedInstance(cmd.Serial)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	list, refusal := s.syncedList(i, cmd)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	run := &syncRun{s: s, i: i, list: list, results: make([]byte, len(list))}
 	run.findRenamed()
-	if o.Refusal = cmp.Or(run.findMissing(cmd.BlockMissing, cmd.Areas), s.accountsFull(i, run.renamed, list...)); o.Refusal != nil {
-		return
+	if refusal := cmp.Or(run.findMissing(cmd.BlockMissing, cmd.Areas), s.accountsFull(i, run.renamed, list...)); refusal != nil {
+		return nil, refusal
 	}
 	renamed := run.rename()
 	run.succeed()
@@ -49,10 +47,10 @@ func (s *State) syncAccounts(o *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 	s.keepIDs(i, list)
 	s.commitStaging(i.Serial, cmd.Staged)
 	u, _ := s.counted.Get(i.Serial)
-	o.Result = &fsmpb.Outcome_Synced{Synced: &fsmpb.SyncDone{
+	return &fsmpb.Outcome_Synced{Synced: &fsmpb.SyncDone{
 		Serial: i.Serial, Results: run.results, Active: u.active.proto(), Blocked: u.blocked.proto(),
 		Missing: run.missingNames(), MissingTotal: uint64(len(run.missing)), Renamed: renamed, Renames: run.renames(),
-	}}
+	}}, nil
 }
 
 // syncedList returns the validated list of a sync. The list may be empty if the command names

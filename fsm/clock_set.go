@@ -16,7 +16,7 @@ const (
 )
 
 // setClock sets the wall clock to the entry's timestamp (rule D5).
-func (s *State) setClock(o *fsmpb.Outcome, cmd *fsmpb.SetClock) {
+func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	now := s.clock.WallMs
 	done := &fsmpb.ClockSet{FromMs: now, ToMs: now}
 	switch {
@@ -28,7 +28,7 @@ func (s *State) setClock(o *fsmpb.Outcome, cmd *fsmpb.SetClock) {
 		done, back = s.setClockBack(s.stamp.ms)
 		s.noteClockSetback(back)
 	}
-	o.Result = &fsmpb.Outcome_ClockSet{ClockSet: done}
+	return &fsmpb.Outcome_ClockSet{ClockSet: done}, nil
 }
 
 // endingBetween returns up to limit contracts that end or start their next revision in (fromMs,

@@ -53,7 +53,7 @@ type kindRow[C any] struct {
 	get func(*fsmpb.Body) *C
 }
 
-// on adds a row. decide is nil if there is nothing to decide.
+// on adds a row whose rule fills in the outcome. decide is nil if there is nothing to decide.
 func on[C any](get func(*fsmpb.Body) *C, decide func(*State, *fsmpb.Outcome, *C)) kindRow[C] {
 	k := &commandKind{is: func(body *fsmpb.Body) bool { return get(body) != nil }, right: unknownKind.right}
 	if decide != nil {
@@ -61,6 +61,13 @@ func on[C any](get func(*fsmpb.Body) *C, decide func(*State, *fsmpb.Outcome, *C)
 	}
 	commandKinds = append(commandKinds, k)
 	return kindRow[C]{k, get}
+}
+
+// gives adds a row whose rule returns its result or refusal, which is all that most outcomes have.
+func gives[C any](get func(*fsmpb.Body) *C, rule func(*State, *C) (fsmpb.Result, *fsmpb.Refusal)) kindRow[C] {
+	r := on(get, nil)
+	r.decide = func(s *State, o *fsmpb.Outcome, body *fsmpb.Body) { o.Result, o.Refusal = rule(s, get(body)) }
+	return r
 }
 
 func (r kindRow[C]) byLeader() kindRow[C] {

@@ -14,7 +14,7 @@ func init() {
 	on((*body).GetCheckout, (*State).checkout).by(MayHaveSeats, reachCheckout).orInBulk()
 	on((*body).GetCheckIn, (*State).checkIn).by(MayHaveSeats, reachHeldLease).orInBulk()
 	// Judge asks about each item of a Bulk.
-	on((*body).GetBulk, (*State).bulk)
+	gives((*body).GetBulk, (*State).bulk)
 	on((*body).GetKeepTicket, (*State).keepTicket).by(MayHaveSeats, reachHeldTicket)
 	on((*body).GetClaimOffer, (*State).claimOffer).by(MayHaveSeats, reachHeldTicket)
 	on((*body).GetLeaveQueue, (*State).leaveQueue).by(MayHaveSeats, reachHeldTicket)
@@ -23,28 +23,28 @@ func init() {
 	on((*body).GetRevoke, (*State).revoke).by(MayEndSeats, reachLease)
 
 	// Accounts.
-	on((*body).GetCreateAccount, (*State).createAccount).by(MayKeepAccounts, reachInstance)
-	on((*body).GetBlockAccount, (*State).blockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
-	on((*body).GetUnblockAccount, (*State).unblockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
-	on((*body).GetMoveAccount, (*State).moveAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
-	on((*body).GetRenameAccount, (*State).renameAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(renamedVersion)
-	on((*body).GetDeleteAccount, (*State).deleteAccount).by(MayKeepAccounts, reachInstance)
-	on((*body).GetPutProfile, (*State).putProfile).by(MayKeepAccounts, reachInstance)
-	on((*body).GetImportAccounts, (*State).importAccounts).by(MayKeepAccounts, reachInstance)
-	on((*body).GetStageAccounts, (*State).stageAccounts).by(MayKeepAccounts, reachInstance)
+	gives((*body).GetCreateAccount, (*State).createAccount).by(MayKeepAccounts, reachInstance)
+	gives((*body).GetBlockAccount, (*State).blockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	gives((*body).GetUnblockAccount, (*State).unblockAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	gives((*body).GetMoveAccount, (*State).moveAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(accountVersion)
+	gives((*body).GetRenameAccount, (*State).renameAccount).by(MayKeepAccounts, reachInstance).replaces(replacedAccount).tells(renamedVersion)
+	gives((*body).GetDeleteAccount, (*State).deleteAccount).by(MayKeepAccounts, reachInstance)
+	gives((*body).GetPutProfile, (*State).putProfile).by(MayKeepAccounts, reachInstance)
+	gives((*body).GetImportAccounts, (*State).importAccounts).by(MayKeepAccounts, reachInstance)
+	gives((*body).GetStageAccounts, (*State).stageAccounts).by(MayKeepAccounts, reachInstance)
 	on((*body).GetDropStaged, (*State).dropStaged).by(MayKeepAccounts, reachInstance)
-	on((*body).GetSyncAccounts, (*State).syncAccounts).by(MayKeepAccounts, reachInstance).replaces(replacedAccounts)
-	on((*body).GetBlockDormant, (*State).blockDormant).by(MayKeepAccounts, reachInstance).since(RulesOfYears)
-	on((*body).GetExemptAccount, (*State).exemptAccount).by(MayKeepAccounts, reachInstance).since(RulesOfCounts).replaces(replacedAccount)
-	on((*body).GetPutDormancyRule, (*State).putDormancyRule).by(MayKeepAccounts, reachInstance).since(RulesOfYears).replaces(replacedInstance).tells(instanceVersion)
+	gives((*body).GetSyncAccounts, (*State).syncAccounts).by(MayKeepAccounts, reachInstance).replaces(replacedAccounts)
+	gives((*body).GetBlockDormant, (*State).blockDormant).by(MayKeepAccounts, reachInstance).since(RulesOfYears)
+	gives((*body).GetExemptAccount, (*State).exemptAccount).by(MayKeepAccounts, reachInstance).since(RulesOfCounts).replaces(replacedAccount)
+	gives((*body).GetPutDormancyRule, (*State).putDormancyRule).by(MayKeepAccounts, reachInstance).since(RulesOfYears).replaces(replacedInstance).tells(instanceVersion)
 
 	// Instances.
-	on((*body).GetCreateInstance, (*State).createInstance).by(MayManageInstances, reachNewInstance)
-	on((*body).GetResizeInstance, (*State).resizeInstance).by(MayManageInstances, reachResized).replaces(replacedInstance).tells(instanceVersion)
-	on((*body).GetRemoveInstance, (*State).removeInstance).by(MayManageInstances, reachInstance)
-	on((*body).GetActivateInstance, (*State).activateInstance).by(MayActivate, reachLicenseKey)
-	on((*body).GetAddReported, (*State).addReported).by(MayActivate, reachInstance)
-	on((*body).GetForgetReport, (*State).forgetReport).by(MayActivate, reachInstance)
+	gives((*body).GetCreateInstance, (*State).createInstance).by(MayManageInstances, reachNewInstance)
+	gives((*body).GetResizeInstance, (*State).resizeInstance).by(MayManageInstances, reachResized).replaces(replacedInstance).tells(instanceVersion)
+	gives((*body).GetRemoveInstance, (*State).removeInstance).by(MayManageInstances, reachInstance)
+	gives((*body).GetActivateInstance, (*State).activateInstance).by(MayActivate, reachLicenseKey)
+	gives((*body).GetAddReported, (*State).addReported).by(MayActivate, reachInstance)
+	gives((*body).GetForgetReport, (*State).forgetReport).by(MayActivate, reachInstance)
 
 	// Pools.
 	on((*body).GetPutPool, (*State).putAnyPool).by(MayManagePools, reachDefinition).needs(rulesForPutPool).tells(definitionVersion)
@@ -59,44 +59,42 @@ func init() {
 
 	// Contracts and vendors.
 	on((*body).GetPutContract, (*State).putContract).by(MayLoadContracts, reachContract).needs((*fsmpb.PutContract).GetRules)
-	on((*body).GetSetResponsible, (*State).setResponsible).by(MayAdminister, nil).replaces(replacedResponsible).tells(responsibleVersion)
-	on((*body).GetOpenLicenseRequest, (*State).openLicenseRequest).by(MayOpenRequests, reachNewRequest)
-	on((*body).GetCloseLicenseRequest, (*State).closeLicenseRequest).by(MayCloseRequests, reachRequest)
-	on((*body).GetChangeVendorKeys, (*State).changeVendorKeys).by(MayChangeVendorKeys, reachStatement).needs((*fsmpb.ChangeVendorKeys).GetRules)
-	on((*body).GetAdmitVendor, (*State).admitVendor).by(MayAdminister, nil).since(RulesOfYears)
-	on((*body).GetRenameVendor, (*State).renameVendor).by(MayAdminister, nil).since(RulesOfYears).replaces(replacedVendor)
-	on((*body).GetRemoveVendor, (*State).removeVendor).by(MayAdminister, nil).since(RulesOfYears)
+	gives((*body).GetSetResponsible, (*State).setResponsible).by(MayAdminister, nil).replaces(replacedResponsible).tells(responsibleVersion)
+	gives((*body).GetOpenLicenseRequest, (*State).openLicenseRequest).by(MayOpenRequests, reachNewRequest)
+	gives((*body).GetCloseLicenseRequest, (*State).closeLicenseRequest).by(MayCloseRequests, reachRequest)
+	gives((*body).GetChangeVendorKeys, (*State).changeVendorKeys).by(MayChangeVendorKeys, reachStatement).needs((*fsmpb.ChangeVendorKeys).GetRules)
+	gives((*body).GetAdmitVendor, (*State).admitVendor).by(MayAdminister, nil).since(RulesOfYears)
+	gives((*body).GetRenameVendor, (*State).renameVendor).by(MayAdminister, nil).since(RulesOfYears).replaces(replacedVendor)
+	gives((*body).GetRemoveVendor, (*State).removeVendor).by(MayAdminister, nil).since(RulesOfYears)
 
 	// Tokens, keys and people.
-	on((*body).GetCreateToken, (*State).createToken).by(MayMakeTokens, reachNewToken).needs(rulesForToken)
-	on((*body).GetRevokeToken, (*State).revokeToken).by(MayMakeTokens, reachRevokedToken)
-	on((*body).GetLimitToken, (*State).limitToken).by(MayMakeTokens, reachLimitedToken).needs(rulesForLimits).replaces(replacedToken).tells(tokenVersion)
-	on((*body).GetAddSigningKey, (*State).addSigningKey).by(MayAdminister, nil)
-	on((*body).GetRetireSigningKey, (*State).retireSigningKey).by(MayAdminister, nil)
+	gives((*body).GetCreateToken, (*State).createToken).by(MayMakeTokens, reachNewToken).needs(rulesForToken)
+	gives((*body).GetRevokeToken, (*State).revokeToken).by(MayMakeTokens, reachRevokedToken)
+	gives((*body).GetLimitToken, (*State).limitToken).by(MayMakeTokens, reachLimitedToken).needs(rulesForLimits).replaces(replacedToken).tells(tokenVersion)
+	gives((*body).GetAddSigningKey, (*State).addSigningKey).by(MayAdminister, nil)
+	gives((*body).GetRetireSigningKey, (*State).retireSigningKey).by(MayAdminister, nil)
 	// ExportSigningKey exists only to leave an audit row.
 	on((*body).GetExportSigningKey, nil).by(MayAdminister, nil)
 	// Judge lets every role send a NoteAccess.
 	on((*body).GetNoteAccess, (*State).noteAccess).since(RulesOfPrivacy)
-	on((*body).GetForgetPerson, (*State).forgetPerson).by(MayForget, reachPerson).needs(rulesForForgetting)
+	gives((*body).GetForgetPerson, (*State).forgetPerson).by(MayForget, reachPerson).needs(rulesForForgetting)
 
 	// Notices.
-	on((*body).GetPutWebhook, (*State).putWebhook).by(MayAdminister, nil).replaces(replacedWebhook).tells(webhookVersion)
-	on((*body).GetDeleteWebhook, (*State).deleteWebhook).by(MayAdminister, nil).replaces(replacedWebhook)
+	gives((*body).GetPutWebhook, (*State).putWebhook).by(MayAdminister, nil).replaces(replacedWebhook).tells(webhookVersion)
+	gives((*body).GetDeleteWebhook, (*State).deleteWebhook).by(MayAdminister, nil).replaces(replacedWebhook)
 	on((*body).GetResendDelivery, (*State).resendDelivery).by(MayAdminister, nil)
-	on((*body).GetTestNotice, (*State).testNotice).by(MayAdminister, nil)
+	gives((*body).GetTestNotice, (*State).testNotice).by(MayAdminister, nil)
 
 	// The cluster.
-	on((*body).GetPutSettings, (*State).putSettings).by(MayAdminister, nil).needs(rulesForSettings).replaces(replacedSettings).tells(settingsVersion)
-	on((*body).GetSetClock, (*State).setClock).by(MayAdminister, nil)
+	gives((*body).GetPutSettings, (*State).putSettings).by(MayAdminister, nil).needs(rulesForSettings).replaces(replacedSettings).tells(settingsVersion)
+	gives((*body).GetSetClock, (*State).setClock).by(MayAdminister, nil)
 	on((*body).GetNoteSetback, (*State).noteSetback).by(MaySelf, nil)
 	// stepRestoration decides these two, because they leave no audit rows of their own.
 	on((*body).GetStageRestoration, nil)
 	on((*body).GetCompleteRestoration, nil)
 
 	// What nodes propose by themselves.
-	on((*body).GetExpire, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Expire) {
-		o.Result = &fsmpb.Outcome_Expired{Expired: s.expire(cmd)}
-	}).byLeader()
+	gives((*body).GetExpire, (*State).expire).byLeader()
 	on((*body).GetInitialise, func(s *State, o *fsmpb.Outcome, cmd *fsmpb.Initialise) { o.Refusal = s.initialise(cmd) }).byLeader().needs((*fsmpb.Initialise).GetRules)
 	// step adopts the rules that a command needs, and they may serve tickets that the former ones left waiting.
 	on((*body).GetAdoptRules, func(s *State, _ *fsmpb.Outcome, _ *fsmpb.AdoptRules) { s.revise(s.contracts.rows.Keys()...) }).byLeader().needs((*fsmpb.AdoptRules).GetRules)

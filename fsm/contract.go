@@ -206,7 +206,7 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	next, err := s.newContract(cmd.Document, cmd.Binding)
 	if err != nil {
-		o.Refusal = refuseDocument(err)
+		o.Refusal = refuseDocument(DocumentInvalid, err)
 		return
 	}
 	present, exists := s.contracts.get(next.Key())

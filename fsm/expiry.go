@@ -93,7 +93,7 @@ func (a leaseDeadline) less(b leaseDeadline) bool {
 
 // expire ends everything that is due, up to the limits. It goes by the state's clocks and does not
 // trust the proposer (rule D4).
-func (s *State) expire(cmd *fsmpb.Expire) *fsmpb.Expired {
+func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	done := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
 		s.confirm(c)
@@ -131,7 +131,7 @@ func (s *State) expire(cmd *fsmpb.Expire) *fsmpb.Expired {
 	}
 	due, ok := s.nextDue()
 	done.More = ok && due <= s.clock.WallMs
-	return done
+	return &fsmpb.Outcome_Expired{Expired: done}, nil
 }
 
 // endDated applies one wall clock deadline.

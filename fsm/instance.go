@@ -78,7 +78,7 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 func nameKey(contract, name string) string { return contract + "\x00" + name }
 
 // createInstance allocates users of a contract to a new instance (rules I1, I4).
-func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
+func (s *State) createInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	allocation, err := checkAreas("allocation", cmd.Allocation)
 	if err == nil {
 		err = signed.CheckName("name", cmd.Name)
@@ -97,8 +97,7 @@ func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 		err = fmt.Errorf("allocation: the value is missing")
 	}
 	if err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	c, refusal := s.openContract(cmd.Contract)
 	if refusal == nil {
@@ -108,8 +107,7 @@ func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 		refusal = cmp.Or(s.exhausted(c, nil, allocation), s.instanceShare(nil, &Instance{Contract: cmd.Contract, Site: cmd.Site, Allocation: allocation}))
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	s.counters.lastSerial++
 	i := &Instance{
@@ -118,7 +116,7 @@ func (s *State) createInstance(o *fsmpb.Outcome, cmd *fsmpb.CreateInstance) {
 	}
 	s.instances.set(&s.digest, i.Serial, i)
 	s.indexInstance(i)
-	o.Result = s.instanceResult(i)
+	return s.instanceResult(i), nil
 }
 
 func (s *State) nameTaken(contract, name string) *fsmpb.Refusal {
@@ -188,16 +186,14 @@ func checkResize(cmd *fsmpb.ResizeInstance) (Quantities, error) {
 
 // resizeInstance changes the allocation of the listed areas (rules I1, I2, I4). It can also change
 // the site and the note.
-func (s *State) resizeInstance(o *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
+func (s *State) resizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	changes, err := checkResize(cmd)
 	if err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	i, refusal := s.instance(cmd.Serial)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	next := edit(i)
 	next.Allocation = i.Allocation.with(changes)
@@ -209,13 +205,11 @@ func (s *State) resizeInstance(o *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
 	}
 	if n := len(next.Allocation); n > signed.MaxAreas {
 		// A license key with that many areas could not be signed.
-		o.Refusal = invalid(fmt.Errorf("allocation: %d areas exceed the limit of %d", n, signed.MaxAreas))
-		return
+		return nil, invalid(fmt.Errorf("allocation: %d areas exceed the limit of %d", n, signed.MaxAreas))
 	}
 	c, _ := s.contracts.get(i.Contract)
 	if refusal := cmp.Or(s.enlargement(c, i.Allocation, next.Allocation), s.instanceShare(i, next)); refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	if sameQuantities(i.Allocation, next.Allocation) {
 		if next.Site != i.Site || next.Note != i.Note {
@@ -228,7 +222,7 @@ func (s *State) resizeInstance(o *fsmpb.Outcome, cmd *fsmpb.ResizeInstance) {
 		s.setAllocated(i.Contract, allocated.minus(i.Allocation).plus(next.Allocation))
 		s.freedByResize(next, i.Allocation)
 	}
-	o.Result = s.instanceResult(next)
+	return s.instanceResult(next), nil
 }
 
 // enlargement refuses a larger allocation if it exceeds the contract or the contract has ended. A
@@ -248,17 +242,17 @@ func sameQuantities(a, b Quantities) bool {
 }
 
 // removeInstance stops an instance for good (rule I3).
-func (s *State) removeInstance(o *fsmpb.Outcome, cmd *fsmpb.RemoveInstance) {
+func (s *State) removeInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.instance(cmd.Serial)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
-	o.Result = s.instanceResult(i)
+	result := s.instanceResult(i)
 	s.instances.delete(&s.digest, i.Serial)
 	s.unindexInstance(i)
 	s.orphan(i)
 	s.dropStagingsOf(i)
+	return result, nil
 }
 
 // instance finds an instance. Serial numbers are never reused, so a missing instance with an issued
@@ -274,20 +268,17 @@ func (t *tables) instance(serial uint64) (*Instance, *fsmpb.Refusal) {
 }
 
 // activateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
-func (s *State) activateInstance(o *fsmpb.Outcome, cmd *fsmpb.ActivateInstance) {
+func (s *State) activateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	active, err := checkAreas("active", cmd.Active)
 	if err == nil && !cmd.Reports && len(active) > 0 {
 		err = fmt.Errorf("active: the instance does not report")
 	}
 	if err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	key, err := signed.VerifyLicenseKey(cmd.Key, s.meta.SigningKeys)
 	if err != nil {
-		o.Refusal = refuse(KeyInvalid, "reason", documentFault(err))
-		o.Refusal.Hint = err.Error()
-		return
+		return nil, refuseDocument(KeyInvalid, err)
 	}
 	i, refusal := s.instance(key.Serial)
 	if refusal == nil {
@@ -297,18 +288,17 @@ func (s *State) activateInstance(o *fsmpb.Outcome, cmd *fsmpb.ActivateInstance) 
 		refusal = s.keepsAccounts(i)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	next := edit(i)
 	next.ActivatedMs, next.ActivatedRevision = s.clock.WallMs, key.Revision
 	if cmd.Reports {
-		if o.Refusal = s.takeReport(next, active); o.Refusal != nil {
-			return
+		if refusal := s.takeReport(next, active); refusal != nil {
+			return nil, refusal
 		}
 	}
 	s.instances.set(&s.digest, next.Serial, next)
-	o.Result = s.instanceResult(next)
+	return s.instanceResult(next), nil
 }
 
 // admitted refuses an activation if the contract is not in force or the key is stale. Before

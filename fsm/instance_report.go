@@ -47,10 +47,9 @@ func (t *tables) reporter(serial uint64) (*Instance, *fsmpb.Refusal) {
 
 // addReported lets a reporting instance add one account. It counts the account at once, so that two
 // callers can't both get the last seat (rule I6).
-func (s *State) addReported(o *fsmpb.Outcome, cmd *fsmpb.AddReported) {
+func (s *State) addReported(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("area", cmd.Area); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	i, refusal := s.reporter(cmd.Serial)
 	if refusal == nil {
@@ -59,32 +58,31 @@ func (s *State) addReported(o *fsmpb.Outcome, cmd *fsmpb.AddReported) {
 	if refusal == nil {
 		refusal = areaOf(i, cmd.Area)
 	}
-	if o.Refusal = refusal; refusal != nil {
-		return
+	if refusal != nil {
+		return nil, refusal
 	}
 	active := max(i.Active.Get(cmd.Area), s.promisedTo(i).Get(cmd.Area))
 	if most := i.Allocation.Get(cmd.Area); active >= most {
 		s.beginEpisode(i, cmd.Area, SeatLimitReached)
-		o.Refusal = refuse(SeatLimitReached, "serial", i.Serial, "area", cmd.Area, "active", active, "allocation", most, "blocked", uint64(0))
-		return
+		return nil, refuse(SeatLimitReached, "serial", i.Serial, "area", cmd.Area, "active", active, "allocation", most, "blocked", uint64(0))
 	}
 	next, more := edit(i), Quantities{{cmd.Area, active + 1}}
 	next.Active, next.promised, next.promisedMs = i.Active.with(more), s.promisedTo(i).with(more), s.clock.WallMs
 	s.reported(next, i.Active)
 	s.instances.set(&s.digest, next.Serial, next)
-	o.Result = s.instanceResult(next)
+	return s.instanceResult(next), nil
 }
 
 // forgetReport undoes all reports of an instance, so that the cluster can manage its accounts (rule
 // I5).
-func (s *State) forgetReport(o *fsmpb.Outcome, cmd *fsmpb.ForgetReport) {
+func (s *State) forgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.reporter(cmd.Serial)
-	if o.Refusal = refusal; refusal != nil {
-		return
+	if refusal != nil {
+		return nil, refusal
 	}
 	next := edit(i)
 	next.Reports, next.Active, next.promised, next.promisedMs = false, nil, nil, 0
 	s.reported(next, i.Active)
 	s.instances.set(&s.digest, next.Serial, next)
-	o.Result = s.instanceResult(next)
+	return s.instanceResult(next), nil
 }

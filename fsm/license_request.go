@@ -92,13 +92,12 @@ func checkOpening(cmd *fsmpb.OpenLicenseRequest) error {
 }
 
 // openLicenseRequest asks for more seats, or to move some (rule A7).
-func (s *State) openLicenseRequest(o *fsmpb.Outcome, cmd *fsmpb.OpenLicenseRequest) {
+func (s *State) openLicenseRequest(cmd *fsmpb.OpenLicenseRequest) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkOpening(cmd); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
-	if o.Refusal = s.askable(cmd); o.Refusal != nil {
-		return
+	if refusal := s.askable(cmd); refusal != nil {
+		return nil, refusal
 	}
 	s.counters.lastLicenseRequest++
 	r := &LicenseRequest{
@@ -106,7 +105,7 @@ func (s *State) openLicenseRequest(o *fsmpb.Outcome, cmd *fsmpb.OpenLicenseReque
 		State: RequestOpen, OpenedMs: s.clock.WallMs,
 	}
 	s.putRequest(r)
-	o.Result = &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.proto()}
+	return &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.proto()}, nil
 }
 
 // askable checks a new license request against its contract and the request limits.
@@ -159,26 +158,24 @@ func (r *LicenseRequest) needsNotice() bool {
 }
 
 // closeLicenseRequest rejects or withdraws an open request (rule A7).
-func (s *State) closeLicenseRequest(o *fsmpb.Outcome, cmd *fsmpb.CloseLicenseRequest) {
+func (s *State) closeLicenseRequest(cmd *fsmpb.CloseLicenseRequest) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := CheckNote("note", cmd.Note); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	old, ok := s.requests.get(cmd.Id)
 	switch {
 	case !ok:
-		o.Refusal = refuse(RequestNotFound, "request", cmd.Id)
+		return nil, refuse(RequestNotFound, "request", cmd.Id)
 	case old.State != RequestOpen:
-		o.Refusal = refuse(RequestClosed, "request", cmd.Id, "state", requestStateName(old.State))
-	default:
-		r := edit(old)
-		r.State, r.Answer = RequestRejected, cmd.Note
-		if cmd.Withdrawn {
-			r.State = RequestWithdrawn
-		}
-		s.closeRequest(r)
-		o.Result = &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.proto()}
+		return nil, refuse(RequestClosed, "request", cmd.Id, "state", old.StateName())
 	}
+	r := edit(old)
+	r.State, r.Answer = RequestRejected, cmd.Note
+	if cmd.Withdrawn {
+		r.State = RequestWithdrawn
+	}
+	s.closeRequest(r)
+	return &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.proto()}, nil
 }
 
 // closeRequest stores a newly closed request, and drops the oldest closed ones beyond

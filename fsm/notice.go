@@ -168,17 +168,15 @@ func (v *View) Notices(after uint64, limit int) []*Notice {
 }
 
 // testNotice creates a test notice for an address or a webhook.
-func (s *State) testNotice(o *fsmpb.Outcome, cmd *fsmpb.TestNotice) {
+func (s *State) testNotice(cmd *fsmpb.TestNotice) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkReceiver(cmd.Address, cmd.Webhook); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	if _, ok := s.webhooks.get(cmd.Webhook); cmd.Webhook != "" && !ok {
-		o.Refusal = refuse(WebhookNotFound, "webhook", cmd.Webhook)
-		return
+		return nil, refuse(WebhookNotFound, "webhook", cmd.Webhook)
 	}
 	n := s.addNotice(&Notice{Kind: NoticeTest, Address: cmd.Address, Webhook: cmd.Webhook})
-	o.Result = &fsmpb.Outcome_Notice{Notice: n.proto()}
+	return &fsmpb.Outcome_Notice{Notice: n.proto()}, nil
 }
 
 // wants reports whether the webhook should receive the notice.

@@ -20,18 +20,16 @@ func (r *Responsible) message(*encoder) (recordKind, message) {
 
 // setResponsible changes a contract's responsible address. An empty address restores the one in the
 // contract (rule A6).
-func (s *State) setResponsible(o *fsmpb.Outcome, cmd *fsmpb.SetResponsible) {
+func (s *State) setResponsible(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.Refusal) {
 	err := checkBought(cmd.Contract)
 	if cmd.Address != "" {
 		err = errors.Join(err, signed.CheckEmail("address", cmd.Address))
 	}
 	if err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	if _, ok := s.contracts.get(cmd.Contract); !ok {
-		o.Refusal = refuse(ContractNotFound, "contract", cmd.Contract)
-		return
+		return nil, refuse(ContractNotFound, "contract", cmd.Contract)
 	}
 	if cmd.Address == "" {
 		s.responsibles.delete(&s.digest, cmd.Contract)
@@ -39,7 +37,7 @@ func (s *State) setResponsible(o *fsmpb.Outcome, cmd *fsmpb.SetResponsible) {
 		s.responsibles.set(&s.digest, cmd.Contract, &Responsible{Contract: cmd.Contract, Address: cmd.Address, SinceMs: s.clock.WallMs})
 	}
 	address, overridden := s.responsibleOf(cmd.Contract)
-	o.Result = &fsmpb.Outcome_Responsible{Responsible: &fsmpb.ResponsibleStatus{Contract: cmd.Contract, Address: address, Overridden: overridden}}
+	return &fsmpb.Outcome_Responsible{Responsible: &fsmpb.ResponsibleStatus{Contract: cmd.Contract, Address: address, Overridden: overridden}}, nil
 }
 
 func (t *tables) responsible(contract string) string {

@@ -88,29 +88,26 @@ func checkKinds(kinds []NoticeKind) error {
 }
 
 // putWebhook creates or replaces a webhook. Waiting deliveries go to the new URL.
-func (s *State) putWebhook(o *fsmpb.Outcome, cmd *fsmpb.PutWebhook) {
+func (s *State) putWebhook(cmd *fsmpb.PutWebhook) (fsmpb.Result, *fsmpb.Refusal) {
 	w := &Webhook{Name: cmd.Name, URL: cmd.Url, Kinds: kindsOf(cmd.Kinds), ChangedMs: s.clock.WallMs}
 	if err := errors.Join(signed.CheckName("name", w.Name), checkURL(w.URL), checkKinds(w.Kinds)); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	if _, ok := s.webhooks.get(w.Name); !ok && s.webhooks.len() >= MaxWebhooks {
-		o.Refusal = refuse(WebhookLimitReached, "max", uint64(MaxWebhooks))
-		return
+		return nil, refuse(WebhookLimitReached, "max", uint64(MaxWebhooks))
 	}
 	s.webhooks.set(&s.digest, w.Name, w)
-	o.Result = s.webhookResult(w)
+	return s.webhookResult(w), nil
 }
 
 // deleteWebhook removes a webhook. Its waiting deliveries are given up when their turn comes.
-func (s *State) deleteWebhook(o *fsmpb.Outcome, cmd *fsmpb.DeleteWebhook) {
+func (s *State) deleteWebhook(cmd *fsmpb.DeleteWebhook) (fsmpb.Result, *fsmpb.Refusal) {
 	w, ok := s.webhooks.get(cmd.Name)
 	if !ok {
-		o.Refusal = refuse(WebhookNotFound, "webhook", cmd.Name)
-		return
+		return nil, refuse(WebhookNotFound, "webhook", cmd.Name)
 	}
 	s.webhooks.delete(&s.digest, w.Name)
-	o.Result = s.webhookResult(w)
+	return s.webhookResult(w), nil
 }
 
 // noteWebhook disables a webhook that wants no more notices, unless its URL has changed since the

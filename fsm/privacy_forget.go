@@ -37,29 +37,27 @@ func (t *tables) eraser(after uint64) *Eraser {
 
 // forgetPerson erases a name from the state at once, and starts erasing it from the audit trail
 // (rule R4).
-func (s *State) forgetPerson(o *fsmpb.Outcome, cmd *fsmpb.ForgetPerson) {
+func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refusal) {
 	most, malformed := s.MostMarks(), func(m []byte) bool { return len(m) != len(mark{}) }
 	if len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words)) > most || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words), malformed) {
-		o.Refusal = invalid(fmt.Errorf("marks: 1 to %d of %d bytes each are needed", most, len(mark{})))
-		return
+		return nil, invalid(fmt.Errorf("marks: 1 to %d of %d bytes each are needed", most, len(mark{})))
 	}
 	person := &forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: s.counters.lastWrite + 1, Marks: cmd.Marks, Words: cmd.Words, Within: cmd.Within}}
 	if s.command.GetCustomer() != "" {
 		person.AskedMs = s.clock.WallMs
 	}
-	if o.Refusal = s.forgetRefusal(person); o.Refusal != nil {
-		return
+	if refusal := s.forgetRefusal(person); refusal != nil {
+		return nil, refusal
 	}
 	f := &forgetting{State: s, names: newEraser(person), only: cmd.Within.GetCustomer()}
 	// Don't end a seat that is in use: it could then be issued twice.
 	if leases, tickets := f.seats(); len(leases)+len(tickets) > 0 {
-		o.Refusal = refuse(PersonHasSeats, "leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
-		return
+		return nil, refuse(PersonHasSeats, "leases", uint64(len(leases)), "tickets", uint64(len(tickets)))
 	}
 	f.run()
 	s.keepForgotten(person)
 	s.beginErasure(0)
-	o.Result = &fsmpb.Outcome_Forgotten{Forgotten: &fsmpb.PersonForgotten{Records: uint64(len(f.found)), Row: person.Row, Customer: f.only}}
+	return &fsmpb.Outcome_Forgotten{Forgotten: &fsmpb.PersonForgotten{Records: uint64(len(f.found)), Row: person.Row, Customer: f.only}}, nil
 }
 
 // About returns copies of the records that name a person. Forgetting the person would change

@@ -140,7 +140,7 @@ func (x Settings) with(p *fsmpb.Settings) Settings {
 }
 
 // putSettings changes the settings and prices that the command has.
-func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
+func (s *State) putSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusal) {
 	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
 	next := s.meta.Settings.with(given)
 	prices, err := s.pricesWith(given.Prices)
@@ -148,8 +148,7 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 		err = cmp.Or(signed.CheckEmail("operator_address", next.OperatorAddress), err)
 	}
 	if err := cmp.Or(err, next.Validate()); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	m := edit(s.meta)
 	m.Settings, m.Prices = next, prices
@@ -157,7 +156,7 @@ func (s *State) putSettings(o *fsmpb.Outcome, cmd *fsmpb.PutSettings) {
 	if given.RetentionDays != nil {
 		s.beginErasure(s.meta.Erasure.GetSearched())
 	}
-	o.Result = &fsmpb.Outcome_Settings{Settings: next.proto()}
+	return &fsmpb.Outcome_Settings{Settings: next.proto()}, nil
 }
 
 func valueOr[T any](given *T, otherwise T) T { return *cmp.Or(given, &otherwise) }

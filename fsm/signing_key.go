@@ -18,53 +18,46 @@ func indexOfKey(keys []ed25519.PublicKey, id string) int {
 }
 
 // addSigningKey sets the cluster's current signing key. Documents signed by former keys stay valid.
-func (s *State) addSigningKey(o *fsmpb.Outcome, cmd *fsmpb.AddSigningKey) {
+func (s *State) addSigningKey(cmd *fsmpb.AddSigningKey) (fsmpb.Result, *fsmpb.Refusal) {
 	if n := len(cmd.Key); n != ed25519.PublicKeySize {
-		o.Refusal = invalid(fmt.Errorf("key: it has %d bytes instead of %d", n, ed25519.PublicKeySize))
-		return
+		return nil, invalid(fmt.Errorf("key: it has %d bytes instead of %d", n, ed25519.PublicKeySize))
 	}
 	id := signed.KeyID(cmd.Key)
 	switch place := indexOfKey(s.meta.SigningKeys, id); {
 	case place > 0 || indexOfKey(s.meta.RetiredKeys, id) >= 0:
-		o.Refusal = invalid(fmt.Errorf("key: %s was a signing key before, and can't be used again", id))
-		return
+		return nil, invalid(fmt.Errorf("key: %s was a signing key before, and can't be used again", id))
 	case place < 0 && len(s.meta.SigningKeys) >= maxKeys:
-		o.Refusal = refuse(SigningKeyLimitReached, "max", uint64(maxKeys))
-		return
+		return nil, refuse(SigningKeyLimitReached, "max", uint64(maxKeys))
 	case place < 0:
 		m := edit(s.meta)
-		if o.Refusal = m.succeed(cmd); o.Refusal != nil {
-			return
+		if refusal := m.succeed(cmd); refusal != nil {
+			return nil, refusal
 		}
 		m.SigningKeys = slices.Insert(slices.Clone(m.SigningKeys), 0, ed25519.PublicKey(cmd.Key))
 		s.setMeta(m)
 	}
-	o.Result = signingKeyResult(cmd.Key)
+	return signingKeyResult(cmd.Key), nil
 }
 
 // retireSigningKey invalidates a former signing key and everything that it signed.
-func (s *State) retireSigningKey(o *fsmpb.Outcome, cmd *fsmpb.RetireSigningKey) {
+func (s *State) retireSigningKey(cmd *fsmpb.RetireSigningKey) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckKeyID("key", cmd.Key); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	if i := indexOfKey(s.meta.RetiredKeys, cmd.Key); i >= 0 {
-		o.Result = signingKeyResult(s.meta.RetiredKeys[i])
-		return
+		return signingKeyResult(s.meta.RetiredKeys[i]), nil
 	}
 	i := indexOfKey(s.meta.SigningKeys, cmd.Key)
 	switch {
 	case i < 0:
-		o.Refusal = refuse(SigningKeyNotFound, "key", cmd.Key)
-		return
+		return nil, refuse(SigningKeyNotFound, "key", cmd.Key)
 	case i == 0:
-		o.Refusal = refuse(SigningKeyInUse, "key", cmd.Key)
-		return
+		return nil, refuse(SigningKeyInUse, "key", cmd.Key)
 	}
 	m := edit(s.meta)
 	m.retire(i)
 	s.setMeta(m)
-	o.Result = signingKeyResult(m.RetiredKeys[0])
+	return signingKeyResult(m.RetiredKeys[0]), nil
 }
 
 // retire moves signing key i to RetiredKeys, and drops the successor documents that involve it.

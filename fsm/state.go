@@ -187,15 +187,13 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 const MaxBulk = 1000
 
 // bulk applies its items in order. Each succeeds or fails on its own.
-func (s *State) bulk(o *fsmpb.Outcome, cmd *fsmpb.Bulk) {
+func (s *State) bulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
 	if n := len(cmd.Items); n == 0 || n > MaxBulk {
-		o.Refusal = invalid(fmt.Errorf("items: %d are not between 1 and %d", n, MaxBulk))
-		return
+		return nil, invalid(fmt.Errorf("items: %d are not between 1 and %d", n, MaxBulk))
 	}
 	for i, item := range cmd.Items {
 		if !kindFor(item).inBulk {
-			o.Refusal = invalid(fmt.Errorf("items: item %d is not a checkout, renewal or check-in", i+1))
-			return
+			return nil, invalid(fmt.Errorf("items: item %d is not a checkout, renewal or check-in", i+1))
 		}
 	}
 	done := &fsmpb.BulkDone{Outcomes: make([]*fsmpb.Outcome, len(cmd.Items))}
@@ -204,7 +202,7 @@ func (s *State) bulk(o *fsmpb.Outcome, cmd *fsmpb.Bulk) {
 		s.story.turnTo(done.Outcomes[i])
 		s.decide(done.Outcomes[i], item)
 	}
-	o.Result = &fsmpb.Outcome_Bulk{Bulk: done}
+	return &fsmpb.Outcome_Bulk{Bulk: done}, nil
 }
 
 // View returns an immutable view of the current state, in constant time.

@@ -98,7 +98,7 @@ func (x *Token) permanent() bool {
 	return x.Role == Operator && x.ExpiryMs == 0 && x.Person+x.Scope.Only == ""
 }
 
-func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
+func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusal) {
 	scope := ScopeFromProto(cmd.Scope)
 	role := Role(cmd.Role)
 	err := errors.Join(signed.CheckName("name", cmd.Name), CheckRole(role, scope), checkTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart), checkProof(cmd))
@@ -109,11 +109,10 @@ func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
 		err = errors.Join(err, errors.New("bootstrap: it makes an operator's token without an expiry"))
 	}
 	if err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
-	if o.Refusal = cmp.Or(s.tokenRefusal(cmd), s.strayRefusal(scope)); o.Refusal != nil {
-		return
+	if refusal := cmp.Or(s.tokenRefusal(cmd), s.strayRefusal(scope)); refusal != nil {
+		return nil, refusal
 	}
 	scope.Pools, _ = s.knownPools(scope.Pools)
 	if expired := s.TokenOfPerson(cmd.Person); expired != nil {
@@ -129,7 +128,7 @@ func (s *State) createToken(o *fsmpb.Outcome, cmd *fsmpb.CreateToken) {
 		x.Maker = s.actor
 	}
 	s.setToken(x)
-	o.Result = tokenResult(x)
+	return tokenResult(x), nil
 }
 
 func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
@@ -203,17 +202,16 @@ func (t *tables) indexToken(d direction, x *Token) {
 
 // revokeToken revokes a token. It refuses to revoke the last operator token without an expiry, so
 // that the operators can't be locked out.
-func (s *State) revokeToken(o *fsmpb.Outcome, cmd *fsmpb.RevokeToken) {
+func (s *State) revokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusal) {
 	x, refusal := s.token(cmd.Token)
 	if refusal == nil && x.permanent() && s.permanents() == 1 {
 		refusal = refuse(LastOperator, "token", x.ID, "name", x.Name)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	s.dropToken(x)
-	o.Result = tokenResult(x)
+	return tokenResult(x), nil
 }
 
 // token finds a token by its id. Ids are never reused.

@@ -118,11 +118,10 @@ func (v *View) HeldBy(token uint64) (leases, tickets uint64) {
 }
 
 // limitToken changes a token's limits and pools. The token keeps any leases and tickets above the new limits.
-func (s *State) limitToken(o *fsmpb.Outcome, cmd *fsmpb.LimitToken) {
+func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal) {
 	old, refusal := s.token(cmd.Token)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	x := edit(old)
 	x.MaxLeases, x.MaxTickets = valueOr(cmd.MaxLeases, x.MaxLeases), valueOr(cmd.MaxTickets, x.MaxTickets)
@@ -132,15 +131,14 @@ func (s *State) limitToken(o *fsmpb.Outcome, cmd *fsmpb.LimitToken) {
 		x.poolChanges++
 	}
 	if err := errors.Join(checkTokenLimits(x.Role, x.MaxLeases, x.MaxTickets, x.MaxHeadStart), CheckRole(x.Role, x.Scope)); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	if len(cmd.Pools) > 0 {
 		x.Scope.Pools, refusal = s.knownPools(x.Scope.Pools)
-		if o.Refusal = cmp.Or(refusal, s.strayRefusal(x.Scope)); o.Refusal != nil {
-			return
+		if refusal := cmp.Or(refusal, s.strayRefusal(x.Scope)); refusal != nil {
+			return nil, refusal
 		}
 	}
 	s.setToken(x)
-	o.Result = tokenResult(x)
+	return tokenResult(x), nil
 }

@@ -192,21 +192,20 @@ func admittedKeys(raw [][]byte) (vendorKeys, error) {
 }
 
 // admitVendor adds a vendor (rule V1). Admitting it again changes nothing, unless it was removed.
-func (s *State) admitVendor(o *fsmpb.Outcome, cmd *fsmpb.AdmitVendor) {
+func (s *State) admitVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, err := admittedKeys(cmd.Keys)
 	if old, known := s.vendorNamed(cmd.Name); known && err == nil {
-		s.admitAgain(o, old, keys)
-		return
+		return s.admitAgain(old, keys)
 	}
 	if err = errors.Join(checkNewVendorName("name", cmd.Name), err); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	x := &vendorRow{id: cmd.Name, name: cmd.Name, keys: keys, admittedMs: s.clock.WallMs}
-	if o.Refusal = s.admissionRefusal(x); o.Refusal == nil {
-		s.setVendor(x)
-		o.Result = &fsmpb.Outcome_Vendor{Vendor: s.vendorStatus(x)}
+	if refusal := s.admissionRefusal(x); refusal != nil {
+		return nil, refusal
 	}
+	s.setVendor(x)
+	return &fsmpb.Outcome_Vendor{Vendor: s.vendorStatus(x)}, nil
 }
 
 func (t *tables) admissionRefusal(x *vendorRow) *fsmpb.Refusal {
@@ -230,10 +229,9 @@ func (t *tables) admissionRefusal(x *vendorRow) *fsmpb.Refusal {
 
 // admitAgain brings a removed vendor back with the keys that it had. It takes no new key, and
 // revives no revoked one, because only the vendor changes its keys (rule C2).
-func (s *State) admitAgain(o *fsmpb.Outcome, old *vendorRow, keys vendorKeys) {
+func (s *State) admitAgain(old *vendorRow, keys vendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	if slices.ContainsFunc(keys, func(k VendorKey) bool { return s.keysOf(old.id).place(k.ID()) < 0 }) {
-		o.Refusal = refuse(VendorExists, "vendor", old.name)
-		return
+		return nil, refuse(VendorExists, "vendor", old.name)
 	}
 	x, contracts := old, uint64(0)
 	if old.removedMs != 0 {
@@ -244,11 +242,11 @@ func (s *State) admitAgain(o *fsmpb.Outcome, old *vendorRow, keys vendorKeys) {
 	}
 	status := s.vendorStatus(x)
 	status.Contracts = contracts
-	o.Result = &fsmpb.Outcome_Vendor{Vendor: status}
+	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
 // renameVendor names the first vendor. The names of the others are in the keys of their contracts.
-func (s *State) renameVendor(o *fsmpb.Outcome, cmd *fsmpb.RenameVendor) {
+func (s *State) renameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	old, refusal := s.presentVendor(cmd.Name)
 	switch err := checkNewVendorName("name", cmd.To); {
 	case err != nil:
@@ -259,12 +257,13 @@ func (s *State) renameVendor(o *fsmpb.Outcome, cmd *fsmpb.RenameVendor) {
 	default:
 		refusal = s.takenName(cmd.To, old)
 	}
-	if o.Refusal = refusal; refusal == nil {
-		x := edit(old)
-		x.name = cmd.To
-		s.setVendor(x)
-		o.Result = &fsmpb.Outcome_Vendor{Vendor: s.vendorStatus(x)}
+	if refusal != nil {
+		return nil, refusal
 	}
+	x := edit(old)
+	x.name = cmd.To
+	s.setVendor(x)
+	return &fsmpb.Outcome_Vendor{Vendor: s.vendorStatus(x)}, nil
 }
 
 func (t *tables) vendorStatus(x *vendorRow) *fsmpb.VendorStatus {

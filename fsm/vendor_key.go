@@ -147,7 +147,7 @@ func (l vendorKeys) public() []ed25519.PublicKey {
 // changeVendorKeys applies a vendor's statement that adds, revokes or replaces a key (rule C2). The
 // signer must be in force, and must not be junior to the key that it revokes. Applying a statement
 // twice changes nothing.
-func (s *State) changeVendorKeys(o *fsmpb.Outcome, cmd *fsmpb.ChangeVendorKeys) {
+func (s *State) changeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fsmpb.Refusal) {
 	verify := signed.VerifyStatement
 	if s.meta.Rules == 0 {
 		verify = signed.VerifyPlainStatement
@@ -156,15 +156,14 @@ func (s *State) changeVendorKeys(o *fsmpb.Outcome, cmd *fsmpb.ChangeVendorKeys) 
 	keys := slices.Clone(s.keysOf(vendor))
 	statement, signer, err := verify(cmd.Statement, keys.public())
 	if err != nil {
-		o.Refusal = refuseDocument(err)
-		return
+		return nil, refuseDocument(DocumentInvalid, err)
 	}
 	endorses := s.follows(keysKeepEndorsements)
 	if endorses && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
-	if o.Refusal = cmp.Or(s.removedRefusal(vendor), s.statementRefusal(vendor, statement, signer)); o.Refusal != nil {
-		return
+	if refusal := cmp.Or(s.removedRefusal(vendor), s.statementRefusal(vendor, statement, signer)); refusal != nil {
+		return nil, refusal
 	}
 	done := new(fsmpb.VendorKeysChanged)
 	at := len(keys)
@@ -195,12 +194,11 @@ func (s *State) changeVendorKeys(o *fsmpb.Outcome, cmd *fsmpb.ChangeVendorKeys) 
 		}
 	}
 	if !slices.ContainsFunc(keys, VendorKey.governs) {
-		o.Refusal = refuse(LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
-		return
+		return nil, refuse(LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
 	}
 	s.setKeys(vendor, keys)
 	s.dropRevoked()
-	o.Result = &fsmpb.Outcome_VendorKeys{VendorKeys: done}
+	return &fsmpb.Outcome_VendorKeys{VendorKeys: done}, nil
 }
 
 // statementRefusal checks whether a correctly signed statement may be applied.
@@ -270,8 +268,8 @@ func (l vendorKeys) gone(statement *signed.Statement, signer string) (int, *fsmp
 }
 
 // refuseDocument turns a verification error into a refusal.
-func refuseDocument(err error) *fsmpb.Refusal {
-	r := refuse(DocumentInvalid, "reason", documentFault(err))
+func refuseDocument(code Code, err error) *fsmpb.Refusal {
+	r := refuse(code, "reason", documentFault(err))
 	r.Hint = err.Error()
 	return r
 }

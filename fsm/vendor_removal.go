@@ -46,15 +46,14 @@ func (v *View) BilledContract(key string) (*Contract, bool) { return v.heldContr
 
 // removeVendor parts with a vendor (rule V3). It scans all contracts and tokens, which is
 // acceptable for such a rare command.
-func (s *State) removeVendor(o *fsmpb.Outcome, cmd *fsmpb.RemoveVendor) {
+func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	old, refusal := s.presentVendor(cmd.Name)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	contracts := slices.DeleteFunc(s.contracts.rows.Values(), func(c *Contract) bool { return c.Vendor != old.id })
-	if o.Refusal = s.vendorInUse(old, contracts); o.Refusal != nil {
-		return
+	if refusal := s.vendorInUse(old, contracts); refusal != nil {
+		return nil, refusal
 	}
 	x := edit(old)
 	x.removedMs = s.clock.WallMs
@@ -71,7 +70,7 @@ func (s *State) removeVendor(o *fsmpb.Outcome, cmd *fsmpb.RemoveVendor) {
 		}
 	}
 	s.setVendor(x)
-	o.Result = &fsmpb.Outcome_Vendor{Vendor: status}
+	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
 func (t *tables) vendorInUse(x *vendorRow, contracts []*Contract) *fsmpb.Refusal {

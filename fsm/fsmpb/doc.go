@@ -8,3 +8,6 @@
 // Logs, snapshots and the audit trail store these messages, and the digest hashes their bytes.
 // Field numbers are therefore append-only: never change, reuse or redefine one.
 package fsmpb
+
+// Result is what an Outcome can have as its result, or nil.
+type Result = isOutcome_Result
