@@ -96,14 +96,8 @@ func idleTerm(serial uint64, fromMs int64) accountTerm {
 }
 
 // longestIdle returns the active account of an instance that has been idle longest, or nil.
-func (t *tables) longestIdle(serial uint64) (a *Account) {
-	t.accountTerms.keys.Ascend(idleTerm(serial, 0), func(k accountTerm) bool {
-		if k.serial == serial && k.term == idle {
-			a, _ = t.accounts.get(k.key)
-		}
-		return false
-	})
-	return a
+func (t *tables) longestIdle(serial uint64) *Account {
+	return firstOf(t.FindAccounts(serial, idle, "", 0))
 }
 
 // blockDormant blocks the accounts that have not logged in for cmd.Days days (rule A9).

@@ -112,10 +112,10 @@ func (v *View) Permit(x InstanceStatus, accounts []string, nowMs int64) *signed.
 
 // ActiveNames returns the names of an instance's active accounts, sorted.
 func (v *View) ActiveNames(serial uint64) (names []string) {
-	v.eachAccount(serial, func(a *Account) {
+	for a := range v.accountsOf(serial) {
 		if a.Active() {
 			names = append(names, a.Name)
 		}
-	})
+	}
 	return names
 }

@@ -131,13 +131,12 @@ func (s *State) stageable(i *Instance, x *Stage) *fsmpb.Refusal {
 		accounts, bytes = accounts-len(old.Accounts), bytes-old.size
 	}
 	own, ownLists, ownBytes := s.sharingContracts(i.Contract), 0, bytes
-	s.stagings.Scan(func(key string, other staging) bool {
+	for key, other := range s.stagings.Scan {
 		bytes += other.bytes
 		if of, ok := s.instances.get(stagedFor(key)); ok && slices.Contains(own, of.Contract) {
 			ownLists, ownBytes = ownLists+1, ownBytes+other.bytes
 		}
-		return true
-	})
+	}
 	switch {
 	case accounts > s.maxListed():
 		return refuse(StagingLimitReached, "what", "accounts", "asked", int64(accounts), "max", int64(s.maxListed()))
@@ -171,15 +170,11 @@ func (s *State) dropStaging(key string) {
 	s.stagings.Delete(key)
 }
 
-func (t *tables) partsOf(key string) (parts []*Stage) {
-	t.stages.rows.Ascend(key, func(_ string, x *Stage) bool {
-		if x.staging() != key {
-			return false
-		}
-		parts = append(parts, x)
-		return true
-	})
-	return parts
+func (t *tables) partsOf(key string) []*Stage {
+	if _, ok := t.stagings.Get(key); !ok {
+		return nil
+	}
+	return slices.Collect(rowsUnder(t.stages, key))
 }
 
 // dropStaged deletes a staged list at its sender's request.
@@ -212,12 +207,11 @@ func (s *State) dropStagingsOf(i *Instance) {
 
 // stagingsDue returns the wall time at which the next staged list expires.
 func (t *tables) stagingsDue() (ms int64, ok bool) {
-	t.stagings.Scan(func(_ string, sum staging) bool {
+	for _, sum := range t.stagings.Scan {
 		if due := sum.lastMs + StagingTTL*1000; !ok || due < ms {
 			ms, ok = due, true
 		}
-		return true
-	})
+	}
 	return ms, ok
 }
 

@@ -1,7 +1,5 @@
 package fsm
 
-import "encoding/binary"
-
 // sweepLimit is the maximum number of orphaned accounts that one command deletes.
 const sweepLimit = 1000
 
@@ -24,22 +22,11 @@ func (s *State) sweepAccounts() {
 		if !ok {
 			return
 		}
-		if a := s.firstAccount(serial); a != nil {
+		if a := firstOf(s.accountsOf(serial)); a != nil {
 			s.dropAccount(a)
 		}
-		if s.firstAccount(serial) == nil {
+		if firstOf(s.accountsOf(serial)) == nil {
 			s.orphans.Delete(serial)
 		}
 	}
-}
-
-func (t *tables) firstAccount(serial uint64) (first *Account) {
-	from := binary.BigEndian.AppendUint64(nil, serial)
-	t.accounts.rows.Ascend(string(from), func(_ string, a *Account) bool {
-		if a.Serial == serial {
-			first = a
-		}
-		return false
-	})
-	return first
 }

@@ -132,23 +132,19 @@ func (r *syncRun) findMissing(most uint32, more []string) *fsmpb.Refusal {
 	for _, area := range more {
 		areas[area] = true
 	}
-	r.s.accounts.rows.Ascend(accountKey(r.i.Serial, ""), func(key string, a *Account) bool {
-		if a.Serial == r.i.Serial && (a.Active() || a.Dormant()) && areas[a.Area] && !named[key] {
+	for a := range r.s.accountsOf(r.i.Serial) {
+		if (a.Active() || a.Dormant()) && areas[a.Area] && !named[a.key()] {
 			r.missing = append(r.missing, a)
 		}
-		return a.Serial == r.i.Serial
-	})
+	}
 	if len(r.missing) > int(most) {
 		return refuse(TooManyMissing, "serial", r.i.Serial, "missing", uint64(len(r.missing)), "max", uint64(most))
 	}
 	return nil
 }
 
-func (r *syncRun) missingNames() (names []string) {
-	for _, a := range r.missing[:min(len(r.missing), namedAtOnce)] {
-		names = append(names, a.Name)
-	}
-	return names
+func (r *syncRun) missingNames() []string {
+	return mapped(r.missing[:min(len(r.missing), namedAtOnce)], func(a *Account) string { return a.Name })
 }
 
 // all applies the sync. It blocks the missing accounts first, then gives seats to those who have

@@ -43,12 +43,8 @@ func (s *State) redateRows() {
 			s.setDormancy(i)
 		}
 	}
-	for _, x := range s.sentNotices.rows.Values() {
-		// An end that was announced too early is announced again.
-		if x.SentMs > now && x.EndMs != 0 {
-			s.sentNotices.delete(&s.digest, x.key())
-		}
-	}
+	// An end that was announced too early is announced again.
+	deleteRows(&s.digest, s.sentNotices, func(x *SentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *SentNotice) []*int64 { return []*int64{&x.SentMs} })
 	for _, key := range s.stagings.Keys() {
 		if sum, _ := s.stagings.Get(key); sum.lastMs > now {

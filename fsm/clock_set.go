@@ -68,14 +68,13 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.restockAll()
 	s.revise(s.contracts.rows.Keys()...)
 	s.wakePassing()
-	s.leases.rows.Scan(func(_ uint64, l *Lease) bool {
+	for _, l := range s.leases.rows.Scan {
 		// A borrow keeps its dates and its seats, because its signed token will be valid on those
 		// dates.
 		if l.Borrow && l.SinceMs > toMs {
 			done.Borrows++
 		}
-		return true
-	})
+	}
 	return done, back
 }
 

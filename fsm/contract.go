@@ -490,15 +490,7 @@ func (v *View) Contract(id string) (ContractStatus, bool) {
 // Contracts returns up to limit contracts in the order of their keys, starting after the given
 // one. It leaves out the company's own seats.
 func (v *View) Contracts(after string, limit int) []ContractStatus {
-	var list []ContractStatus
-	if limit <= 0 {
-		return nil
-	}
-	v.ascendContracts(after, func(c *Contract) bool {
-		if c.own == nil {
-			list = append(list, v.contractStatus(c))
-		}
-		return len(list) < limit
+	return upTo(limit, func(yield func(ContractStatus) bool) {
+		v.ascendContracts(after, func(c *Contract) bool { return c.own != nil || yield(v.contractStatus(c)) })
 	})
-	return list
 }

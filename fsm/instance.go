@@ -402,12 +402,8 @@ func (v *View) Instance(serial uint64) (InstanceStatus, *fsmpb.Refusal) {
 // Instances returns up to limit instances of a contract in serial number order, starting after the
 // given number. An empty contract selects all contracts.
 func (v *View) Instances(contract string, after uint64, limit int) []InstanceStatus {
-	var list []InstanceStatus
-	if limit <= 0 || after >= v.counters.lastSerial {
+	if after >= v.counters.lastSerial {
 		return nil
 	}
-	for _, i := range rowsOfContract(v, v.instances, v.byContract, contract, after, limit) {
-		list = append(list, v.instanceStatus(i))
-	}
-	return list
+	return mapped(rowsOfContract(v, v.instances, v.byContract, contract, after, limit), v.instanceStatus)
 }

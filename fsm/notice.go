@@ -156,15 +156,10 @@ func (s *State) dropNotice(id uint64) {
 
 // Notices returns up to limit notices in id order, starting after the given id.
 func (v *View) Notices(after uint64, limit int) []*Notice {
-	var list []*Notice
-	if limit <= 0 || after >= v.counters.lastNotice {
+	if after >= v.counters.lastNotice {
 		return nil
 	}
-	v.notices.rows.Ascend(after+1, func(_ uint64, n *Notice) bool {
-		list = append(list, n)
-		return len(list) < limit
-	})
-	return list
+	return rowsAfter(v.notices, after, limit)
 }
 
 // testNotice creates a test notice for an address or a webhook.

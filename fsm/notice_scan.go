@@ -134,12 +134,8 @@ func walk[K cmp.Ordered, R row](t table[K, R], after K, look func(K, R)) K {
 
 // ToldNodes returns the sorted names of the nodes about which a notice of this kind still applies.
 func (v *View) ToldNodes(kind NoticeKind) (list []string) {
-	first := (&SentNotice{Kind: kind}).key()
-	v.sentNotices.rows.Ascend(first, func(_ string, x *SentNotice) bool {
-		if x.Kind == kind {
-			list = append(list, x.Name)
-		}
-		return x.Kind == kind
-	})
+	for x := range rowsUnder(v.sentNotices, nameKey(string(kind), "")) {
+		list = append(list, x.Name)
+	}
 	return list
 }

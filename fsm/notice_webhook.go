@@ -35,11 +35,8 @@ type Webhook struct {
 func (w *Webhook) message(*encoder) (recordKind, message) { return 71, w.proto() }
 
 func (w *Webhook) proto() *fsmpb.WebhookRecord {
-	r := &fsmpb.WebhookRecord{Name: w.Name, Url: w.URL, ChangedMs: w.ChangedMs, EndedMs: w.EndedMs}
-	for _, kind := range w.Kinds {
-		r.Kinds = append(r.Kinds, string(kind))
-	}
-	return r
+	kinds := mapped(w.Kinds, func(kind NoticeKind) string { return string(kind) })
+	return &fsmpb.WebhookRecord{Name: w.Name, Url: w.URL, Kinds: kinds, ChangedMs: w.ChangedMs, EndedMs: w.EndedMs}
 }
 
 // WebhookFromProto converts the webhook record of an outcome or snapshot.
@@ -48,13 +45,7 @@ func WebhookFromProto(r *fsmpb.WebhookRecord) *Webhook {
 }
 
 func kindsOf(names []string) []NoticeKind {
-	if len(names) == 0 {
-		return nil
-	}
-	kinds := make([]NoticeKind, len(names))
-	for i, name := range names {
-		kinds[i] = NoticeKind(name)
-	}
+	kinds := mapped(names, func(name string) NoticeKind { return NoticeKind(name) })
 	slices.Sort(kinds)
 	return kinds
 }

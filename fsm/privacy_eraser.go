@@ -128,21 +128,14 @@ func markOf(name string) mark {
 // actor names derived from it.
 func Marks(spellings []string) (marks [][]byte) {
 	for _, name := range spellings {
-		for _, text := range []string{name, "cert-" + name, withoutHash(issuedActor("#" + name))} {
-			m := markOf(text)
-			marks = append(marks, m[:])
-		}
+		marks = append(marks, Words([]string{name, "cert-" + name, withoutHash(issuedActor("#" + name))})...)
 	}
 	return marks
 }
 
 // Words returns the marks of machines, tokens and actors, for the words of a ForgetPerson.
-func Words(texts []string) (marks [][]byte) {
-	for _, text := range texts {
-		m := markOf(text)
-		marks = append(marks, m[:])
-	}
-	return marks
+func Words(texts []string) [][]byte {
+	return mapped(texts, func(text string) []byte { return new(markOf(text))[:] })
 }
 
 func withoutHash(actor string) string { return actor[:strings.LastIndexByte(actor, '-')] }

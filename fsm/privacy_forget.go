@@ -93,14 +93,11 @@ func (v *View) ownInstances() []*Instance {
 	return rowsOfContract(v, v.instances, v.byContract, "", 0, v.instances.len())
 }
 
-func (v *View) onlyOneWith(serial uint64, email string) (only *Account) {
-	for a := range v.FindAccounts(serial, WithEmail, email, 0) {
-		if only != nil {
-			return nil
-		}
-		only = a
+func (v *View) onlyOneWith(serial uint64, email string) *Account {
+	if found := upTo(2, v.FindAccounts(serial, WithEmail, email, 0)); len(found) == 1 {
+		return found[0]
 	}
-	return only
+	return nil
 }
 
 // forgetAgain erases from a restored backup the people who were forgotten after the backup's last

@@ -101,11 +101,7 @@ func (s *State) dropOldRecords() {
 			s.dropNotice(x.ID)
 		}
 	}
-	for _, x := range s.revoked.rows.Values() {
-		if x.RevokedMs < from {
-			s.revoked.delete(&s.digest, x.ID)
-		}
-	}
+	deleteRows(&s.digest, s.revoked, func(x *Token) bool { return x.RevokedMs < from })
 	for _, x := range s.requests.rows.Values() {
 		if x.State != RequestOpen && x.ClosedMs < from {
 			s.dropRequest(x)

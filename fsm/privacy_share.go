@@ -43,12 +43,11 @@ func (s *State) forgetRefusal(next *forgotten) *fsmpb.Refusal {
 	if customer == "" || len(s.customerContracts(customer)) == 0 {
 		return invalid(fmt.Errorf("customer: no contract is for %.80q", customer))
 	}
-	s.forgotten.rows.Scan(func(row uint64, x *forgotten) bool {
+	for row, x := range s.forgotten.rows.Scan {
 		if x.asker() == customer && s.clock.WallMs-s.meta.ClockSetbacks.Date(row, x.AskedMs) < forgetsWithinMs {
 			has += x.weight()
 		}
-		return true
-	})
+	}
 	return s.beyondShare("names forgotten in five weeks", has, has+next.weight(), CustomerForgets)
 }
 

@@ -61,9 +61,7 @@ func (s *State) missingPart(needed, of uint32) *fsmpb.Refusal {
 }
 
 func (s *State) dropRestoration() {
-	for _, part := range s.restoration.rows.Keys() {
-		s.restoration.delete(&s.digest, part)
-	}
+	deleteRows(&s.digest, s.restoration, func(*restorationPart) bool { return true })
 }
 
 // dropOldRestoration deletes the parts if none has arrived for RestorationTTL. By then their leader

@@ -84,12 +84,9 @@ func VendorRevision(name string) uint64 { return revisionOf(&fsmpb.VendorStatus{
 // AccountsRevision returns the revision of an instance's list of accounts. It reads all of them.
 func (t *tables) AccountsRevision(serial uint64) uint64 {
 	sum := serial
-	t.accounts.rows.Ascend(accountKey(serial, ""), func(_ string, a *Account) bool {
-		if a.Serial == serial {
-			sum += a.Revision()
-		}
-		return a.Serial == serial
-	})
+	for a := range t.accountsOf(serial) {
+		sum += a.Revision()
+	}
 	return asRevision(sum)
 }
 

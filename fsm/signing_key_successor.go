@@ -79,11 +79,10 @@ func (m *meta) successors(key ed25519.PublicKey) (documents []string, leads bool
 }
 
 // Successors returns all documents in which a signing key names its successor.
-func (v *View) Successors() (documents []string) {
-	for _, next := range v.meta.Successors {
-		documents = append(documents, next.document)
-	}
-	return documents
+func (v *View) Successors() []string { return v.meta.successorDocuments() }
+
+func (m *meta) successorDocuments() []string {
+	return mapped(m.Successors, func(next successor) string { return next.document })
 }
 
 // ProvenThrough returns the contracts in force whose seats can't be proven without a former signing key.

@@ -105,11 +105,9 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 // superseded refuses all commands of an entry that was stamped in an earlier term. Its timestamp
 // and pause are not valid in this term (rule D2).
 func superseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
-	outcomes := make([]*fsmpb.Outcome, len(e.Commands))
-	for i := range outcomes {
-		outcomes[i] = &fsmpb.Outcome{Index: index, Term: term, Refusal: refuse(Superseded, "stamped", e.Term, "landed", term)}
-	}
-	return outcomes
+	return mapped(e.Commands, func(*fsmpb.Command) *fsmpb.Outcome {
+		return &fsmpb.Outcome{Index: index, Term: term, Refusal: refuse(Superseded, "stamped", e.Term, "landed", term)}
+	})
 }
 
 // Step applies one command at the state's current index and clock. It always returns an outcome.
@@ -244,15 +242,8 @@ func (m *meta) message(*encoder) (recordKind, message) {
 	r.Settings.Prices = m.Prices.proto()
 	r.ClockSetbacks, r.DetailedMs = m.ClockSetbacks, m.DetailedMs
 	m.VendorKeys.describe(r)
-	for _, key := range m.SigningKeys {
-		r.SigningKeys = append(r.SigningKeys, key)
-	}
-	for _, key := range m.RetiredKeys {
-		r.RetiredSigningKeys = append(r.RetiredSigningKeys, key)
-	}
-	for _, next := range m.Successors {
-		r.Successors = append(r.Successors, next.document)
-	}
+	raw := func(key ed25519.PublicKey) []byte { return key }
+	r.SigningKeys, r.RetiredSigningKeys, r.Successors = mapped(m.SigningKeys, raw), mapped(m.RetiredKeys, raw), m.successorDocuments()
 	return 1, r
 }
 

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sort"
 )
@@ -115,36 +116,30 @@ func (t *tables) termsBefore(from accountTerm) int {
 
 // withExternalID returns an instance's accounts with the given permanent id. There is usually one
 // at most.
-func (t *tables) withExternalID(serial uint64, id string) (list []*Account) {
+func (t *tables) withExternalID(serial uint64, id string) []*Account {
 	if id == "" {
 		return nil
 	}
-	t.accountTerms.keys.Ascend(accountTerm{serial: serial, term: WithExternalID, text: id}, func(k accountTerm) bool {
-		if k.serial != serial || k.term != WithExternalID || k.text != id {
-			return false
-		}
-		a, _ := t.accounts.get(k.key)
-		list = append(list, a)
-		return true
-	})
-	return list
+	return slices.Collect(t.FindAccounts(serial, WithExternalID, id, 0))
 }
 
 // FindAccounts yields the accounts of an instance that match a term. It jumps over the given number
 // of matches without reading them.
-func (v *View) FindAccounts(serial uint64, term Term, text string, skip int) func(yield func(*Account) bool) {
+func (t *tables) FindAccounts(serial uint64, term Term, text string, skip int) iter.Seq[*Account] {
 	if term == WithEmail {
 		text = lower(text)
 	}
-	all, from := v.accountTerms.keys, accountTerm{serial: serial, term: term, text: text}
+	all, from, some := t.accountTerms.keys, accountTerm{serial: serial, term: term, text: text}, true
+	if skip != 0 {
+		from, some = all.GetAt(t.termsBefore(from) + min(skip, all.Len()))
+	}
 	return func(yield func(*Account) bool) {
-		first, ok := all.GetAt(v.termsBefore(from) + min(skip, all.Len()))
-		if !ok {
-			return
-		}
-		all.Ascend(first, func(k accountTerm) bool {
-			a, _ := v.accounts.get(k.key)
-			return k.serial == serial && k.term == term && k.text == text && yield(a)
+		all.Ascend(from, func(k accountTerm) bool {
+			if !some || k.serial != serial || k.term != term || k.text != text {
+				return false
+			}
+			a, _ := t.accounts.get(k.key)
+			return yield(a)
 		})
 	}
 }

@@ -1,6 +1,11 @@
 package fsm
 
-import "cmp"
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+)
 
 // table is a primary table. It holds rows by key, and set and delete keep the digest up to date.
 type table[K cmp.Ordered, R row] struct {
@@ -27,15 +32,36 @@ func (t table[K, R]) delete(d *digest, k K) {
 }
 
 // rowsAfter returns up to limit rows in id order, starting after the given id.
-func rowsAfter[R row](t table[uint64, R], after uint64, limit int) (list []R) {
-	if limit <= 0 {
-		return nil
-	}
-	t.rows.Ascend(after+1, func(_ uint64, r R) bool {
-		list = append(list, r)
-		return len(list) < limit
+func rowsAfter[R row](t table[uint64, R], after uint64, limit int) []R {
+	return upTo(limit, func(yield func(R) bool) {
+		t.rows.Ascend(after+1, func(_ uint64, r R) bool { return yield(r) })
 	})
-	return list
+}
+
+// rowsUnder yields the rows whose keys begin with a prefix, in order. The table must not change meanwhile.
+func rowsUnder[R row](t table[string, R], prefix string) iter.Seq[R] {
+	return func(yield func(R) bool) {
+		t.rows.Ascend(prefix, func(key string, r R) bool { return strings.HasPrefix(key, prefix) && yield(r) })
+	}
+}
+
+// deleteRows deletes the rows for which gone is true. It reads the whole table.
+func deleteRows[K cmp.Ordered, R row](d *digest, t table[K, R], gone func(R) bool) {
+	for _, k := range t.rows.Keys() {
+		if r, _ := t.get(k); gone(r) {
+			t.delete(d, k)
+		}
+	}
+}
+
+// deleteWithPrefix deletes the rows whose keys begin with a prefix.
+func deleteWithPrefix[R row](d *digest, t table[string, R], prefix string) {
+	keys := slices.Collect(func(yield func(string) bool) {
+		t.rows.Ascend(prefix, func(key string, _ R) bool { return strings.HasPrefix(key, prefix) && yield(key) })
+	})
+	for _, key := range keys {
+		t.delete(d, key)
+	}
 }
 
 // makeRoom drops the row with the lowest id if the table is full.
@@ -47,12 +73,9 @@ func makeRoom[R row](d *digest, t table[uint64, R], most int) {
 
 // replaceRows replaces all rows of t with the rows of from.
 func replaceRows[R row](d *digest, t, from table[uint64, R]) {
-	for _, k := range t.rows.Keys() {
-		t.delete(d, k)
-	}
-	from.rows.Scan(func(k uint64, r R) bool {
+	deleteRows(d, t, func(R) bool { return true })
+	for k, r := range from.rows.Scan {
 		t.rows.Set(k, r)
 		d.count(r)
-		return true
-	})
+	}
 }

@@ -32,14 +32,10 @@ func (v *View) RevokedTokens(after uint64, limit int) []*Token {
 	return v.revokedOf(v.customer, after, limit)
 }
 
-func (t *tables) revokedOf(customer string, after uint64, limit int) (list []*Token) {
-	t.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool {
-		if len(list) < limit && (customer == "" || x.Scope.Customer == customer) {
-			list = append(list, x)
-		}
-		return len(list) < limit
+func (t *tables) revokedOf(customer string, after uint64, limit int) []*Token {
+	return upTo(limit, func(yield func(*Token) bool) {
+		t.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool { return customer != "" && x.Scope.Customer != customer || yield(x) })
 	})
-	return list
 }
 
 // TokenOf returns the token behind an actor name, even a revoked one. It returns nil if the actor

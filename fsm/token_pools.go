@@ -69,17 +69,13 @@ func (t *tables) Opens(x Scope, name string) bool {
 }
 
 // PoolsListed returns the names of the first MaxTokenPools pools that a client's list covers.
-func (v *View) PoolsListed(pools []string) (names []string) {
+func (v *View) PoolsListed(pools []string) []string {
 	if !HasWildcard(pools) {
 		return pools
 	}
-	v.ascendPools("", func(p *Pool) bool {
-		if v.covers(pools, p.Pool) {
-			names = append(names, p.Name)
-		}
-		return len(names) < MaxTokenPools
+	return upTo(MaxTokenPools, func(yield func(string) bool) {
+		v.ascendPools("", func(p *Pool) bool { return !v.covers(pools, p.Pool) || yield(p.Name) })
 	})
-	return names
 }
 
 // HasClient reports whether a client's token that has not expired may use a pool, which need not exist yet.

@@ -204,7 +204,7 @@ func (s *State) meterAccounts() {
 			for _, area := range areas {
 				of := &Meter{Contract: before.contract, Product: area.Name, Area: true}
 				was, is := before.active.Get(area.Name), now.Get(area.Name)
-				if was != is && (of.grantedBy(c) || s.follows(metersFollowContracts) && s.rowBefore(of, lastMonth) != nil) {
+				if was != is && (of.grantedBy(c) || s.follows(metersFollowContracts) && s.monthsBefore(of, lastMonth) != nil) {
 					s.measure(of, was, is)
 				}
 			}
@@ -214,27 +214,29 @@ func (s *State) meterAccounts() {
 
 // forgetMonths drops a product's rows that are at least MeteredMonths older than its new row.
 func (s *State) forgetMonths(beside *Meter) {
-	from, end := beside.keyOf(0), beside.keyOf(beside.Month-MeteredMonths)
-	var old []string
-	s.meters.rows.Ascend(from, func(key string, _ *Meter) bool {
-		if key <= end {
-			old = append(old, key)
-		}
-		return key <= end
-	})
-	for _, key := range old {
-		s.meters.delete(&s.digest, key)
+	for _, row := range s.monthsBefore(beside, beside.Month-MeteredMonths+1) {
+		s.meters.delete(&s.digest, row.key())
 	}
+}
+
+// monthsBefore returns the rows of a product or area before a month, oldest first.
+func (t *tables) monthsBefore(of *Meter, month int64) (rows []*Meter) {
+	end := of.keyOf(month)
+	t.meters.rows.Ascend(of.keyOf(0), func(key string, row *Meter) bool {
+		if key < end {
+			rows = append(rows, row)
+		}
+		return key < end
+	})
+	return rows
 }
 
 // takeMeters merges the present meters into a restored backup, because the use since the backup
 // must still be billed. backupMs is when the backup was taken.
 func (s *State) takeMeters(present *View, backupMs int64) {
-	for _, row := range s.meters.rows.Values() {
+	if s.follows(metersFollowContracts) {
 		// A later revision has closed these months as if the backup's use had gone on.
-		if s.follows(metersFollowContracts) && row.Month > MonthOf(time.UnixMilli(backupMs)) {
-			s.meters.delete(&s.digest, row.key())
-		}
+		deleteRows(&s.digest, s.meters, func(row *Meter) bool { return row.Month > MonthOf(time.UnixMilli(backupMs)) })
 	}
 	for _, now := range present.meters.rows.Values() {
 		next := edit(now)

@@ -34,18 +34,6 @@ func (t *tables) meteredLines(c *Contract) []*Meter {
 	}
 }
 
-// rowBefore returns the last row of a product or area before a month, or nil.
-func (t *tables) rowBefore(of *Meter, month int64) (last *Meter) {
-	end := of.keyOf(month)
-	t.meters.rows.Ascend(of.keyOf(0), func(key string, row *Meter) bool {
-		if key < end {
-			last = row
-		}
-		return key < end
-	})
-	return last
-}
-
 // openingExcess returns the overdraft with which a month begins. It goes by the contract's dates,
 // because Expire applies a renewal or extra seats for the first of a month a moment too late.
 func (t *tables) openingExcess(c *Contract, of *Meter, month int64, used uint64) uint64 {
@@ -59,8 +47,8 @@ func (t *tables) openingExcess(c *Contract, of *Meter, month int64, used uint64)
 	if !of.grantedBy(c) {
 		// The month may be from before the line was dropped. Its use was then no overdraft, unless
 		// the row before it says so.
-		if last := t.rowBefore(of, month); last != nil {
-			return min(used, last.Overdraft)
+		if rows := t.monthsBefore(of, month); rows != nil {
+			return min(used, rows[len(rows)-1].Overdraft)
 		}
 		return 0
 	}
@@ -93,7 +81,7 @@ func (s *State) closeMonths(old, next *Contract) {
 	for _, area := range next.Users {
 		// Instances can report an area before the contract has it. It then counts from now on.
 		row := &Meter{Contract: next.Key(), Product: area.Name, Area: true, Month: now}
-		if row.Peak = s.inUse(row); row.Peak > 0 && !row.grantedBy(old) && s.rowBefore(row, lastMonth) == nil {
+		if row.Peak = s.inUse(row); row.Peak > 0 && !row.grantedBy(old) && s.monthsBefore(row, lastMonth) == nil {
 			s.meters.set(&s.digest, row.key(), row)
 		}
 	}

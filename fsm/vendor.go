@@ -34,11 +34,7 @@ type vendorRow struct {
 }
 
 func (x *vendorRow) message(*encoder) (recordKind, message) {
-	r := &fsmpb.VendorRecord{Id: x.id, Name: x.name, AdmittedMs: x.admittedMs, RemovedMs: x.removedMs}
-	for _, k := range x.keys {
-		r.Keys = append(r.Keys, k.proto())
-	}
-	return 180, r
+	return 180, &fsmpb.VendorRecord{Id: x.id, Name: x.name, Keys: mapped(x.keys, VendorKey.proto), AdmittedMs: x.admittedMs, RemovedMs: x.removedMs}
 }
 
 func (s *State) loadVendor(r *fsmpb.VendorRecord) error {
@@ -267,13 +263,7 @@ func (s *State) renameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refu
 }
 
 func (t *tables) vendorStatus(x *vendorRow) *fsmpb.VendorStatus {
-	status := &fsmpb.VendorStatus{Name: x.name, AdmittedMs: x.admittedMs, RemovedMs: x.removedMs}
-	for _, k := range t.keysOf(x.id) {
-		if !k.Revoked() {
-			status.Keys = append(status.Keys, k.ID())
-		}
-	}
-	return status
+	return &fsmpb.VendorStatus{Name: x.name, Keys: mapped(t.keysOf(x.id).inForce(), VendorKey.ID), AdmittedMs: x.admittedMs, RemovedMs: x.removedMs}
 }
 
 // VendorInfo is a vendor with its keys.

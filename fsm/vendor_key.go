@@ -104,11 +104,7 @@ type vendorKeys []VendorKey
 
 func foundingKeys(raw [][]byte) (vendorKeys, error) {
 	keys, err := publicKeys(raw)
-	list := make(vendorKeys, len(keys))
-	for i, key := range keys {
-		list[i] = VendorKey{Key: key}
-	}
-	return list, err
+	return mapped(keys, func(key ed25519.PublicKey) VendorKey { return VendorKey{Key: key} }), err
 }
 
 // place returns the index of the key with the given id, or -1.
@@ -122,13 +118,8 @@ func (l vendorKeys) revoked(id string) bool {
 	return i >= 0 && l[i].Revoked()
 }
 
-func (l vendorKeys) inForce() (n int) {
-	for _, k := range l {
-		if !k.Revoked() {
-			n++
-		}
-	}
-	return n
+func (l vendorKeys) inForce() vendorKeys {
+	return slices.DeleteFunc(slices.Clone(l), VendorKey.Revoked)
 }
 
 // governs reports whether the key may sign statements.
@@ -137,11 +128,7 @@ func (k VendorKey) governs() bool { return !k.Revoked() && k.limited == nil }
 // public returns all public keys. It includes revoked ones, so that their signatures can still be
 // recognised.
 func (l vendorKeys) public() []ed25519.PublicKey {
-	keys := make([]ed25519.PublicKey, len(l))
-	for i, k := range l {
-		keys[i] = k.Key
-	}
-	return keys
+	return mapped(l, func(k VendorKey) ed25519.PublicKey { return k.Key })
 }
 
 // changeVendorKeys applies a vendor's statement that adds, revokes or replaces a key (rule C2). The
@@ -283,27 +270,17 @@ func vendorKeysFromRecord(r *fsmpb.MetaRecord) (vendorKeys, error) {
 	if len(r.VendorKeys) > 0 {
 		return nil, errors.New("they appear in two forms")
 	}
-	list := make(vendorKeys, len(r.ChangedVendorKeys))
-	for i, k := range r.ChangedVendorKeys {
-		if len(k.Key) != ed25519.PublicKeySize {
-			return nil, fmt.Errorf("key %d has %d bytes instead of %d", i+1, len(k.Key), ed25519.PublicKeySize)
-		}
-		list[i] = VendorKeyFromProto(k)
-	}
-	return list, nil
+	_, err := publicKeys(mapped(r.ChangedVendorKeys, (*fsmpb.VendorKeyRecord).GetKey))
+	return mapped(r.ChangedVendorKeys, VendorKeyFromProto), err
 }
 
 // describe writes the keys into the meta record. While all are founding keys, it uses the bare form
 // that older builds can read.
 func (l vendorKeys) describe(r *fsmpb.MetaRecord) {
-	if !slices.ContainsFunc(l, func(k VendorKey) bool { return !k.founding() }) {
-		for _, k := range l {
-			r.VendorKeys = append(r.VendorKeys, k.Key)
-		}
-		return
-	}
-	for _, k := range l {
-		r.ChangedVendorKeys = append(r.ChangedVendorKeys, k.proto())
+	if slices.ContainsFunc(l, func(k VendorKey) bool { return !k.founding() }) {
+		r.ChangedVendorKeys = mapped(l, VendorKey.proto)
+	} else {
+		r.VendorKeys = mapped(l, func(k VendorKey) []byte { return k.Key })
 	}
 }
 
@@ -323,7 +300,7 @@ func (v *View) VendorKeysInForce() []ed25519.PublicKey {
 
 // countRefusal refuses a statement that leaves no key, or too many.
 func (l vendorKeys) countRefusal(statement *signed.Statement, added, gone int) *fsmpb.Refusal {
-	switch left := l.inForce() - gone + added; {
+	switch left := len(l.inForce()) - gone + added; {
 	case left == 0:
 		return refuse(LastVendorKey, "key", statement.Revokes)
 	case added > 0 && left > maxKeys:

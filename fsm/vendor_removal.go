@@ -3,7 +3,6 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -79,13 +78,8 @@ func (t *tables) vendorInUse(x *vendorRow, contracts []*Contract) *fsmpb.Refusal
 		if pools := t.contractPools(c.Key()); len(pools) > 0 {
 			return refuse(VendorInUse, "vendor", x.name, "contract", name, "what", "pool", "which", pools[0].Name)
 		}
-		var refusal *fsmpb.Refusal
-		ownedBy(t.byContract, c.Key(), 0, func(serial uint64) bool {
-			refusal = refuse(VendorInUse, "vendor", x.name, "contract", name, "what", "instance", "which", serial)
-			return false
-		})
-		if refusal != nil {
-			return refusal
+		if instances := rowsOwned(t.instances, t.byContract, []string{c.Key()}, 0, 1); len(instances) > 0 {
+			return refuse(VendorInUse, "vendor", x.name, "contract", name, "what", "instance", "which", instances[0].Serial)
 		}
 	}
 	return nil
@@ -105,20 +99,6 @@ func (s *State) dropContract(c *Contract) {
 	}
 	s.unindexContract(c)
 	s.contracts.delete(&s.digest, c.Key())
-}
-
-func deleteWithPrefix[R row](d *digest, t table[string, R], prefix string) {
-	var keys []string
-	t.rows.Ascend(prefix, func(key string, _ R) bool {
-		if !strings.HasPrefix(key, prefix) {
-			return false
-		}
-		keys = append(keys, key)
-		return true
-	})
-	for _, key := range keys {
-		t.delete(d, key)
-	}
 }
 
 // unshelve brings back a vendor's contracts, and returns how many there are. The next Expire

@@ -21,7 +21,7 @@ func (s *State) keptKeys(present, backup vendorKeys) (vendorKeys, error) {
 			keys[i].RevokedWith = backup[backup.place(k.ID())].RevokedWith
 		}
 	}
-	if keys.inForce() == 0 {
+	if len(keys.inForce()) == 0 {
 		return nil, errors.New("the backup lists every vendor key of this cluster as revoked; set up the cluster with a key that is still in force")
 	}
 	return keys, nil
@@ -79,12 +79,11 @@ func (s *State) reindexVendors() error {
 // takeShelf brings the contracts of removed vendors up to date, and drops those that the present
 // keys don't verify.
 func (s *State) takeShelf(present *View) {
-	for _, x := range s.shelf.rows.Values() {
+	deleteRows(&s.digest, s.shelf, func(x *shelved) bool {
 		_, r := x.contract.message(nil)
-		if c, err := s.contractFromRecord(r.(*fsmpb.ContractRecord)); err != nil || c.Key() != x.contract.Key() {
-			s.shelf.delete(&s.digest, x.contract.Key())
-		}
-	}
+		c, err := s.contractFromRecord(r.(*fsmpb.ContractRecord))
+		return err != nil || c.Key() != x.contract.Key()
+	})
 	held := present.contracts.rows.Values()
 	for _, x := range present.shelf.rows.Values() {
 		held = append(held, x.contract)

@@ -99,10 +99,7 @@ func (v *View) ContractKey(p Principal, name string) (string, *fsmpb.Refusal) {
 	case 1:
 		return contractKey(found[0].id, name), nil
 	}
-	choices := make([]string, len(found))
-	for i, x := range found {
-		choices[i] = x.name + ":" + name
-	}
+	choices := mapped(found, func(x *vendorRow) string { return x.name + ":" + name })
 	return "", refuse(ContractAmbiguous, "contract", name, "choices", strings.Join(choices, ", "))
 }
 

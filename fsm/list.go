@@ -1,0 +1,34 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+)
+
+// mapped returns what f makes of each item, or nil if there are none.
+func mapped[T, U any](items []T, f func(T) U) []U {
+	list := slices.Grow([]U(nil), len(items))
+	for _, x := range items {
+		list = append(list, f(x))
+	}
+	return list
+}
+
+// firstOf returns the first item, or the zero value if there is none.
+func firstOf[T any](items iter.Seq[T]) (none T) {
+	for x := range items {
+		return x
+	}
+	return none
+}
+
+// upTo collects the first items, and asks for no more than limit.
+func upTo[T any](limit int, items iter.Seq[T]) (list []T) {
+	if limit > 0 {
+		items(func(x T) bool {
+			list = append(list, x)
+			return len(list) < limit
+		})
+	}
+	return list
+}
