@@ -7,12 +7,7 @@ import (
 )
 
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
-func CheckExternalID(field, id string) error {
-	if id == "" {
-		return nil
-	}
-	return CheckLine(field, id)
-}
+func CheckExternalID(field, id string) error { return ifGiven(CheckLine, field, id) }
 
 // renaming is an account that a sync lists under a new name. place is its index in the list.
 type renaming struct {

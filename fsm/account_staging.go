@@ -73,12 +73,7 @@ type staging struct {
 	lastMs                 int64
 }
 
-func checkPart(part uint32) error {
-	if part == 0 || part > MaxParts {
-		return fmt.Errorf("part: %d is not between 1 and %d", part, MaxParts)
-	}
-	return nil
-}
+func checkPart(part uint32) error { return between("part", uint64(part), 1, MaxParts) }
 
 // checkListed validates a list of accounts. An error for an entry includes its line number.
 func checkListed(list []*fsmpb.ListedAccount) error {
@@ -224,16 +219,12 @@ func (s *State) listed(serial uint64, inline []*fsmpb.ListedAccount, staged *fsm
 		}
 		return inline, nil
 	}
-	err := signed.CheckName("staging", staged.Staging)
-	if len(inline) > 0 {
-		err = errors.Join(err, errors.New("accounts: they are staged"))
-	}
-	if staged.Parts == 0 || staged.Parts > MaxParts {
-		err = errors.Join(err, fmt.Errorf("parts: %d is not between 1 and %d", staged.Parts, MaxParts))
-	}
-	if len(staged.Sha256) != sha256.Size {
-		err = errors.Join(err, fmt.Errorf("sha256: it has %d bytes instead of %d", len(staged.Sha256), sha256.Size))
-	}
+	err := errors.Join(
+		signed.CheckName("staging", staged.Staging),
+		faultIf(len(inline) > 0, "accounts: they are staged"),
+		between("parts", uint64(staged.Parts), 1, MaxParts),
+		faultIf(len(staged.Sha256) != sha256.Size, "sha256: it has %d bytes instead of %d", len(staged.Sha256), sha256.Size),
+	)
 	if err != nil {
 		return nil, invalid(err)
 	}

@@ -80,40 +80,23 @@ func nameKey(contract, name string) string { return contract + "\x00" + name }
 // createInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) createInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	allocation, err := checkAreas("allocation", cmd.Allocation)
-	if err == nil {
-		err = signed.CheckName("name", cmd.Name)
-	}
-	if err == nil {
-		// Validate the contract's name too, because a refusal would record it.
-		err = checkBought(cmd.Contract)
-	}
-	if err == nil {
-		err = checkSite(cmd.Site)
-	}
-	if err == nil {
-		err = CheckNote("note", cmd.Note)
-	}
-	if err == nil && len(allocation) == 0 {
-		err = fmt.Errorf("allocation: the value is missing")
-	}
-	if err != nil {
+	// Validate the contract's name too, because a refusal would record it.
+	err = cmp.Or(err, signed.CheckName("name", cmd.Name), checkBought(cmd.Contract), checkSite(cmd.Site), CheckNote("note", cmd.Note))
+	if err = cmp.Or(err, faultIf(len(allocation) == 0, "allocation: the value is missing")); err != nil {
 		return nil, invalid(err)
 	}
 	c, refusal := s.openContract(cmd.Contract)
-	if refusal == nil {
-		refusal = cmp.Or(s.nameTaken(cmd.Contract, cmd.Name), s.instancesFull(cmd.Contract))
-	}
-	if refusal == nil {
-		refusal = cmp.Or(s.exhausted(c, nil, allocation), s.instanceShare(nil, &Instance{Contract: cmd.Contract, Site: cmd.Site, Allocation: allocation}))
-	}
 	if refusal != nil {
 		return nil, refusal
 	}
-	s.counters.lastSerial++
 	i := &Instance{
-		Serial: s.counters.lastSerial, Contract: c.Key(), Name: cmd.Name, Allocation: allocation,
+		Serial: s.counters.lastSerial + 1, Contract: c.Key(), Name: cmd.Name, Allocation: allocation,
 		KeyBase: 1 - int64(c.Terms), CreatedMs: s.clock.WallMs, Site: cmd.Site, Note: cmd.Note, //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
 	}
+	if refusal := cmp.Or(s.nameTaken(i.Contract, i.Name), s.instancesFull(i.Contract), s.exhausted(c, nil, allocation), s.instanceShare(nil, i)); refusal != nil {
+		return nil, refusal
+	}
+	s.counters.lastSerial++
 	s.instances.set(&s.digest, i.Serial, i)
 	s.indexInstance(i)
 	return s.instanceResult(i), nil
@@ -170,25 +153,12 @@ func (t *tables) setAllocated(contract string, q Quantities) {
 	t.allocated.Set(contract, q)
 }
 
-func checkResize(cmd *fsmpb.ResizeInstance) (Quantities, error) {
-	changes, err := checkAreas("allocation", cmd.Allocation)
-	if err == nil && len(changes) == 0 && cmd.Site == nil && cmd.Note == nil {
-		err = fmt.Errorf("allocation: the value is missing")
-	}
-	if err == nil {
-		err = checkSite(cmd.GetSite())
-	}
-	if err == nil {
-		err = CheckNote("note", cmd.GetNote())
-	}
-	return changes, err
-}
-
 // resizeInstance changes the allocation of the listed areas (rules I1, I2, I4). It can also change
 // the site and the note.
 func (s *State) resizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.Refusal) {
-	changes, err := checkResize(cmd)
-	if err != nil {
+	changes, err := checkAreas("allocation", cmd.Allocation)
+	empty := len(changes) == 0 && cmd.Site == nil && cmd.Note == nil
+	if err = cmp.Or(err, faultIf(empty, "allocation: the value is missing"), checkSite(cmd.GetSite()), CheckNote("note", cmd.GetNote())); err != nil {
 		return nil, invalid(err)
 	}
 	i, refusal := s.instance(cmd.Serial)
@@ -197,12 +167,7 @@ func (s *State) resizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 	}
 	next := edit(i)
 	next.Allocation = i.Allocation.with(changes)
-	if cmd.Site != nil {
-		next.Site = cmd.GetSite()
-	}
-	if cmd.Note != nil {
-		next.Note = cmd.GetNote()
-	}
+	next.Site, next.Note = valueOr(cmd.Site, i.Site), valueOr(cmd.Note, i.Note)
 	if n := len(next.Allocation); n > signed.MaxAreas {
 		// A license key with that many areas could not be signed.
 		return nil, invalid(fmt.Errorf("allocation: %d areas exceed the limit of %d", n, signed.MaxAreas))
@@ -270,10 +235,7 @@ func (t *tables) instance(serial uint64) (*Instance, *fsmpb.Refusal) {
 // activateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
 func (s *State) activateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	active, err := checkAreas("active", cmd.Active)
-	if err == nil && !cmd.Reports && len(active) > 0 {
-		err = fmt.Errorf("active: the instance does not report")
-	}
-	if err != nil {
+	if err = cmp.Or(err, faultIf(!cmd.Reports && len(active) > 0, "active: the instance does not report")); err != nil {
 		return nil, invalid(err)
 	}
 	key, err := signed.VerifyLicenseKey(cmd.Key, s.meta.SigningKeys)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -70,25 +69,20 @@ func LicenseRequestFromProto(p *fsmpb.LicenseRequestRecord) *LicenseRequest {
 }
 
 func checkOpening(cmd *fsmpb.OpenLicenseRequest) error {
-	errs := []error{checkBought(cmd.Contract), CheckNote("note", cmd.Note)}
+	var subject error
 	switch {
 	case cmd.Product == "":
-		errs = append(errs, signed.CheckName("area", cmd.Area))
+		subject = signed.CheckName("area", cmd.Area)
 	case cmd.Area != "" || cmd.From != "":
-		errs = append(errs, errors.New("product: a request is for seats of a product, or of an area"))
+		subject = errors.New("product: a request is for seats of a product, or of an area")
 	default:
-		errs = append(errs, signed.CheckName("product", cmd.Product))
+		subject = signed.CheckName("product", cmd.Product)
 	}
-	if cmd.From != "" {
-		errs = append(errs, signed.CheckName("from", cmd.From))
-	}
-	if cmd.From == cmd.Area && cmd.Product == "" {
-		errs = append(errs, fmt.Errorf("from: it is the same area, %s", cmd.Area))
-	}
-	if cmd.Seats == 0 || cmd.Seats > signed.MaxQuantity {
-		errs = append(errs, fmt.Errorf("seats: %d is not between 1 and %d", cmd.Seats, signed.MaxQuantity))
-	}
-	return errors.Join(errs...)
+	return errors.Join(
+		checkBought(cmd.Contract), CheckNote("note", cmd.Note), subject, ifGiven(signed.CheckName, "from", cmd.From),
+		faultIf(cmd.From == cmd.Area && cmd.Product == "", "from: it is the same area, %s", cmd.Area),
+		between("seats", cmd.Seats, 1, signed.MaxQuantity),
+	)
 }
 
 // openLicenseRequest asks for more seats, or to move some (rule A7).

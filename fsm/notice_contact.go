@@ -21,11 +21,7 @@ func (r *Responsible) message(*encoder) (recordKind, message) {
 // setResponsible changes a contract's responsible address. An empty address restores the one in the
 // contract (rule A6).
 func (s *State) setResponsible(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.Refusal) {
-	err := checkBought(cmd.Contract)
-	if cmd.Address != "" {
-		err = errors.Join(err, signed.CheckEmail("address", cmd.Address))
-	}
-	if err != nil {
+	if err := errors.Join(checkBought(cmd.Contract), ifGiven(signed.CheckEmail, "address", cmd.Address)); err != nil {
 		return nil, invalid(err)
 	}
 	if _, ok := s.contracts.get(cmd.Contract); !ok {

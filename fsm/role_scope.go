@@ -79,43 +79,25 @@ func CheckRole(r Role, x Scope) error {
 	needs("groups", len(x.Groups) > 0, r == OfClient, false)
 	needs("vendor", x.Vendor != "", r == Vendor, false)
 	needs("user", x.User != "", r == OfClient, false)
-	if x.ReadOnly && r != OfInstance {
-		errs = append(errs, errors.New("read_only: it is for the role instance alone"))
-	}
-	if x.Only != "" && tasks[x.Only].role != r {
-		errs = append(errs, errors.New("only: it is reports for the role auditor, help-desk for the role site-operator, or observe for the role operator"))
-	}
-	return errors.Join(append(errs, x.checkTexts())...)
+	return errors.Join(
+		errors.Join(errs...),
+		faultIf(x.ReadOnly && r != OfInstance, "read_only: it is for the role instance alone"),
+		faultIf(x.Only != "" && tasks[x.Only].role != r, "only: it is reports for the role auditor, help-desk for the role site-operator, or observe for the role operator"),
+		x.checkTexts(),
+	)
 }
 
 func (x Scope) checkTexts() error {
-	errs := []error{checkSite(x.Site)}
-	if x.Vendor != "" {
-		errs = append(errs, signed.CheckName("vendor", x.Vendor))
-	}
-	if x.Customer != "" {
-		errs = append(errs, CheckLine("customer", x.Customer))
-	}
-	if n := len(x.Pools); n > MaxTokenPools {
-		errs = append(errs, fmt.Errorf("pools: %d exceed the limit of %d", n, MaxTokenPools))
+	errs := []error{
+		checkSite(x.Site), ifGiven(signed.CheckName, "vendor", x.Vendor), ifGiven(CheckLine, "customer", x.Customer),
+		faultIf(len(x.Pools) > MaxTokenPools, "pools: %d exceed the limit of %d", len(x.Pools), MaxTokenPools),
 	}
 	for i, name := range x.Pools {
-		errs = append(errs, CheckPoolEntry("pools", name))
-		if i > 0 && x.Pools[i-1] == name {
-			errs = append(errs, fmt.Errorf("pools: %.80q appears twice", name))
-		}
+		errs = append(errs, CheckPoolEntry("pools", name), faultIf(i > 0 && x.Pools[i-1] == name, "pools: %.80q appears twice", name))
 	}
 	errs = append(errs, between("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked), checkList("groups", x.Groups, signed.CheckName))
-	if x.User != "" {
-		errs = append(errs, CheckLine("user", x.User))
-	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, ifGiven(CheckLine, "user", x.User))...)
 }
 
 // checkSite validates a site name. The name may be empty.
-func checkSite(site string) error {
-	if site == "" {
-		return nil
-	}
-	return signed.CheckName("site", site)
-}
+func checkSite(site string) error { return ifGiven(signed.CheckName, "site", site) }

@@ -85,8 +85,8 @@ var settingsTable = []setting{
 // Validate returns an error for the first setting that is out of range.
 func (x Settings) Validate() error {
 	for _, s := range settingsTable {
-		if n := *s.value(&x); n < s.min || n > s.max {
-			return fmt.Errorf("%s: %d is not between %d and %d", s.name, n, s.min, s.max)
+		if err := between(s.name, *s.value(&x), s.min, s.max); err != nil {
+			return err
 		}
 	}
 	if n := len(x.Currency); n == 0 || n > maxCurrency {
@@ -144,10 +144,7 @@ func (s *State) putSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
 	next := s.meta.Settings.with(given)
 	prices, err := s.pricesWith(given.Prices)
-	if given.GetOperatorAddress() != "" {
-		err = cmp.Or(signed.CheckEmail("operator_address", next.OperatorAddress), err)
-	}
-	if err := cmp.Or(err, next.Validate()); err != nil {
+	if err := cmp.Or(ifGiven(signed.CheckEmail, "operator_address", given.GetOperatorAddress()), err, next.Validate()); err != nil {
 		return nil, invalid(err)
 	}
 	m := edit(s.meta)

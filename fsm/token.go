@@ -101,13 +101,11 @@ func (x *Token) permanent() bool {
 func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusal) {
 	scope := ScopeFromProto(cmd.Scope)
 	role := Role(cmd.Role)
-	err := errors.Join(signed.CheckName("name", cmd.Name), CheckRole(role, scope), checkTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart), checkProof(cmd))
-	if cmd.ExpiryMs < 0 || cmd.ExpiryMs > maxDateMs {
-		err = errors.Join(err, errors.New("expires: it is not between 1970 and 9900"))
-	}
-	if cmd.Bootstrap && (role != Operator || cmd.ExpiryMs != 0) {
-		err = errors.Join(err, errors.New("bootstrap: it makes an operator's token without an expiry"))
-	}
+	err := errors.Join(
+		signed.CheckName("name", cmd.Name), CheckRole(role, scope), checkTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart), checkProof(cmd),
+		faultIf(cmd.ExpiryMs < 0 || cmd.ExpiryMs > maxDateMs, "expires: it is not between 1970 and 9900"),
+		faultIf(cmd.Bootstrap && (role != Operator || cmd.ExpiryMs != 0), "bootstrap: it makes an operator's token without an expiry"),
+	)
 	if err != nil {
 		return nil, invalid(err)
 	}

@@ -44,19 +44,13 @@ func (x *Token) number() uint64 {
 
 // checkTokenLimits rejects limits that are too high, and any limit for a role other than client.
 func checkTokenLimits(role Role, leases, tickets uint64, headStart uint32) error {
-	var errs []error
-	for _, x := range []struct {
-		field   string
-		n, most uint64
-	}{{"max_leases", leases, MaxTokenLimit}, {"max_tickets", tickets, MaxTokenLimit}, {"max_head_start", uint64(headStart), MaxTTL}} {
-		switch {
-		case x.n != 0 && role != OfClient:
-			errs = append(errs, fmt.Errorf("%s: the role %s does not take it", x.field, role))
-		case x.n > x.most:
-			errs = append(errs, fmt.Errorf("%s: %d is more than %d", x.field, x.n, x.most))
+	check := func(field string, n, most uint64) error {
+		if n != 0 && role != OfClient {
+			return fmt.Errorf("%s: the role %s does not take it", field, role)
 		}
+		return faultIf(n > most, "%s: %d is more than %d", field, n, most)
 	}
-	return errors.Join(errs...)
+	return errors.Join(check("max_leases", leases, MaxTokenLimit), check("max_tickets", tickets, MaxTokenLimit), check("max_head_start", uint64(headStart), MaxTTL))
 }
 
 // checkClientLimit checks the lease limits of the customer and the API token. A claimed offer counts for the

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -22,10 +21,8 @@ func CheckPersonRole(r Role) error {
 func checkProof(cmd *fsmpb.CreateToken) error {
 	const hashSize = len(Token{}.Hash)
 	switch {
-	case cmd.Person == "" && len(cmd.Hash) != hashSize:
-		return fmt.Errorf("hash: it has %d bytes instead of %d", len(cmd.Hash), hashSize)
 	case cmd.Person == "":
-		return nil
+		return faultIf(len(cmd.Hash) != hashSize, "hash: it has %d bytes instead of %d", len(cmd.Hash), hashSize)
 	case len(cmd.Hash) > 0 || cmd.Bootstrap:
 		return errors.New("person: a token for a person has no secret")
 	}

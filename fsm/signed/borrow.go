@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"time"
 )
 
@@ -49,17 +48,12 @@ func VerifyBorrow(token string, keys []ed25519.PublicKey) (*Borrow, error) {
 
 // Validate returns an error that lists every invalid field.
 func (b *Borrow) Validate() error {
-	errs := []error{
+	return errors.Join(
 		CheckName("cluster", b.Cluster), CheckName("pool", b.Pool), CheckName("product", b.Product),
 		CheckText("user", b.User, 254), CheckText("client", b.Client, 254),
 		checkTime("issued", b.Issued), checkTime("expiry", b.Expiry),
 		checkMax("count", b.Count, MaxQuantity),
-	}
-	if b.Lease == 0 || b.Count == 0 {
-		errs = append(errs, fmt.Errorf("lease, count: %d and %d must be at least 1", b.Lease, b.Count))
-	}
-	if b.Expiry.Before(b.Issued) {
-		errs = append(errs, fmt.Errorf("expiry: %s is before it was issued, %s", b.Expiry.Format(time.RFC3339), b.Issued.Format(time.RFC3339)))
-	}
-	return errors.Join(errs...)
+		faultIf(b.Lease == 0 || b.Count == 0, "lease, count: %d and %d must be at least 1", b.Lease, b.Count),
+		faultIf(b.Expiry.Before(b.Issued), "expiry: %s is before it was issued, %s", b.Expiry.Format(time.RFC3339), b.Issued.Format(time.RFC3339)),
+	)
 }

@@ -60,14 +60,12 @@ func ReadCheckpoint(document string) (*Checkpoint, error) {
 
 // Validate returns an error that lists every invalid field.
 func (c *Checkpoint) Validate() error {
-	errs := []error{
-		CheckName("cluster", c.Cluster), CheckName("node", c.Node), checkTime("issued", c.Issued), checkSum("chain", c.Chain),
-	}
+	var kept error
 	if c.Kept != "" {
-		errs = append(errs, checkSum("kept", c.Kept))
+		kept = checkSum("kept", c.Kept)
 	}
-	if c.Row == 0 || c.Index == 0 {
-		errs = append(errs, errors.New("index, row: they must be at least 1"))
-	}
-	return errors.Join(errs...)
+	return errors.Join(
+		CheckName("cluster", c.Cluster), CheckName("node", c.Node), checkTime("issued", c.Issued), checkSum("chain", c.Chain), kept,
+		faultIf(c.Row == 0 || c.Index == 0, "index, row: they must be at least 1"),
+	)
 }

@@ -247,7 +247,7 @@ func ReadContract(document string) (*Contract, error) {
 
 // Validate returns an error that lists every invalid field of the contract.
 func (c *Contract) Validate() error {
-	errs := []error{
+	return errors.Join(
 		CheckName("id", c.ID),
 		CheckText("customer", c.Customer, 200),
 		CheckEmail("email", c.Email),
@@ -256,23 +256,13 @@ func (c *Contract) Validate() error {
 		checkMax("grace_days", uint64(c.GraceDays), MaxGraceDays),
 		checkMax("number of areas in users", uint64(len(c.Users)), MaxAreas),
 		checkMax("number of products", uint64(len(c.Products)), MaxProducts),
-	}
-	if c.Revision == 0 {
-		errs = append(errs, errors.New("revision: it must be at least 1"))
-	}
-	if !c.Start.IsZero() && !c.Expiry.IsZero() && !c.Start.Before(c.Expiry) {
-		errs = append(errs, fmt.Errorf("expiry: %s is not after start %s", c.Expiry.Format(time.RFC3339), c.Start.Format(time.RFC3339)))
-	}
-	if len(c.Users)+len(c.Products) == 0 {
-		errs = append(errs, errors.New("users, products: the contract grants nothing"))
-	}
-	for _, area := range slices.Sorted(maps.Keys(c.Users)) {
-		errs = append(errs, CheckName("users", area), checkMax("users."+area, c.Users[area], MaxQuantity))
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.Products)) {
-		errs = append(errs, c.Products[name].validate(name))
-	}
-	return errors.Join(append(errs, c.validateAnswers(), c.validateFull(), c.validateTerms())...)
+		faultIf(c.Revision == 0, "revision: it must be at least 1"),
+		faultIf(!c.Start.IsZero() && !c.Expiry.IsZero() && !c.Start.Before(c.Expiry), "expiry: %s is not after start %s", c.Expiry.Format(time.RFC3339), c.Start.Format(time.RFC3339)),
+		faultIf(len(c.Users)+len(c.Products) == 0, "users, products: the contract grants nothing"),
+		checkQuantities("users", c.Users),
+		checkEach(c.Products, validateProduct),
+		c.validateAnswers(), c.validateFull(), c.validateTerms(),
+	)
 }
 
 // validateFull validates the fields that only a full contract has.
@@ -289,10 +279,8 @@ func (c *Contract) validateFull() error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
-		errs = append(errs, checkTime("updates."+name, c.Updates[name]))
-		if _, granted := c.Products[name]; !granted {
-			errs = append(errs, fmt.Errorf("updates: products has no %.80q", name))
-		}
+		_, granted := c.Products[name]
+		errs = append(errs, checkTime("updates."+name, c.Updates[name]), faultIf(!granted, "updates: products has no %.80q", name))
 	}
 	return errors.Join(errs...)
 }
@@ -312,16 +300,13 @@ func (c *Contract) validateAnswers() error {
 	return nil
 }
 
-func (p Product) validate(name string) error {
-	errs := []error{
+func validateProduct(name string, p Product) error {
+	return errors.Join(
 		CheckName("products", name),
 		checkMax("products."+name+".quantity", p.Quantity, MaxQuantity),
 		checkMax("products."+name+".overdraft", p.Overdraft, MaxQuantity),
-	}
-	if p.Model != Floating && p.Model != Mono && p.Model != Team {
-		errs = append(errs, fmt.Errorf("products.%s.model: %.40q is not one of floating, mono, team", name, p.Model))
-	}
-	return errors.Join(errs...)
+		faultIf(p.Model != Floating && p.Model != Mono && p.Model != Team, "products.%s.model: %.40q is not one of floating, mono, team", name, p.Model),
+	)
 }
 
 // MaxName is the maximum length of the name of a contract, instance, area, product or actor, in
@@ -391,8 +376,40 @@ func checkTime(field string, t time.Time) error {
 }
 
 func checkMax(field string, n, most uint64) error {
-	if n > most {
-		return fmt.Errorf("%s: %d is more than %d", field, n, most)
+	return faultIf(n > most, "%s: %d is more than %d", field, n, most)
+}
+
+// faultIf returns an error if something is wrong, so that a list of checks can have a condition in it.
+func faultIf(wrong bool, format string, args ...any) error {
+	if wrong {
+		return fmt.Errorf(format, args...)
 	}
 	return nil
+}
+
+// checkEach checks the entries of a map in the order of their names.
+func checkEach[V any](entries map[string]V, check func(name string, value V) error) error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		errs = append(errs, check(name, entries[name]))
+	}
+	return errors.Join(errs...)
+}
+
+func checkNames[V any](field string, entries map[string]V) error {
+	return checkEach(entries, func(name string, _ V) error { return CheckName(field, name) })
+}
+
+func checkQuantities(field string, quantities map[string]uint64) error {
+	return checkEach(quantities, func(name string, n uint64) error {
+		return errors.Join(CheckName(field, name), checkMax(field+"."+name, n, MaxQuantity))
+	})
+}
+
+// checkGivenTime is checkTime for a time that may be absent.
+func checkGivenTime(field string, t *time.Time) error {
+	if t == nil {
+		return nil
+	}
+	return checkTime(field, *t)
 }

@@ -41,11 +41,7 @@ func VerifyGrant(document string, keys []ed25519.PublicKey, token string) (*Gran
 
 // Validate returns an error that lists every invalid field of the grant.
 func (g *Grant) Validate() error {
-	errs := []error{checkSum("sha256", g.SHA256), checkValues("values", g.Values)}
-	if g.UpdatesUntil != nil {
-		errs = append(errs, checkTime("updates_until", *g.UpdatesUntil))
-	}
-	return errors.Join(errs...)
+	return errors.Join(checkSum("sha256", g.SHA256), checkValues("values", g.Values), checkGivenTime("updates_until", g.UpdatesUntil))
 }
 
 // Covers reports whether the grant covers a release of the program.

@@ -5,8 +5,6 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -64,21 +62,14 @@ func ReadLicenseKey(document string) (*LicenseKey, string, error) {
 
 // Validate returns an error that lists every invalid field of the license key.
 func (k *LicenseKey) Validate() error {
-	errs := []error{
+	return errors.Join(
 		CheckName("cluster", k.Cluster),
 		CheckName("contract", k.Contract),
 		checkTime("expiry", k.Expiry),
 		checkMax("grace_days", uint64(k.GraceDays), MaxGraceDays),
 		checkMax("number of areas in allocation", uint64(len(k.Allocation)), MaxAreas),
-	}
-	if k.Serial == 0 || k.Revision == 0 {
-		errs = append(errs, errors.New("serial, revision: they must be at least 1"))
-	}
-	if len(k.Allocation) == 0 {
-		errs = append(errs, errors.New("allocation: the value is missing"))
-	}
-	for _, area := range slices.Sorted(maps.Keys(k.Allocation)) {
-		errs = append(errs, CheckName("allocation", area), checkMax(fmt.Sprintf("allocation.%s", area), k.Allocation[area], MaxQuantity))
-	}
-	return errors.Join(errs...)
+		faultIf(k.Serial == 0 || k.Revision == 0, "serial, revision: they must be at least 1"),
+		faultIf(len(k.Allocation) == 0, "allocation: the value is missing"),
+		checkQuantities("allocation", k.Allocation),
+	)
 }

@@ -4,8 +4,6 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -73,18 +71,11 @@ func VerifyPermit(document string, keys []ed25519.PublicKey) (*Permit, string, e
 
 // Validate returns an error that lists every invalid field of the permit.
 func (p *Permit) Validate() error {
-	errs := []error{
+	return errors.Join(
 		CheckName("cluster", p.Cluster), CheckName("contract", p.Contract), checkSum("accounts", p.Accounts),
 		checkTime("issued", p.Issued), checkTime("until", p.Until), checkTime("expiry", p.Expiry),
-	}
-	if p.Serial == 0 {
-		errs = append(errs, errors.New("serial: it must be at least 1"))
-	}
-	if p.Ends.Before(p.Expiry) || p.Ends.Before(p.Until) {
-		errs = append(errs, errors.New("ends: it is before expiry or until"))
-	}
-	for _, area := range slices.Sorted(maps.Keys(p.Areas)) {
-		errs = append(errs, CheckName("areas", area))
-	}
-	return errors.Join(errs...)
+		faultIf(p.Serial == 0, "serial: it must be at least 1"),
+		faultIf(p.Ends.Before(p.Expiry) || p.Ends.Before(p.Until), "ends: it is before expiry or until"),
+		checkNames("areas", p.Areas),
+	)
 }

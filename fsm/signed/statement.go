@@ -158,16 +158,8 @@ func (l *Limits) validate() error {
 	for _, customer := range l.Customers {
 		errs = append(errs, CheckText("limits.customers", customer, 200))
 	}
-	for _, area := range slices.Sorted(maps.Keys(l.Users)) {
-		errs = append(errs, CheckName("limits.users", area), checkMax("limits.users."+area, l.Users[area], MaxQuantity))
-	}
-	for _, name := range slices.Sorted(maps.Keys(l.Products)) {
-		errs = append(errs, CheckName("limits.products", name), checkMax("limits.products."+name, l.Products[name], MaxQuantity))
-	}
-	if len(l.Users)+len(l.Products) == 0 {
-		errs = append(errs, errors.New("limits: they allow neither users nor products"))
-	}
-	return errors.Join(errs...)
+	errs = append(errs, checkQuantities("limits.users", l.Users), checkQuantities("limits.products", l.Products))
+	return errors.Join(append(errs, faultIf(len(l.Users)+len(l.Products) == 0, "limits: they allow neither users nor products"))...)
 }
 
 // MaxLimits is the maximum number of customers, and of products, in a key's limits. It is small
@@ -257,10 +249,8 @@ func (s *Statement) Validate() error {
 		errs = append(errs, s.Limits.validate())
 	}
 	if s.Revokes != "" {
-		errs = append(errs, CheckKeyID("revokes", s.Revokes))
-		if key := s.AddedKey(); key != nil && KeyID(key) == s.Revokes {
-			errs = append(errs, errors.New("adds, revokes: both are the same key"))
-		}
+		key := s.AddedKey()
+		errs = append(errs, CheckKeyID("revokes", s.Revokes), faultIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"))
 	}
 	if most := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || most.Before(s.Expiry) {
 		errs = append(errs, fmt.Errorf("expiry: it is not within %d days after issued", MaxStatementDays))

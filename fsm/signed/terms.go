@@ -3,8 +3,6 @@ package signed
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 )
 
@@ -63,19 +61,15 @@ func (t Terms) IsZero() bool {
 }
 
 func (c *Contract) validateTerms() error {
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
-		t, field := c.Terms[name], "products."+name
-		switch _, granted := c.Products[name]; {
-		case !granted:
-			errs = append(errs, fmt.Errorf("terms: products has no %.80q", name))
-		case t.IsZero():
-			errs = append(errs, fmt.Errorf("terms.%s: it sets no term", name))
-		default:
-			errs = append(errs, t.validate(field), c.validateUnits(field, name))
+	return checkEach(c.Terms, func(name string, t Terms) error {
+		if _, granted := c.Products[name]; !granted {
+			return fmt.Errorf("terms: products has no %.80q", name)
 		}
-	}
-	return errors.Join(errs...)
+		if t.IsZero() {
+			return fmt.Errorf("terms.%s: it sets no term", name)
+		}
+		return errors.Join(t.validate("products."+name), c.validateUnits("products."+name, name))
+	})
 }
 
 func (t Terms) validate(field string) error {
@@ -88,17 +82,13 @@ func (t Terms) validate(field string) error {
 	switch t.Seat {
 	case SeatPersonMachine, SeatPerson, SeatMachine:
 	case SeatSession:
-		if t.Sessions > 0 {
-			errs = append(errs, fmt.Errorf("%s.sessions: each session takes its own seat unless seat is person_machine, person or machine", field))
-		}
+		errs = append(errs, faultIf(t.Sessions > 0, "%s.sessions: each session takes its own seat unless seat is person_machine, person or machine", field))
 	default:
 		errs = append(errs, fmt.Errorf("%s.seat: %.40q is not one of person_machine, person, machine; leave it out to count each session", field, t.Seat))
 	}
 	if b := t.Borrow; b != nil {
 		errs = append(errs, checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays))
-		if b.Days == 0 && b.EarlyReturn {
-			errs = append(errs, fmt.Errorf("%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field))
-		}
+		errs = append(errs, faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field))
 	}
 	return errors.Join(errs...)
 }
@@ -128,14 +118,11 @@ func (c *Contract) validateUnits(field, name string) error {
 
 // checkValues allows only names that also work as environment variables, in any letter case.
 func checkValues(field string, values map[string]string) error {
-	errs := []error{checkMax("number of "+field, uint64(len(values)), MaxValues)}
 	bad := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	return errors.Join(checkMax("number of "+field, uint64(len(values)), MaxValues), checkEach(values, func(name, value string) error {
 		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, bad) {
-			errs = append(errs, fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName))
-			continue
+			return fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName)
 		}
-		errs = append(errs, CheckText(field+"."+name, values[name], MaxValue))
-	}
-	return errors.Join(errs...)
+		return CheckText(field+"."+name, value, MaxValue)
+	}))
 }

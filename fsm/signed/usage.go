@@ -110,33 +110,16 @@ func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 
 // Validate returns an error that lists every invalid field of the page.
 func (u *Usage) Validate() error {
-	errs := []error{
+	detailed := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
+	return errors.Join(
 		CheckName("cluster", u.Cluster), CheckName("contract", u.Contract), checkTime("from", u.From), checkTime("until", u.Until),
 		checkMax("number of products", uint64(len(u.Products)), MaxProducts),
 		checkMax("number of areas", uint64(len(u.Areas)), MaxAreas),
-	}
-	if !u.From.Before(u.Until) {
-		errs = append(errs, fmt.Errorf("until: %s is not after from %s", u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)))
-	}
-	if u.Products == nil {
-		errs = append(errs, errors.New("products: they are missing"))
-	}
-	if u.SetBack != nil {
-		errs = append(errs, checkTime("set_back", *u.SetBack))
-	}
-	detailed := len(u.Areas) > 0
-	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
-		errs = append(errs, CheckName("products", name))
-		x := u.Products[name]
-		detailed = detailed || x != ProductUsage{Peak: x.Peak, Overdraft: x.Overdraft}
-	}
-	for _, name := range slices.Sorted(maps.Keys(u.Areas)) {
-		errs = append(errs, CheckName("areas", name))
-	}
-	if u.DetailedFrom != nil {
-		errs = append(errs, checkTime("detailed_from", *u.DetailedFrom))
-	} else if detailed {
-		errs = append(errs, errors.New("detailed_from: the value is missing, but the page has seat hours or areas"))
-	}
-	return errors.Join(errs...)
+		faultIf(!u.From.Before(u.Until), "until: %s is not after from %s", u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)),
+		faultIf(u.Products == nil, "products: they are missing"),
+		checkGivenTime("set_back", u.SetBack),
+		checkNames("products", u.Products), checkNames("areas", u.Areas),
+		checkGivenTime("detailed_from", u.DetailedFrom),
+		faultIf(detailed && u.DetailedFrom == nil, "detailed_from: the value is missing, but the page has seat hours or areas"),
+	)
 }

@@ -40,9 +40,5 @@ func VerifyValidity(document string, keys []ed25519.PublicKey, token string) (*V
 
 // Validate returns an error that lists every invalid field.
 func (v *Validity) Validate() error {
-	err := checkSum("sha256", v.SHA256)
-	if v.Ends != nil {
-		err = errors.Join(err, checkTime("ends", *v.Ends))
-	}
-	return err
+	return errors.Join(checkSum("sha256", v.SHA256), checkGivenTime("ends", v.Ends))
 }
