@@ -42,11 +42,8 @@ func (b *BackupSeal) Sign(key crypto.Signer) (string, error) { return sign(Backu
 // VerifyBackupSeal verifies a seal and returns its content. The caller must compare it with the
 // file. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyBackupSeal(document string, keys []ed25519.PublicKey) (*BackupSeal, error) {
-	b := new(BackupSeal)
-	if _, err := verify(BackupKind, document, keys, b); err != nil {
-		return nil, err
-	}
-	return b, nil
+	b, _, err := verifyAs[BackupSeal](BackupKind, document, keys)
+	return b, err
 }
 
 // Validate returns an error that lists every invalid field.

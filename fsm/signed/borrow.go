@@ -39,11 +39,8 @@ func (b *Borrow) Sign(key crypto.Signer) (string, error) { return sign(BorrowKin
 // VerifyBorrow verifies a borrow token and returns its content. The caller must check Expiry.
 // Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyBorrow(token string, keys []ed25519.PublicKey) (*Borrow, error) {
-	b := new(Borrow)
-	if _, err := verify(BorrowKind, token, keys, b); err != nil {
-		return nil, err
-	}
-	return b, nil
+	b, _, err := verifyAs[Borrow](BorrowKind, token, keys)
+	return b, err
 }
 
 // Validate returns an error that lists every invalid field.

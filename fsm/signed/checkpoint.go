@@ -40,11 +40,8 @@ func (c *Checkpoint) Sign(key crypto.Signer) (string, error) {
 // VerifyCheckpoint verifies a checkpoint and returns its content. The caller must compare it with
 // the rows. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyCheckpoint(document string, keys []ed25519.PublicKey) (*Checkpoint, error) {
-	c := new(Checkpoint)
-	if _, err := verify(CheckpointKind, document, keys, c); err != nil {
-		return nil, err
-	}
-	return c, nil
+	c, _, err := verifyAs[Checkpoint](CheckpointKind, document, keys)
+	return c, err
 }
 
 // ReadCheckpoint returns a checkpoint's content without verifying the signature. A caller without

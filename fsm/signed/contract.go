@@ -200,25 +200,21 @@ func (c *Contract) Sign(vendor crypto.Signer) (string, error) {
 // VerifyContract verifies a contract document. It returns the contract and the id of the vendor key
 // that signed it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
-	if kind := Kind(document); slices.Contains(ContractKinds(), kind) {
-		return verifyContract(kind, document, vendors)
+	c, kind := new(Contract), Kind(document)
+	if !slices.Contains(ContractKinds(), kind) {
+		kind = ContractKind
 	}
-	return VerifyPlainContract(document, vendors)
-}
-
-// VerifyPlainContract is like VerifyContract, but takes only the first format, as the first builds
-// did.
-func VerifyPlainContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
-	return verifyContract(ContractKind, document, vendors)
-}
-
-func verifyContract(kind, document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
-	c := new(Contract)
 	keyID, err := verify(kind, document, vendors, c.payload(kind))
 	if err != nil {
 		return nil, "", err
 	}
 	return c, keyID, nil
+}
+
+// VerifyPlainContract is like VerifyContract, but takes only the first format, as the first builds
+// did.
+func VerifyPlainContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
+	return verifyAs[Contract](ContractKind, document, vendors)
 }
 
 // Content returns a value that encodes to the same JSON as the document's payload, for display.

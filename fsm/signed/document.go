@@ -141,6 +141,19 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 	return parts[1], decode(text, into)
 }
 
+// verifyAs is verify for a new payload of type T, which it returns unless there is an error.
+func verifyAs[T any, P interface {
+	*T
+	payload
+}](kind, document string, keys []ed25519.PublicKey) (*T, string, error) {
+	content := new(T)
+	keyID, err := verify(kind, document, keys, P(content))
+	if err != nil {
+		return nil, "", err
+	}
+	return content, keyID, nil
+}
+
 // decode accepts only canonical JSON: the content must encode back to the same bytes. This rules
 // out unknown or repeated fields, other spellings and white space, so every build and language
 // reads the same content.

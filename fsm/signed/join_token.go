@@ -25,11 +25,8 @@ func (j *JoinToken) Sign(key crypto.Signer) (string, error) { return sign(JoinTo
 // VerifyJoinToken verifies a join token and returns its content. The caller must check Expiry.
 // Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyJoinToken(token string, keys []ed25519.PublicKey) (*JoinToken, error) {
-	j := new(JoinToken)
-	if _, err := verify(JoinTokenKind, token, keys, j); err != nil {
-		return nil, err
-	}
-	return j, nil
+	j, _, err := verifyAs[JoinToken](JoinTokenKind, token, keys)
+	return j, err
 }
 
 // Validate returns an error that lists every invalid field.

@@ -40,24 +40,19 @@ func (k *LicenseKey) Sign(cluster crypto.Signer) (string, error) {
 // VerifyLicenseKey verifies a license key and returns its content. The caller must compare Ends
 // with the current time. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyLicenseKey(document string, clusters []ed25519.PublicKey) (*LicenseKey, error) {
-	k := new(LicenseKey)
-	if _, err := verify(LicenseKeyKind, document, clusters, k); err != nil {
-		return nil, err
-	}
-	return k, nil
+	k, _, err := verifyAs[LicenseKey](LicenseKeyKind, document, clusters)
+	return k, err
 }
 
 // ReadLicenseKey returns a license key's content and its signer's key id, without verifying the
 // signature. Errors wrap ErrMalformed.
 func ReadLicenseKey(document string) (*LicenseKey, string, error) {
-	rest, isKey := strings.CutPrefix(document, LicenseKeyKind+".")
 	text, err := encoding.DecodeString(Payload(document))
 	k := new(LicenseKey)
-	if !isKey || err != nil || decode(text, k) != nil {
+	if !strings.HasPrefix(document, LicenseKeyKind+".") || err != nil || decode(text, k) != nil {
 		return nil, "", fmt.Errorf("%w: the text holds no complete license key, which starts with %s", ErrMalformed, LicenseKeyKind)
 	}
-	keyID, _, _ := strings.Cut(rest, ".")
-	return k, keyID, nil
+	return k, SignerOf(document), nil
 }
 
 // Validate returns an error that lists every invalid field of the license key.

@@ -61,12 +61,7 @@ func (p *Permit) Sign(cluster crypto.Signer) (string, error) { return sign(Permi
 // VerifyPermit verifies a permit. It returns the content and the id of the key that signed it. Use
 // Denies to check the time. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyPermit(document string, keys []ed25519.PublicKey) (*Permit, string, error) {
-	p := new(Permit)
-	keyID, err := verify(PermitKind, document, keys, p)
-	if err != nil {
-		return nil, "", err
-	}
-	return p, keyID, nil
+	return verifyAs[Permit](PermitKind, document, keys)
 }
 
 // Validate returns an error that lists every invalid field of the permit.

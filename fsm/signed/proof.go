@@ -118,23 +118,13 @@ func publicKey(text string) ed25519.PublicKey {
 // VerifyBinding verifies a binding. It returns the content and the id of the vendor key that signed
 // it. The caller must check Expiry. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyBinding(document string, vendors []ed25519.PublicKey) (*Binding, string, error) {
-	b := new(Binding)
-	keyID, err := verify(BindingKind, document, vendors, b)
-	if err != nil {
-		return nil, "", err
-	}
-	return b, keyID, nil
+	return verifyAs[Binding](BindingKind, document, vendors)
 }
 
 // VerifySuccessor verifies a successor. It returns the content and the id of the previous key.
 // Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifySuccessor(document string, former []ed25519.PublicKey) (*Successor, string, error) {
-	s := new(Successor)
-	keyID, err := verify(SuccessorKind, document, former, s)
-	if err != nil {
-		return nil, "", err
-	}
-	return s, keyID, nil
+	return verifyAs[Successor](SuccessorKind, document, former)
 }
 
 // Origin holds the facts that a valid proof establishes.

@@ -180,8 +180,7 @@ func VerifyStatement(document string, vendors []ed25519.PublicKey) (*Statement, 
 	if !strings.HasPrefix(strings.TrimSpace(document), LimitedKind+".") {
 		return VerifyPlainStatement(document, vendors)
 	}
-	s := new(limitedStatement)
-	keyID, err := verify(LimitedKind, document, vendors, s)
+	s, keyID, err := verifyAs[limitedStatement](LimitedKind, document, vendors)
 	if err != nil {
 		return nil, "", err
 	}
@@ -191,12 +190,7 @@ func VerifyStatement(document string, vendors []ed25519.PublicKey) (*Statement, 
 // VerifyPlainStatement is like VerifyStatement, but rejects statements with limits, as the first
 // builds did.
 func VerifyPlainStatement(document string, vendors []ed25519.PublicKey) (*Statement, string, error) {
-	s := new(Statement)
-	keyID, err := verify(StatementKind, document, vendors, s)
-	if err != nil {
-		return nil, "", err
-	}
-	return s, keyID, nil
+	return verifyAs[Statement](StatementKind, document, vendors)
 }
 
 // ReadStatement returns a statement's content without verifying the signature. Use it for stored
@@ -220,11 +214,7 @@ func (s *Statement) AddedKey() ed25519.PublicKey {
 	if s.Adds == "" {
 		return nil
 	}
-	key, err := hex.DecodeString(s.Adds)
-	if err != nil {
-		return nil
-	}
-	return key
+	return publicKey(s.Adds)
 }
 
 // Validate returns an error that lists every invalid field of the statement.
