@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/signed"
 )
 
 func anyPool(path, more string) request {
@@ -48,7 +47,7 @@ func TestChoiceFindsNoPool(t *testing.T) {
 			}
 		}
 	}
-	own := signed.KeyID(f.node.view().VendorKeysInForce()[0])
+	own := f.node.view().VendorKeys()[0].ID()
 	f.do(anyPool("/v1/checkouts", `,"vendor_keys":["0123456789abcdef","`+own+`"]`)).want(201)
 	for _, more := range []string{`,"vendor_keys":["x"]`, `,"vendor":""`, `,"pool":""`} {
 		f.do(anyPool("/v1/checkouts", more).bad()).want(400)

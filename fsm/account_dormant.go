@@ -56,19 +56,16 @@ func (s *State) wakeAccount(i *Instance, a *Account) *Account {
 	return s.changeAccount(i, a, a.Area, notBlocked)
 }
 
-// knowsLogins reports whether some account of an instance has a login on record.
-func (t *tables) knowsLogins(serial uint64) bool {
+// KnowsLogins reports whether some account of an instance has a login on record.
+func (t *tables) KnowsLogins(serial uint64) bool {
 	first, ok := t.accountTerms.from(accountTerm{serial: serial, term: loggedIn})
 	return ok && first.serial == serial && first.term == loggedIn
 }
 
-// KnowsLogins reports whether some account of an instance has a login on record.
-func (v *View) KnowsLogins(serial uint64) bool { return v.knowsLogins(serial) }
-
 // ruleBlocks reports whether an instance has a standing rule that is at work. If its application never asks about
 // logins, everybody would look dormant, and nobody would get a seat back.
 func (t *tables) ruleBlocks(i *Instance) bool {
-	return i.DormantDays != 0 && (!t.follows(DormancyNeedsLogins) || t.knowsLogins(i.Serial))
+	return i.DormantDays != 0 && (!t.follows(DormancyNeedsLogins) || t.KnowsLogins(i.Serial))
 }
 
 // ruleBeginsMs returns when a rule that waited for the first login has seen its days go by. Before that, people

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -147,10 +148,7 @@ func (s *State) keepIDs(i *Instance, list []*fsmpb.ListedAccount) {
 		}
 		a, _ := s.accounts.get(accountKey(i.Serial, x.Name))
 		next := edit(a)
-		next.Profile = new(fsmpb.Profile)
-		if a.Profile != nil {
-			next.Profile = clone(a.Profile)
-		}
+		next.Profile = clone(cmp.Or(a.Profile, new(fsmpb.Profile)))
 		next.Profile.ExternalId = x.ExternalId
 		s.setAccount(next)
 	}

@@ -171,10 +171,10 @@ func checkStagings(t tb, s *State) {
 		sum := sums[x.staging()]
 		sum.parts++
 		sum.accounts += len(x.Accounts)
-		sum.bytes += x.proto().SizeVT()
+		sum.bytes += x.SizeVT()
 		sum.lastMs = max(sum.lastMs, x.StagedMs)
 		sums[x.staging()] = sum
-		total += x.proto().SizeVT()
+		total += x.SizeVT()
 	}
 	got := map[string]staging{}
 	s.stagings.Scan(func(key string, sum staging) bool { got[key] = sum; return true })
@@ -225,7 +225,7 @@ func checkOutbox(t tb, s *State) {
 func checkEpisodes(t tb, s *State) {
 	t.Helper()
 	for key, e := range s.episodes.rows.Scan {
-		if _, ok := s.instances.get(e.Serial); !ok || key != episodeKey(e.Serial, e.Area) || e.Notice > s.counters.lastNotice {
+		if _, ok := s.instances.get(e.Serial); !ok || key != instanceKey(e.Serial, e.Area) || e.Notice > s.counters.lastNotice {
 			t.Fatalf("A6: episode %+v under %q", e, key)
 		}
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"encoding/base64"
-	"encoding/binary"
 	"strconv"
 	"strings"
 
@@ -30,13 +29,9 @@ func nameOfID(id string) string {
 	return string(name)
 }
 
-func idKey(serial uint64, id string) string {
-	return string(binary.BigEndian.AppendUint64(nil, serial)) + id
-}
-
 // idFixed reports whether a renamed account already has a's directory id.
 func (t *tables) idFixed(a *Account) bool {
-	_, fixed := t.fixedIDs.Get(idKey(a.Serial, a.DirectoryID()))
+	_, fixed := t.fixedIDs.Get(instanceKey(a.Serial, a.DirectoryID()))
 	return fixed
 }
 
@@ -45,7 +40,7 @@ func (v *View) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal) 
 	if _, refusal := v.managedInstance(serial); refusal != nil {
 		return nil, refusal
 	}
-	key, fixed := v.fixedIDs.Get(idKey(serial, id))
+	key, fixed := v.fixedIDs.Get(instanceKey(serial, id))
 	if !fixed {
 		key = accountKey(serial, nameOfID(id))
 	}
@@ -62,7 +57,7 @@ func (s *State) setAccount(a *Account) {
 	key := a.key()
 	s.indexAccount(key, s.accounts.set(&s.digest, key, a), a)
 	if a.fixedID != "" {
-		s.fixedIDs.Set(idKey(a.Serial, a.fixedID), a.key())
+		s.fixedIDs.Set(instanceKey(a.Serial, a.fixedID), a.key())
 	}
 }
 
@@ -71,6 +66,6 @@ func (s *State) dropAccount(a *Account) {
 	s.accounts.delete(&s.digest, key)
 	s.indexAccount(key, a, nil)
 	if a.fixedID != "" {
-		s.fixedIDs.Delete(idKey(a.Serial, a.fixedID))
+		s.fixedIDs.Delete(instanceKey(a.Serial, a.fixedID))
 	}
 }

@@ -1,10 +1,6 @@
 package fsm
 
-import (
-	"encoding/binary"
-
-	"github.com/licet/licet/fsm/fsmpb"
-)
+import "github.com/licet/licet/fsm/fsmpb"
 
 // Episode is a period in which the seat limit keeps people out of one area of an instance (rule
 // A6). It begins with the first denial. It ends when a seat becomes free because an account leaves
@@ -22,23 +18,15 @@ func (e *Episode) message(*encoder) (recordKind, message) {
 	return 24, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
-func episodeKey(serial uint64, area string) string {
-	return string(binary.BigEndian.AppendUint64(nil, serial)) + area
-}
-
 // beginEpisode records that a limit stopped somebody. The first denial opens an episode and creates
 // its notice. Later denials change nothing (rule A6).
 func (s *State) beginEpisode(i *Instance, area string, code Code) {
-	key := episodeKey(i.Serial, area)
+	key := instanceKey(i.Serial, area)
 	// Skip areas without an allocation: callers could invent any number of them.
 	if _, open := s.episodes.get(key); open || !i.Allocation.has(area) {
 		return
 	}
-	u, _ := s.counted.Get(i.Serial)
-	n := s.addNotice(&Notice{
-		Kind: NoticeKind(code), Contract: i.Contract, Address: s.responsible(i.Contract), Serial: i.Serial, Instance: i.Name, Area: area,
-		Allocation: i.Allocation.Get(area), Active: u.active.Get(area), Blocked: u.blocked.Get(area),
-	})
+	n := s.addNotice(s.areaNotice(NoticeKind(code), i, area))
 	s.episodes.set(&s.digest, key, &Episode{Serial: i.Serial, Area: area, SinceMs: n.WallMs, Notice: n.ID})
 }
 
@@ -46,7 +34,7 @@ func (s *State) beginEpisode(i *Instance, area string, code Code) {
 // or the allocation has grown.
 func (s *State) endEpisode(i *Instance, area string) {
 	if s.room(i, area) > 0 {
-		s.episodes.delete(&s.digest, episodeKey(i.Serial, area))
+		s.episodes.delete(&s.digest, instanceKey(i.Serial, area))
 	}
 }
 
@@ -60,6 +48,6 @@ func (s *State) freedByResize(i *Instance, before Quantities) {
 // dropEpisodes ends all episodes of a removed instance.
 func (s *State) dropEpisodes(i *Instance) {
 	for _, x := range i.Allocation {
-		s.episodes.delete(&s.digest, episodeKey(i.Serial, x.Name))
+		s.episodes.delete(&s.digest, instanceKey(i.Serial, x.Name))
 	}
 }

@@ -12,7 +12,7 @@ import (
 // instances are loaded before them.
 
 func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
-	a := accountFromProto(r)
+	a := AccountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {
 		return damaged(fmt.Errorf("account of instance %d: %w", a.Serial, err))
 	}
@@ -38,7 +38,7 @@ func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
 }
 
 func (s *State) loadStage(r *fsmpb.StageRecord) error {
-	x := stageFromProto(r)
+	x := newStage(r)
 	if err := errors.Join(signed.CheckName("staging", x.Staging), checkPart(x.Part), checkListed(x.Accounts)); err != nil {
 		return damaged(fmt.Errorf("staging of instance %d: %w", x.Serial, err))
 	}
@@ -69,7 +69,7 @@ func (s *State) loadResponsible(p *fsmpb.ResponsibleRecord) error {
 }
 
 func (s *State) loadEpisode(p *fsmpb.EpisodeRecord) error {
-	key := episodeKey(p.Serial, p.Area)
+	key := instanceKey(p.Serial, p.Area)
 	_, twice := s.episodes.get(key)
 	if i, refusal := s.instance(p.Serial); refusal != nil || twice || !i.Allocation.has(p.Area) {
 		return damaged(fmt.Errorf("episode in area %q of instance %d, which can't have it", p.Area, p.Serial))

@@ -63,7 +63,7 @@ func (v *View) Wakes(a *Account, nowMs int64) bool {
 	if a == nil || !a.Dormant() || v.instanceDenial(a.Serial, nowMs) != "" {
 		return false
 	}
-	_, told := v.episodes.get(episodeKey(a.Serial, a.Area))
+	_, told := v.episodes.get(instanceKey(a.Serial, a.Area))
 	return !told || v.hasRoomFor(a)
 }
 

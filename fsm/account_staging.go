@@ -30,31 +30,19 @@ const (
 
 // Stage is one part of an account list that is too long for one command. It is immutable.
 type Stage struct {
-	Serial   uint64
-	Staging  string
-	Part     uint32
-	StagedMs int64
-	Accounts []*fsmpb.ListedAccount
+	*fsmpb.StageRecord
 	// size is the encoded size of the row, in bytes.
 	size int
 	hashed
 }
 
-func (x *Stage) message(*encoder) (recordKind, message) { return 21, x.proto() }
+func (x *Stage) message(*encoder) (recordKind, message) { return 21, x.StageRecord }
 
-func (x *Stage) proto() *fsmpb.StageRecord {
-	return &fsmpb.StageRecord{Serial: x.Serial, Staging: x.Staging, Part: x.Part, StagedMs: x.StagedMs, Accounts: x.Accounts}
-}
-
-func stageFromProto(r *fsmpb.StageRecord) *Stage {
-	return &Stage{Serial: r.Serial, Staging: r.Staging, Part: r.Part, StagedMs: r.StagedMs, Accounts: r.Accounts, size: r.SizeVT()}
-}
+func newStage(r *fsmpb.StageRecord) *Stage { return &Stage{StageRecord: r, size: r.SizeVT()} }
 
 // stagingKey returns the key prefix of a staged list's parts. NUL is a safe separator because names
 // can't contain it.
-func stagingKey(serial uint64, staging string) string {
-	return string(binary.BigEndian.AppendUint64(nil, serial)) + staging + "\x00"
-}
+func stagingKey(serial uint64, staging string) string { return instanceKey(serial, staging+"\x00") }
 
 // stagedFor returns the serial number in a stagingKey.
 func stagedFor(key string) uint64 { return binary.BigEndian.Uint64([]byte(key[:8])) }
@@ -106,8 +94,7 @@ func (s *State) stageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	s.dropOldStagings()
-	x := &Stage{Serial: cmd.Serial, Staging: cmd.Staging, Part: cmd.Part, StagedMs: s.clock.WallMs, Accounts: cmd.Accounts}
-	x.size = x.proto().SizeVT()
+	x := newStage(&fsmpb.StageRecord{Serial: cmd.Serial, Staging: cmd.Staging, Part: cmd.Part, StagedMs: s.clock.WallMs, Accounts: cmd.Accounts})
 	if refusal := s.stageable(i, x); refusal != nil {
 		return nil, refusal
 	}
@@ -184,17 +171,19 @@ func (s *State) dropStaged(o *fsmpb.Outcome, cmd *fsmpb.DropStaged) {
 
 // dropOldStagings deletes the lists that have received no part for StagingTTL.
 func (s *State) dropOldStagings() {
-	for _, key := range s.stagings.Keys() {
-		if sum, _ := s.stagings.Get(key); sum.lastMs+StagingTTL*1000 <= s.clock.WallMs {
-			s.dropStaging(key)
-		}
-	}
+	s.dropStagings(func(_ string, sum staging) bool { return sum.lastMs+StagingTTL*1000 <= s.clock.WallMs })
 }
 
 // dropStagingsOf deletes the lists of a customer's removed instance, which would count for nobody's share.
 func (s *State) dropStagingsOf(i *Instance) {
+	s.dropStagings(func(key string, _ staging) bool {
+		return stagedFor(key) == i.Serial && s.sharingContracts(i.Contract) != nil
+	})
+}
+
+func (s *State) dropStagings(gone func(key string, sum staging) bool) {
 	for _, key := range s.stagings.Keys() {
-		if stagedFor(key) == i.Serial && s.sharingContracts(i.Contract) != nil {
+		if sum, _ := s.stagings.Get(key); gone(key, sum) {
 			s.dropStaging(key)
 		}
 	}

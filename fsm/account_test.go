@@ -197,7 +197,7 @@ func TestNoticesAreBounded(t *testing.T) {
 	i, _ := r.s.instances.get(1)
 	for range MaxNotices + 10 {
 		r.s.beginEpisode(i, "primary", SeatLimitReached)
-		r.s.episodes.delete(&r.s.digest, episodeKey(1, "primary"))
+		r.s.episodes.delete(&r.s.digest, instanceKey(1, "primary"))
 	}
 	v := r.s.View()
 	if list := v.Notices(0, MaxNotices+100); len(list) != MaxNotices || list[0].ID != 11 {

@@ -14,7 +14,7 @@ func (v *View) Shortage(serial uint64, area string) (x Shortage) {
 	to := from
 	to.text += "\x00"
 	x.Waiting = uint64(v.termsBefore(to) - v.termsBefore(from)) //nolint:gosec // G115: a count is not negative
-	if e, open := v.episodes.get(episodeKey(serial, area)); open {
+	if e, open := v.episodes.get(instanceKey(serial, area)); open {
 		x.SinceMs = e.SinceMs
 	}
 	return x

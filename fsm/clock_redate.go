@@ -46,11 +46,7 @@ func (s *State) redateRows() {
 	// An end that was announced too early is announced again.
 	deleteRows(&s.digest, s.sentNotices, func(x *SentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *SentNotice) []*int64 { return []*int64{&x.SentMs} })
-	for _, key := range s.stagings.Keys() {
-		if sum, _ := s.stagings.Get(key); sum.lastMs > now {
-			s.dropStaging(key)
-		}
-	}
+	s.dropStagings(func(_ string, sum staging) bool { return sum.lastMs > now })
 	s.dropRestoration()
 	m := edit(s.meta)
 	m.MeteredMs, m.DetailedMs = min(m.MeteredMs, now), min(m.DetailedMs, now)

@@ -305,9 +305,15 @@ func (s *State) dropRevoked() {
 func (s *State) setNext(old, next *Contract) {
 	c := edit(old)
 	c.Next = next
-	s.unindexContract(old)
+	s.setContract(c)
+}
+
+// setContract stores a contract and updates the indexes.
+func (s *State) setContract(c *Contract) {
+	if old := s.contracts.set(&s.digest, c.Key(), c); old != nil {
+		s.unindexContract(old)
+	}
 	s.indexContract(c)
-	s.contracts.set(&s.digest, c.Key(), c)
 }
 
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a
@@ -341,8 +347,7 @@ func (s *State) replaceContract(old, next *Contract) {
 			}
 		}
 	}
-	s.indexContract(next)
-	s.contracts.set(&s.digest, next.Key(), next)
+	s.setContract(next)
 	s.regroup(old, next)
 	s.revisePools(next)
 	s.answerRequests(next)
@@ -461,10 +466,7 @@ func (v *View) ContractOf(document, binding string, nowMs int64) (*Contract, err
 // cluster's signing key. These are the statement that limits the signer (if any), the binding, and
 // the key's successors. There are no documents unless the contract is bound to this cluster.
 func (v *View) Origin(contract string) (binding string, documents []string) {
-	if c, ok := v.heldContract(contract); ok {
-		return c.Binding, v.origin(c)
-	}
-	return "", nil
+	return v.OriginUntil(contract, 0, false)
 }
 
 func (t *tables) origin(c *Contract) []string {

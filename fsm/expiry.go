@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
@@ -36,13 +38,7 @@ func (a deadline) less(b deadline) bool {
 	if a.ms != b.ms {
 		return a.ms < b.ms
 	}
-	if a.kind != b.kind {
-		return a.kind < b.kind
-	}
-	if a.name != b.name {
-		return a.name < b.name
-	}
-	return a.id < b.id
+	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name), cmp.Compare(a.id, b.id)) < 0
 }
 
 // deadlines returns the contract's pending deadlines: the start of its next revision, its end, and
@@ -145,9 +141,7 @@ func (s *State) endDated(next deadline, done *fsmpb.Expired) {
 		old, _ := s.contracts.get(next.name)
 		c := edit(old)
 		c.Ended = true
-		s.unindexContract(old)
-		s.indexContract(c)
-		s.contracts.set(&s.digest, next.name, c)
+		s.setContract(c)
 		for _, p := range s.contractPools(next.name) {
 			s.markEnding(s.restock(p))
 		}
@@ -156,9 +150,7 @@ func (s *State) endDated(next deadline, done *fsmpb.Expired) {
 		old, _ := s.contracts.get(next.name)
 		c := edit(old)
 		c.applyExtras(next.ms)
-		s.unindexContract(old)
-		s.indexContract(c)
-		s.contracts.set(&s.digest, next.name, c)
+		s.setContract(c)
 		s.revisePools(c)
 		done.Lines = append(done.Lines, next.name)
 	case stockChanges:
@@ -214,11 +206,7 @@ func (s *State) endLeased(next leaseDeadline, done *fsmpb.Expired) {
 // leases or tickets (rules C5, P3). While only withdrawn leases are left, there is nothing to do.
 func (t *tables) markEnding(p *Pool) {
 	over := p.Ended || t.lastContract(p).Ended
-	if p.Deleting && !t.hasLeases(p) || (p.Deleting || over) && t.undrained(p) {
-		t.ending.Set(p.Name, struct{}{})
-	} else {
-		t.ending.Delete(p.Name)
-	}
+	keepIf(p.Deleting && !t.hasLeases(p) || (p.Deleting || over) && t.undrained(p), t.ending, p.Name, struct{}{})
 }
 
 // unmarkEnding updates the ending set after a pool has lost a lease or ticket.

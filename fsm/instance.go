@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"time"
 
@@ -77,6 +78,11 @@ func instanceFromProto(r *fsmpb.InstanceRecord) *Instance {
 // fast as a struct.
 func nameKey(contract, name string) string { return contract + "\x00" + name }
 
+// instanceKey is the key of something that has a name within an instance.
+func instanceKey(serial uint64, name string) string {
+	return string(binary.BigEndian.AppendUint64(nil, serial)) + name
+}
+
 // createInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) createInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	allocation, err := checkAreas("allocation", cmd.Allocation)
@@ -128,8 +134,7 @@ func (s *State) exhausted(c *Contract, from, to Quantities) *fsmpb.Refusal {
 }
 
 func (t *tables) indexInstance(i *Instance) {
-	allocated, _ := t.allocated.Get(i.Contract)
-	t.setAllocated(i.Contract, allocated.plus(i.Allocation))
+	t.reallocate(i.Contract, nil, i.Allocation)
 	t.byContract.keys.Set(owned{i.Contract, i.Serial})
 	t.byName.Set(nameKey(i.Contract, i.Name), i.Serial)
 	t.addCounts(i, counts{active: i.Active})
@@ -137,20 +142,17 @@ func (t *tables) indexInstance(i *Instance) {
 }
 
 func (t *tables) unindexInstance(i *Instance) {
-	allocated, _ := t.allocated.Get(i.Contract)
-	t.setAllocated(i.Contract, allocated.minus(i.Allocation))
+	t.reallocate(i.Contract, i.Allocation, nil)
 	t.byContract.keys.Delete(owned{i.Contract, i.Serial})
 	t.byName.Delete(nameKey(i.Contract, i.Name))
 	t.scheduleDormancy(i.Serial)
 }
 
-// setAllocated stores a contract's allocated totals, or deletes the entry if they are empty.
-func (t *tables) setAllocated(contract string, q Quantities) {
-	if len(q) == 0 {
-		t.allocated.Delete(contract)
-		return
-	}
-	t.allocated.Set(contract, q)
+// reallocate updates a contract's allocated totals when the allocation of an instance changes.
+func (t *tables) reallocate(contract string, from, to Quantities) {
+	all, _ := t.allocated.Get(contract)
+	all = all.minus(from).plus(to)
+	keepIf(len(all) > 0, t.allocated, contract, all)
 }
 
 // resizeInstance changes the allocation of the listed areas (rules I1, I2, I4). It can also change
@@ -176,17 +178,12 @@ func (s *State) resizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 	if refusal := cmp.Or(s.enlargement(c, i.Allocation, next.Allocation), s.instanceShare(i, next)); refusal != nil {
 		return nil, refusal
 	}
-	if sameQuantities(i.Allocation, next.Allocation) {
-		if next.Site != i.Site || next.Note != i.Note {
-			s.instances.set(&s.digest, next.Serial, next)
-		}
-	} else {
+	if !i.Allocation.equal(next.Allocation) {
 		next.KeyBase++
-		s.instances.set(&s.digest, next.Serial, next)
-		allocated, _ := s.allocated.Get(i.Contract)
-		s.setAllocated(i.Contract, allocated.minus(i.Allocation).plus(next.Allocation))
+		s.reallocate(i.Contract, i.Allocation, next.Allocation)
 		s.freedByResize(next, i.Allocation)
 	}
+	s.instances.set(&s.digest, next.Serial, next)
 	return s.instanceResult(next), nil
 }
 
@@ -200,10 +197,6 @@ func (s *State) enlargement(c *Contract, from, to Quantities) *fsmpb.Refusal {
 		return refusal
 	}
 	return s.exhausted(c, from, to)
-}
-
-func sameQuantities(a, b Quantities) bool {
-	return len(a.above(b)) == 0 && len(b.above(a)) == 0
 }
 
 // removeInstance stops an instance for good (rule I3).

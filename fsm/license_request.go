@@ -138,11 +138,7 @@ func (t *tables) requestsOf(contract string) (open, closed []*LicenseRequest) {
 func (s *State) putRequest(r *LicenseRequest) {
 	s.requests.set(&s.digest, r.ID, r)
 	s.byRequest.keys.Set(owned{r.Contract, r.ID})
-	if r.needsNotice() {
-		s.unnotified.Set(r.ID, struct{}{})
-	} else {
-		s.unnotified.Delete(r.ID)
-	}
+	keepIf(r.needsNotice(), s.unnotified, r.ID, struct{}{})
 }
 
 // needsNotice reports whether the vendor has answered or rejected the request and no notice has

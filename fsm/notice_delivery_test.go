@@ -254,7 +254,7 @@ func TestWebhooks(t *testing.T) {
 	}
 	r.refused(WebhookLimitReached, webhookBody("more", "https://a"))
 	r.must(webhookBody("w3", "https://b", "a_kind_of_a_newer_build"))
-	if w, _ := r.s.View().Webhook("w3"); w.URL != "https://b" || len(r.s.View().Webhooks()) != MaxWebhooks {
+	if w, _ := r.s.webhooks.get("w3"); w.URL != "https://b" || len(r.s.View().Webhooks()) != MaxWebhooks {
 		t.Errorf("%+v", w)
 	}
 	checkRestored(t, r.s)

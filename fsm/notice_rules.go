@@ -256,21 +256,26 @@ func (p *Pool) most() (n uint64) {
 	return min(n, p.Size)
 }
 
+// areaNotice returns a notice with the present counts of an area.
+func (t *tables) areaNotice(kind NoticeKind, i *Instance, area string) *Notice {
+	u, _ := t.counted.Get(i.Serial)
+	return &Notice{
+		Kind: kind, Contract: i.Contract, Address: t.responsible(i.Contract), Serial: i.Serial, Instance: i.Name, Area: area,
+		Allocation: i.Allocation.Get(area), Active: u.active.Get(area), Blocked: u.blocked.Get(area),
+	}
+}
+
 func (t *tables) areaFilling(serial uint64, area string) finding {
 	subject := &SentNotice{Kind: AreaFilling, Serial: serial, Area: area}
 	i, ok := t.instances.get(serial)
 	if !ok {
 		return t.filling(subject, 0, 0, Notice{})
 	}
-	u, _ := t.counted.Get(serial)
-	active, allocation := u.active.Get(area), i.Allocation.Get(area)
-	if active > allocation && t.meta.Rules >= RulesOfApplications {
+	n := t.areaNotice(AreaFilling, i, area)
+	if n.Active > n.Allocation && t.meta.Rules >= RulesOfApplications {
 		return finding{} // areaOver reports this case
 	}
-	return t.filling(subject, active, allocation, Notice{
-		Kind: AreaFilling, Contract: i.Contract, Address: t.responsible(i.Contract), Serial: serial, Instance: i.Name, Area: area,
-		Allocation: allocation, Active: active, Blocked: u.blocked.Get(area),
-	})
+	return t.filling(subject, n.Active, n.Allocation, *n)
 }
 
 // areaOver checks whether an area has more active accounts than seats (rule I5). The notice goes
@@ -286,10 +291,7 @@ func (t *tables) areaOver(serial uint64, area string) finding {
 	if known && allocation >= told.Step {
 		return finding{}
 	}
-	return finding{next: &SentNotice{Kind: AreaOver, Serial: serial, Area: area, Step: allocation}, notice: &Notice{
-		Kind: AreaOver, Contract: i.Contract, Address: t.responsible(i.Contract), Serial: serial, Instance: i.Name, Area: area,
-		Allocation: allocation, Active: u.active.Get(area), Blocked: u.blocked.Get(area),
-	}}
+	return finding{next: &SentNotice{Kind: AreaOver, Serial: serial, Area: area, Step: allocation}, notice: t.areaNotice(AreaOver, i, area)}
 }
 
 // nodeLost checks for a notice to the operators about an unreachable node. sinceMs is 0 if the node

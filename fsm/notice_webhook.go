@@ -152,14 +152,6 @@ func (v *View) WithoutCredentials() *View {
 	return s.View()
 }
 
-// Webhook looks up a webhook by name. It returns a refusal if there is none.
-func (v *View) Webhook(name string) (*Webhook, *fsmpb.Refusal) {
-	if w, ok := v.webhooks.get(name); ok {
-		return w, nil
-	}
-	return nil, refuse(WebhookNotFound, "webhook", name)
-}
-
 // webhookResult builds the outcome. It cuts the URL down to its host, to keep the secret part out
 // of the audit trail.
 func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {

@@ -29,9 +29,7 @@ type forgotten struct {
 func (x *forgotten) message(*encoder) (recordKind, message) { return 103, x.ForgottenRecord }
 
 // Eraser returns an Eraser for the people who were forgotten after the given audit row.
-func (v *View) Eraser(after uint64) *Eraser { return v.eraser(after) }
-
-func (t *tables) eraser(after uint64) *Eraser {
+func (t *tables) Eraser(after uint64) *Eraser {
 	return newEraser(rowsAfter(t.forgotten, after, t.forgotten.len())...)
 }
 
@@ -105,7 +103,7 @@ func (v *View) onlyOneWith(serial uint64, email string) *Account {
 func (s *State) forgetAgain(present *View, after uint64) {
 	replaceRows(&s.digest, s.forgotten, present.forgotten)
 	replaceRows(&s.digest, s.backups, present.backups)
-	if f := (&forgetting{State: s, names: s.eraser(after)}); f.names.last != 0 {
+	if f := (&forgetting{State: s, names: s.Eraser(after)}); f.names.last != 0 {
 		f.endSeats()
 		f.run()
 		s.beginErasure(0)

@@ -217,7 +217,7 @@ func TestErasingLateGivesTheSameRows(t *testing.T) {
 		r.finishErasure()
 	}
 	early, _ := r.s.writes.get(row)
-	if late := r.s.eraser(0).Row(original); !early.Erased() || !bytes.Equal(late.text, early.text) {
+	if late := r.s.Eraser(0).Row(original); !early.Erased() || !bytes.Equal(late.text, early.text) {
 		t.Errorf("%q instead of %q", late.text, early.text)
 	}
 	checkRestored(t, r.s)

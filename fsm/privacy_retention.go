@@ -55,7 +55,7 @@ func (s *State) continueErasure() {
 	}
 	rows := rowsAfter(s.writes, searched, erasedAtOnce)
 	if len(rows) > 0 {
-		names := s.eraser(rows[0].Seq)
+		names := s.Eraser(rows[0].Seq)
 		for _, w := range rows {
 			s.replaceWrite(w, names.Row(w))
 		}

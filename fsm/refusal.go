@@ -98,8 +98,7 @@ func Detail(r *fsmpb.Refusal) string {
 
 // Next returns advice on what to do about the refusal.
 func Next(r *fsmpb.Refusal) string {
-	of := func(f *fsmpb.Fact) bool { return f.Name == "of" && f.GetText() == "product" }
-	if Code(r.Code) == ContractExhausted && slices.ContainsFunc(r.Facts, of) {
+	if Code(r.Code) == ContractExhausted && fact(r, "of").GetText() == "product" {
 		// The operator never typed the number in the message, so explain where it comes from (rule
 		// P1).
 		return "A pool asks for its size of each product, or for the product's cap: cap it, make the pool smaller or shared, or ask the vendor for more."

@@ -23,14 +23,14 @@ const (
 
 // restorationPart is one staged part of a backup. It is immutable.
 type restorationPart struct {
-	part     uint32
-	stagedMs int64
-	data     []byte
+	*fsmpb.RestorationPartRecord
 	hashed
 }
 
-func (x *restorationPart) message(*encoder) (recordKind, message) {
-	return 80, &fsmpb.RestorationPartRecord{Part: x.part, StagedMs: x.stagedMs, Data: x.data}
+func (x *restorationPart) message(*encoder) (recordKind, message) { return 80, x.RestorationPartRecord }
+
+func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
+	s.restoration.set(&s.digest, r.Part, &restorationPart{RestorationPartRecord: r})
 }
 
 // stageRestoration stores one part. Parts must arrive in order. Part 1 starts a new restoration and
@@ -48,7 +48,7 @@ func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 	if refusal := s.missingPart(cmd.Part-1, cmd.Part); refusal != nil {
 		return refusal
 	}
-	s.restoration.set(&s.digest, cmd.Part, &restorationPart{part: cmd.Part, stagedMs: s.clock.WallMs, data: cmd.Data})
+	s.setRestorationPart(&fsmpb.RestorationPartRecord{Part: cmd.Part, StagedMs: s.clock.WallMs, Data: cmd.Data})
 	return nil
 }
 
@@ -78,7 +78,7 @@ func (t *tables) restorationDue() (ms int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	return last.stagedMs + RestorationTTL*1000, true
+	return last.StagedMs + RestorationTTL*1000, true
 }
 
 // staged assembles the parts and loads them as a state. An error wraps ErrSnapshotVersion and means
@@ -93,8 +93,8 @@ func (s *State) staged(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, 
 	sum := sha256.New()
 	var parts []io.Reader
 	for _, x := range s.restoration.rows.Values() {
-		sum.Write(x.data)
-		parts = append(parts, bytes.NewReader(x.data))
+		sum.Write(x.Data)
+		parts = append(parts, bytes.NewReader(x.Data))
 	}
 	if !bytes.Equal(sum.Sum(nil), cmd.Sha256) {
 		return nil, invalid(errors.New("sha256: it is not that of the parts")), nil
@@ -128,7 +128,7 @@ func (s *State) Cut(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteR
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {
 		return nil, err
 	}
-	if err := out.flush(); err != nil {
+	if err := out.flush(1); err != nil {
 		return nil, err
 	}
 	complete.Parts, complete.Sha256 = out.parts, out.sum.Sum(nil)
@@ -144,26 +144,18 @@ type cutter struct {
 }
 
 func (c *cutter) Write(b []byte) (int, error) {
-	for rest := b; len(rest) > 0; {
-		n := min(len(rest), MaxRestorationPart-len(c.pending))
-		c.pending, rest = append(c.pending, rest[:n]...), rest[n:]
-		if len(c.pending) < MaxRestorationPart {
-			break
-		}
-		if err := c.flush(); err != nil {
-			return 0, err
-		}
-	}
-	return len(b), nil
+	c.pending = append(c.pending, b...)
+	return len(b), c.flush(MaxRestorationPart)
 }
 
-func (c *cutter) flush() error {
-	if len(c.pending) == 0 {
-		return nil
+// flush stages parts while at least the given number of bytes is pending.
+func (c *cutter) flush(least int) (err error) {
+	for err == nil && len(c.pending) >= least {
+		n := min(len(c.pending), MaxRestorationPart)
+		c.parts++
+		c.sum.Write(c.pending[:n])
+		err = c.stage(&fsmpb.StageRestoration{Part: c.parts, Data: c.pending[:n:n]})
+		c.pending = c.pending[n:]
 	}
-	c.parts++
-	c.sum.Write(c.pending)
-	part := &fsmpb.StageRestoration{Part: c.parts, Data: c.pending}
-	c.pending = nil
-	return c.stage(part)
+	return err
 }

@@ -102,16 +102,9 @@ func (x Settings) proto() *fsmpb.Settings {
 		RequestTtlSeconds: x.RequestTTL, RequestLimit: x.RequestLimit, RequestBytes: x.RequestBytes,
 		UsageHours: x.UsageHours, UsageLimit: x.UsageLimit,
 	}
-	if x.WarnPercent != DefaultSettings.WarnPercent {
-		p.WarnPercent = x.WarnPercent
-	}
-	if x.AlarmPercent != DefaultSettings.AlarmPercent {
-		p.AlarmPercent = x.AlarmPercent
-	}
-	if x.OfflineHours != DefaultSettings.OfflineHours {
-		p.OfflineHours = x.OfflineHours
-	}
 	usual := DefaultSettings
+	p.WarnPercent, p.AlarmPercent = valueOr(unless(x.WarnPercent, usual.WarnPercent), 0), valueOr(unless(x.AlarmPercent, usual.AlarmPercent), 0)
+	p.OfflineHours = valueOr(unless(x.OfflineHours, usual.OfflineHours), 0)
 	p.RetentionDays, p.PseudonymDays = unless(x.RetentionDays, usual.RetentionDays), unless(x.PseudonymDays, usual.PseudonymDays)
 	p.MissedPerThousand, p.JobWaitMinutes = unless(x.MissedPerThousand, usual.MissedPerThousand), unless(x.JobWaitMinutes, usual.JobWaitMinutes)
 	p.OperatorAddress, p.Currency = unless(x.OperatorAddress, ""), unless(x.Currency, usual.Currency)

@@ -15,9 +15,8 @@ func priceBody(product string, cents uint64) *fsmpb.Body {
 func TestPricesAreBounded(t *testing.T) {
 	s := New()
 	refused := func(product string, cents uint64) bool {
-		o := new(fsmpb.Outcome)
-		s.putSettings(o, priceBody(product, cents).GetPutSettings())
-		return o.Refusal != nil
+		_, refusal := s.putSettings(priceBody(product, cents).GetPutSettings())
+		return refusal != nil
 	}
 	for i := range MaxPrices {
 		equal(t, "within the limits", refused(fmt.Sprint("north:p", i), MaxPrice), false)

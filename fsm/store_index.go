@@ -28,6 +28,15 @@ func updateIndex[T any](x index[T], d direction, key T) {
 	}
 }
 
+// keepIf stores an entry if it is wanted, and otherwise deletes it.
+func keepIf[K cmp.Ordered, V any](wanted bool, entries ordered[K, V], key K, value V) {
+	if wanted {
+		entries.Set(key, value)
+	} else {
+		entries.Delete(key)
+	}
+}
+
 // from returns the first key that is not before the given one.
 func (x index[T]) from(key T) (first T, ok bool) {
 	x.keys.Ascend(key, func(k T) bool {

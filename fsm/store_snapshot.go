@@ -42,62 +42,37 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Snapshot writes the view to w. The state can go on applying entries meanwhile.
 func (v *View) Snapshot(w io.Writer) error {
-	out := frameWriter{w: bufio.NewWriterSize(w, 64<<10)}
-	out.raw(binary.BigEndian.AppendUint32([]byte(snapshotMagic), SnapshotVersion))
+	// The writer keeps its first error, and Flush returns it.
+	out := bufio.NewWriterSize(w, 64<<10)
+	_, _ = out.Write(binary.BigEndian.AppendUint32([]byte(snapshotMagic), SnapshotVersion))
 	digest := v.Digest()
 	stored, records := v.stored(), uint64(2) // meta and counters
 	for _, table := range stored {
 		records += uint64(table.len()) //nolint:gosec // G115: a count or a length is not negative
 	}
-	out.header(&fsmpb.SnapshotHeader{
+	header := &fsmpb.SnapshotHeader{
 		Index: v.index, Term: v.term, WallMs: v.clock.WallMs, PauseMs: v.clock.PauseMs, Digest: digest[:], Records: records,
-	})
-	out.row(v.meta)
-	out.record(v.counters.message())
+	}
+	var e encoder
+	kind, counters := v.counters.message()
+	writeFrame(out, appendSized(nil, header, header.SizeVT()))
+	writeFrame(out, e.record(v.meta))
+	writeFrame(out, appendRecord(nil, kind, counters))
 	for _, table := range stored {
-		table.scan(func(r row) bool {
-			out.row(r)
-			return out.err == nil
-		})
+		table.scan(func(r row) bool { return writeFrame(out, e.record(r)) })
 	}
-	if out.err != nil {
-		return fmt.Errorf("write snapshot: %w", out.err)
+	if err := out.Flush(); err != nil {
+		return fmt.Errorf("write snapshot: %w", err)
 	}
-	return out.w.Flush()
+	return nil
 }
 
-// frameWriter writes frames and keeps the first error, so that callers check only once at the end.
-type frameWriter struct {
-	w       *bufio.Writer
-	scratch []byte
-	rows    encoder
-	err     error
-}
-
-func (f *frameWriter) row(r row) { f.frame(f.rows.record(r)) }
-
-func (f *frameWriter) raw(b []byte) {
-	if f.err == nil {
-		_, f.err = f.w.Write(b)
-	}
-}
-
-func (f *frameWriter) header(h *fsmpb.SnapshotHeader) {
-	f.scratch = appendSized(f.scratch[:0], h, h.SizeVT())
-	f.frame(f.scratch)
-}
-
-func (f *frameWriter) record(kind recordKind, m message) {
-	f.scratch = appendRecord(f.scratch[:0], kind, m)
-	f.frame(f.scratch)
-}
-
-func (f *frameWriter) frame(payload []byte) {
-	var head [8]byte
-	binary.BigEndian.PutUint32(head[:4], uint32(len(payload))) //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
-	binary.BigEndian.PutUint32(head[4:], crc32.Checksum(payload, castagnoli))
-	f.raw(head[:])
-	f.raw(payload)
+// writeFrame reports whether the writer is still without an error.
+func writeFrame(w *bufio.Writer, payload []byte) bool {
+	head := binary.BigEndian.AppendUint32(w.AvailableBuffer(), uint32(len(payload))) //nolint:gosec // G115: a length or a place in what is bounded far below 2^32
+	_, _ = w.Write(binary.BigEndian.AppendUint32(head, crc32.Checksum(payload, castagnoli)))
+	_, err := w.Write(payload)
+	return err == nil
 }
 
 // Restore reads a snapshot into a new state. On an error it returns no state, so the caller keeps
@@ -169,11 +144,11 @@ func (s *State) load(r *fsmpb.Record) error {
 			return damaged(err)
 		}
 	case *fsmpb.Record_Contract:
-		return s.loadContract(k.Contract)
+		return s.loadContract(k.Contract, s.setContract)
 	case *fsmpb.Record_Vendor:
 		return s.loadVendor(k.Vendor)
 	case *fsmpb.Record_ShelvedContract:
-		return s.loadShelved(k.ShelvedContract)
+		return s.loadContract(k.ShelvedContract, s.shelve)
 	case *fsmpb.Record_Instance:
 		return s.loadInstance(k.Instance)
 	case *fsmpb.Record_Pool:
@@ -218,8 +193,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Told:
 		return s.loadSentNotice(k.Told)
 	case *fsmpb.Record_RestorationPart:
-		x := k.RestorationPart
-		s.restoration.set(&s.digest, x.Part, &restorationPart{part: x.Part, stagedMs: x.StagedMs, data: x.Data})
+		s.setRestorationPart(k.RestorationPart)
 	case *fsmpb.Record_Sighting:
 		return s.loadSighting(k.Sighting)
 	case *fsmpb.Record_FormerPool:
@@ -240,7 +214,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	return nil
 }
 
-func (s *State) loadContract(r *fsmpb.ContractRecord) error {
+func (s *State) loadContract(r *fsmpb.ContractRecord, store func(*Contract)) error {
 	c, err := s.contractFromRecord(r)
 	if err != nil {
 		return damaged(err)
@@ -248,8 +222,7 @@ func (s *State) loadContract(r *fsmpb.ContractRecord) error {
 	if _, ok := s.heldContract(c.Key()); ok {
 		return damaged(fmt.Errorf("contract %s appears twice", c.Key()))
 	}
-	s.contracts.set(&s.digest, c.Key(), c)
-	s.indexContract(c)
+	store(c)
 	return nil
 }
 

@@ -183,25 +183,30 @@ func tokenResult(x *Token) *fsmpb.Outcome_Token {
 func (s *State) setToken(x *Token) {
 	s.indexToken(goes, s.tokens.set(&s.digest, x.ID, x))
 	s.indexToken(comes, x)
-	if x.permanent() {
-		s.operators.Set(x.ID, struct{}{})
-	}
-	if x.Person != "" {
-		s.personTokens.Set(lower(x.Person), x.ID)
-	}
 }
 
-// indexToken lists a token, which may be nil, with its customer.
+func (s *State) removeToken(id uint64) {
+	x, _ := s.tokens.get(id)
+	s.indexToken(goes, x)
+	s.tokens.delete(&s.digest, id)
+}
+
+// indexToken adds a token, which may be nil, to the indexes or removes it.
 func (t *tables) indexToken(d direction, x *Token) {
-	if x != nil && x.Scope.Customer != "" {
+	if x == nil {
+		return
+	}
+	if x.Scope.Customer != "" {
 		updateIndex(t.tokensOf, d, owned{x.Scope.Customer, x.ID})
 	}
+	keepIf(d == comes && x.permanent(), t.operators, x.ID, struct{}{})
+	keepIf(d == comes && x.Person != "", t.personTokens, lower(x.Person), x.ID)
 }
 
 // revokeToken revokes a token. It refuses to revoke the last operator token without an expiry, so
 // that the operators can't be locked out.
 func (s *State) revokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusal) {
-	x, refusal := s.token(cmd.Token)
+	x, refusal := s.FindToken(cmd.Token)
 	if refusal == nil && x.permanent() && s.permanents() == 1 {
 		refusal = refuse(LastOperator, "token", x.ID, "name", x.Name)
 	}
@@ -212,8 +217,8 @@ func (s *State) revokeToken(cmd *fsmpb.RevokeToken) (fsmpb.Result, *fsmpb.Refusa
 	return tokenResult(x), nil
 }
 
-// token finds a token by its id. Ids are never reused.
-func (t *tables) token(id uint64) (*Token, *fsmpb.Refusal) {
+// FindToken returns the token with the given id, or a refusal if there is none. Ids are never reused.
+func (t *tables) FindToken(id uint64) (*Token, *fsmpb.Refusal) {
 	if x, ok := t.tokens.get(id); ok {
 		return x, nil
 	}
@@ -282,6 +287,3 @@ func (v *View) Tokens(after uint64, limit int) []*Token {
 	}
 	return rowsAfter(v.tokens, after, limit)
 }
-
-// FindToken is like Token, but returns a refusal if there is no such token.
-func (v *View) FindToken(id uint64) (*Token, *fsmpb.Refusal) { return v.token(id) }

@@ -113,7 +113,7 @@ func (v *View) HeldBy(token uint64) (leases, tickets uint64) {
 
 // limitToken changes a token's limits and pools. The token keeps any leases and tickets above the new limits.
 func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal) {
-	old, refusal := s.token(cmd.Token)
+	old, refusal := s.FindToken(cmd.Token)
 	if refusal != nil {
 		return nil, refusal
 	}

@@ -43,13 +43,3 @@ func (t *tables) TokenOfPerson(name string) *Token {
 	x, _ := t.tokens.get(id)
 	return x
 }
-
-// removeToken takes a token out of the table and its indexes.
-func (s *State) removeToken(id uint64) {
-	x, ok := s.tokens.get(id)
-	if s.indexToken(goes, x); ok && x.Person != "" {
-		s.personTokens.Delete(lower(x.Person))
-	}
-	s.tokens.delete(&s.digest, id)
-	s.operators.Delete(id)
-}

@@ -137,9 +137,7 @@ func (t *tables) vendorOfKey(id string) (vendor string, ok bool) {
 
 // vendorOfDocument returns the vendor whose key a document names, without checking the signature.
 func (t *tables) vendorOfDocument(document string) (vendor string, ok bool) {
-	_, rest, _ := strings.Cut(document, ".")
-	id, _, _ := strings.Cut(rest, ".")
-	return t.vendorOfKey(id)
+	return t.vendorOfKey(signed.SignerOf(document))
 }
 
 // signerRevoked reports whether the key that signed a contract is revoked.

@@ -287,17 +287,6 @@ func (l vendorKeys) describe(r *fsmpb.MetaRecord) {
 // VendorKeys returns the first vendor's keys including revoked ones, most senior first.
 func (v *View) VendorKeys() []VendorKey { return slices.Clone(v.meta.VendorKeys) }
 
-// VendorKeysInForce returns the first vendor's keys whose contracts are accepted (rule C2).
-func (v *View) VendorKeysInForce() []ed25519.PublicKey {
-	var keys []ed25519.PublicKey
-	for _, k := range v.meta.VendorKeys {
-		if !k.Revoked() {
-			keys = append(keys, k.Key)
-		}
-	}
-	return keys
-}
-
 // countRefusal refuses a statement that leaves no key, or too many.
 func (l vendorKeys) countRefusal(statement *signed.Statement, added, gone int) *fsmpb.Refusal {
 	switch left := len(l.inForce()) - gone + added; {

@@ -167,7 +167,7 @@ func TestVendorKeyModel(t *testing.T) {
 			"": func(t *rapid.T) {
 				v := r.s.View()
 				keys := v.VendorKeys()
-				if len(keys) != len(list) || inForce() == 0 || len(v.VendorKeysInForce()) != inForce() {
+				if len(keys) != len(list) || inForce() == 0 || len(v.meta.VendorKeys.inForce()) != inForce() {
 					t.Fatalf("%d keys instead of %v", len(keys), list)
 				}
 				for i, k := range keys {
@@ -221,7 +221,7 @@ func TestVendorKeysAreBounded(t *testing.T) {
 		}
 		return r.do(statementBody(t, stating(r.now, testKey(byte(n)), old), vendorKey))
 	}
-	for n := 10; len(r.s.View().VendorKeysInForce()) < maxKeys; n++ {
+	for n := 10; len(r.s.meta.VendorKeys.inForce()) < maxKeys; n++ {
 		if o := add(n, 0); o.Refusal != nil {
 			t.Fatal(o.Refusal)
 		}
@@ -336,7 +336,7 @@ func TestRestoringWhatARevokedKeySigned(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		x, _ := s.View().Contract("acme")
-		if x.Doc.Users["primary"] != c.seats || x.KeyRevoked != c.revoked || len(s.View().VendorKeysInForce()) != 1 || !s.View().VendorKeys()[1].Revoked() {
+		if x.Doc.Users["primary"] != c.seats || x.KeyRevoked != c.revoked || len(s.meta.VendorKeys.inForce()) != 1 || !s.View().VendorKeys()[1].Revoked() {
 			t.Errorf("%s: %+v, revoked %v", name, x.Doc, x.KeyRevoked)
 		}
 		checkState(t, s)

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -19,17 +18,7 @@ func (x *shelved) message(e *encoder) (recordKind, message) {
 	return 181, r
 }
 
-func (s *State) loadShelved(r *fsmpb.ContractRecord) error {
-	c, err := s.contractFromRecord(r)
-	if err != nil {
-		return damaged(err)
-	}
-	if _, twice := s.heldContract(c.Key()); twice {
-		return damaged(fmt.Errorf("contract %s appears twice", c.Key()))
-	}
-	s.shelf.set(&s.digest, c.Key(), &shelved{contract: c})
-	return nil
-}
+func (s *State) shelve(c *Contract) { s.shelf.set(&s.digest, c.Key(), &shelved{contract: c}) }
 
 // heldContract finds a contract, even one of a removed vendor.
 func (t *tables) heldContract(key string) (*Contract, bool) {
@@ -59,7 +48,7 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 	status := s.vendorStatus(x)
 	for _, c := range contracts {
 		s.dropContract(c)
-		s.shelf.set(&s.digest, c.Key(), &shelved{contract: c})
+		s.shelve(c)
 		status.Contracts++
 	}
 	for _, token := range s.tokens.rows.Values() {
@@ -107,8 +96,7 @@ func (s *State) unshelve(vendor string) (n uint64) {
 	for _, x := range s.shelf.rows.Values() {
 		if c := edit(x.contract); c.Vendor == vendor {
 			s.shelf.delete(&s.digest, c.Key())
-			s.contracts.set(&s.digest, c.Key(), c)
-			s.indexContract(c)
+			s.setContract(c)
 			n++
 		}
 	}

@@ -55,9 +55,7 @@ func (s *State) takeVendors(present *View) error {
 
 // reindexVendors rebuilds the index of keys, and checks that the joined vendors are still apart.
 func (s *State) reindexVendors() error {
-	for _, id := range s.keyOwners.Keys() {
-		s.keyOwners.Delete(id)
-	}
+	s.keyOwners = newOrdered[string, string]()
 	all := s.allVendors()
 	if len(all) > MaxVendors+1 {
 		return fmt.Errorf("cluster and backup have %d vendors together; %d can be admitted", len(all), MaxVendors)
@@ -90,7 +88,7 @@ func (s *State) takeShelf(present *View) {
 	}
 	for _, c := range held {
 		if s.removedRefusal(c.Vendor) != nil {
-			s.shelf.set(&s.digest, c.Key(), &shelved{contract: c})
+			s.shelve(c)
 		}
 	}
 }

@@ -50,8 +50,10 @@ func play(o Options, like *fsm.View, publish func(*fsm.View) error) (*History, e
 		state: fsm.New(), index: like.Index() + 1000, term: like.Term(),
 	}
 	founding := &fsmpb.Initialise{ClusterId: like.ClusterID(), SigningKey: like.SigningKeys()[0], Rules: fsm.Rules}
-	for _, key := range like.VendorKeysInForce() {
-		founding.VendorKeys = append(founding.VendorKeys, key)
+	for _, k := range like.VendorKeys() {
+		if !k.Revoked() {
+			founding.VendorKeys = append(founding.VendorKeys, k.Key)
+		}
 	}
 	c.must(c.send("", "", &fsmpb.Body{Kind: &fsmpb.Body_Initialise{Initialise: founding}}))
 	if c.Customers > 0 {

@@ -1,6 +1,7 @@
 package subject
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -120,30 +121,12 @@ func accountsOf(d Decision) (names []string) {
 }
 
 // named returns the pool, lease or ticket that a command names.
-func named(body *fsmpb.Body) (m Matter) {
-	switch k := body.GetKind().(type) {
-	case *fsmpb.Body_Renew:
-		m.Lease = k.Renew.Lease
-	case *fsmpb.Body_CheckIn:
-		m.Lease = k.CheckIn.Lease
-	case *fsmpb.Body_Revoke:
-		m.Lease = k.Revoke.Lease
-	case *fsmpb.Body_KeepTicket:
-		m.Ticket = k.KeepTicket.Ticket
-	case *fsmpb.Body_ClaimOffer:
-		m.Ticket = k.ClaimOffer.Ticket
-	case *fsmpb.Body_LeaveQueue:
-		m.Ticket = k.LeaveQueue.Ticket
-	case *fsmpb.Body_ConvertProject:
-		m.Pool = k.ConvertProject.Pool
-	case *fsmpb.Body_PutPool:
-		m.Pool = k.PutPool.GetPool().GetName()
-	case *fsmpb.Body_ActivatePool:
-		m.Pool = k.ActivatePool.Pool
-	case *fsmpb.Body_DeletePool:
-		m.Pool = k.DeletePool.Pool
+func named(body *fsmpb.Body) Matter {
+	return Matter{
+		Pool:   cmp.Or(body.GetConvertProject().GetPool(), body.GetPutPool().GetPool().GetName(), body.GetActivatePool().GetPool(), body.GetDeletePool().GetPool()),
+		Lease:  cmp.Or(body.GetRenew().GetLease(), body.GetCheckIn().GetLease(), body.GetRevoke().GetLease()),
+		Ticket: cmp.Or(body.GetKeepTicket().GetTicket(), body.GetClaimOffer().GetTicket(), body.GetLeaveQueue().GetTicket()),
 	}
-	return m
 }
 
 // matterOf combines what a command names with what its outcome names.
