@@ -87,8 +87,10 @@ func (t Terms) validate(field string) error {
 		errs = append(errs, fmt.Errorf("%s.seat: %.40q is not one of person_machine, person, machine; leave it out to count each session", field, t.Seat))
 	}
 	if b := t.Borrow; b != nil {
-		errs = append(errs, checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays))
-		errs = append(errs, faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field))
+		errs = append(errs,
+			checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays),
+			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field),
+		)
 	}
 	return errors.Join(errs...)
 }
