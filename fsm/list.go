@@ -22,6 +22,11 @@ func firstOf[T any](items iter.Seq[T]) (none T) {
 	return none
 }
 
+// where yields the items that pass a test.
+func where[T any](items iter.Seq[T], passes func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) { items(func(x T) bool { return !passes(x) || yield(x) }) }
+}
+
 // upTo collects the first items, and asks for no more than limit.
 func upTo[T any](limit int, items iter.Seq[T]) (list []T) {
 	if limit > 0 {

@@ -59,7 +59,7 @@ func (x *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 
 // findOffers collects a pool's tickets whose offers still need a notice.
 func (t *tables) findOffers(found *fsmpb.PostNotices, p *Pool) {
-	t.byPool.keys.Ascend(place{pool: p.ID}, func(k place) bool {
+	t.byPool.keys.Ascend(poolKey{pool: p.ID}, func(k poolKey) bool {
 		if k.pool == p.ID && t.seatsOffered(k.id).news() {
 			found.Tickets = append(found.Tickets, k.id)
 		}

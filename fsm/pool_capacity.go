@@ -178,9 +178,7 @@ func (v *View) Losses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) (list []L
 // poolsOfAny returns the names of the pools that draw on any of the contracts, sorted.
 func (s *State) poolsOfAny(contracts []string) (names []string) {
 	for _, key := range contracts {
-		for _, p := range s.contractPools(key) {
-			names = append(names, p.Name)
-		}
+		names = append(names, namesIn(s.poolsOf, key)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

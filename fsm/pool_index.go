@@ -1,5 +1,7 @@
 package fsm
 
+import "slices"
+
 // replacePool stores next in place of old, which may be nil. It updates the indexes and counts that
 // depend on the definition.
 func (s *State) replacePool(old, next *Pool) {
@@ -100,13 +102,8 @@ func (t *tables) countPool(p *Pool, sign int64) {
 // contractPools returns the pools of a contract, sorted by name.
 func (t *tables) contractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
 
-func (t *tables) poolsIn(x index[ownedName], contract string) (list []*Pool) {
-	x.keys.Ascend(ownedName{contract, ""}, func(k ownedName) bool {
-		if k.owner == contract {
-			p, _ := t.pools.get(k.name)
-			list = append(list, p)
-		}
-		return k.owner == contract
-	})
-	return list
+func (t *tables) poolsIn(x index[ownedName], owner string) []*Pool {
+	return slices.Collect(rowsBy(t.pools, x, ownedName{owner, ""}, func(k ownedName) (string, bool) { return k.name, k.owner == owner }))
 }
+
+func namesOfPools(list []*Pool) []string { return mapped(list, func(p *Pool) string { return p.Name }) }

@@ -74,28 +74,11 @@ func (v *View) ContractOfPool(name string) string {
 // Pools returns up to limit pools of a contract in name order, starting after the given name. An
 // empty contract selects all contracts.
 func (v *View) Pools(contract, after string, limit int) []PoolStatus {
-	var list []PoolStatus
-	if limit <= 0 {
-		return nil
+	all := func(yield func(*Pool) bool) { v.ascendPools(after, yield) }
+	if contract != "" {
+		all = rowsBy(v.pools, v.poolsOf, ownedName{contract, after + "\x00"}, func(k ownedName) (string, bool) { return k.name, k.owner == contract })
 	}
-	if contract == "" {
-		v.ascendPools(after, func(p *Pool) bool {
-			list = append(list, v.poolStatus(p))
-			return len(list) < limit
-		})
-		return list
-	}
-	v.poolsOf.keys.Ascend(ownedName{contract, after}, func(k ownedName) bool {
-		if k.owner != contract {
-			return false
-		}
-		if k.name != after {
-			p, _ := v.pools.get(k.name)
-			list = append(list, v.poolStatus(p))
-		}
-		return len(list) < limit
-	})
-	return list
+	return mapped(upTo(limit, all), v.poolStatus)
 }
 
 // ProductStatus is a product of a contract, with totals over the contract's pools.
@@ -113,20 +96,18 @@ type ProductStatus struct {
 // has dropped while pools still promise or use them (rule C4).
 func (v *View) Products(c *Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
-	v.draws.keys.Ascend(drawRow{contract: c.Key()}, func(d drawRow) bool {
-		if _, granted := c.Doc.Products[d.product]; d.contract == c.Key() && !granted {
-			names = append(names, d.product)
-		}
-		return d.contract == c.Key()
-	})
+	for d := range keysWhile(v.draws, drawRow{contract: c.Key()}, func(d drawRow) bool { return d.contract == c.Key() }) {
+		names = append(names, d.product)
+	}
 	slices.Sort(names)
+	names = slices.Compact(names)
 	list := make([]ProductStatus, len(names))
 	for i, name := range names {
 		line, _ := c.line(name)
 		d := v.draw(c.Key(), name)
 		list[i] = ProductStatus{
 			Name: name, Product: line, Promised: d.promised, Used: d.used,
-			Over: d.promised - min(d.promised, line.Quantity), Overdrawn: c.overdrawn(name, d.used),
+			Over: beyond(d.promised, line.Quantity), Overdrawn: c.overdrawn(name, d.used),
 		}
 	}
 	return list

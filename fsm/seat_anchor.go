@@ -91,12 +91,7 @@ func (l *Lease) boundMs() (ms int64) {
 }
 
 func (l *Lease) anchorAt(node string) *fsmpb.Anchor {
-	for _, a := range l.anchorage.GetAnchors() {
-		if a.Node == node {
-			return a
-		}
-	}
-	return nil
+	return firstOf(where(slices.Values(l.anchorage.GetAnchors()), func(a *fsmpb.Anchor) bool { return a.Node == node }))
 }
 
 // anchor makes the node that took the current request an anchor of a lease that is not stored yet
@@ -190,11 +185,11 @@ func (s *State) withdrawUntil(l *Lease, cause fsmpb.SeatCause, returned bool) bo
 
 // userKey returns a lease's key in byUser. Withdrawn leases come last in their pool, so that
 // draining a pool doesn't read them again.
-func (l *Lease) userKey(user uint64) userKey {
+func (l *Lease) userKey(user uint64) poolKey {
 	if l.withdrawn() {
 		user = math.MaxUint64
 	}
-	return userKey{l.pool, user, l.ID}
+	return poolKey{l.pool, user, l.ID}
 }
 
 // endWithdrawn frees the seats of a withdrawn lease.
@@ -225,15 +220,10 @@ func (s *State) withdrawnResult(o *fsmpb.Outcome, id uint64) {
 
 // confirm takes an anchor off the leases that it has given up, expireLimit at a time (rule S3).
 func (s *State) confirm(c *fsmpb.Confirmation) {
-	var ids []uint64
+	var keys []anchorKey
 	collect := func(running bool, last int64) {
-		s.anchored.keys.Ascend(anchorKey{c.Node, running, math.MinInt64, 0}, func(k anchorKey) bool {
-			covered := k.node == c.Node && k.running == running && k.at <= last && len(ids) < expireLimit
-			if covered {
-				ids = append(ids, k.id)
-			}
-			return covered
-		})
+		covered := func(k anchorKey) bool { return k.node == c.Node && k.running == running && k.at <= last }
+		keys = append(keys, upTo(expireLimit-len(keys), keysWhile(s.anchored, anchorKey{c.Node, running, math.MinInt64, 0}, covered))...)
 	}
 	collect(false, int64(min(c.Index, s.index))) //nolint:gosec // G115: a log index is far below 2^63
 	if c.Left {
@@ -241,8 +231,8 @@ func (s *State) confirm(c *fsmpb.Confirmation) {
 	} else {
 		collect(true, min(c.EndedMs, s.clock.LeaseMs()))
 	}
-	for _, id := range ids {
-		l, _ := s.leases.get(id)
+	for _, k := range keys {
+		l, _ := s.leases.get(k.id)
 		s.dropAnchors(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })
 	}
 }

@@ -86,26 +86,15 @@ func (t *tables) allows(c *fsmpb.Choice, p *Pool) bool {
 
 // candidates returns the pools of a choice that have the product of a request, in the order of trying.
 func (t *tables) candidates(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
-	product := ask.Product
-	consider := func(name string) {
-		if p, ok := t.pools.get(name); ok && p.product(product) != nil && t.allows(c, p) {
-			list = append(list, p)
-		}
-	}
 	switch {
 	case len(c.Pools) > 0 && !HasWildcard(c.Pools):
-		for _, name := range c.Pools {
-			consider(name)
-		}
+		list = mapped(c.Pools, t.PoolDefinition)
 	case c.Customer != "":
-		for _, p := range t.customerPools(c.Customer) {
-			consider(p.Name)
-		}
+		list = t.customerPools(c.Customer)
 	default:
-		for _, name := range namesIn(t.byProduct, product) {
-			consider(name)
-		}
+		list = t.poolsIn(t.byProduct, ask.Product)
 	}
+	list = slices.DeleteFunc(list, func(p *Pool) bool { return p == nil || p.product(ask.Product) == nil || !t.allows(c, p) })
 	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.proves) {
 		// The program would give back the seats of the other pools, and fail.
 		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.proves(p) })
@@ -280,11 +269,8 @@ func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]
 }
 
 // Candidates returns the names of the pools that licet would try for a checkout without a pool.
-func (v *View) Candidates(ask *fsmpb.Checkout) (names []string) {
-	for _, p := range v.candidates(ask.Choice, ask) {
-		names = append(names, p.Name)
-	}
-	return names
+func (v *View) Candidates(ask *fsmpb.Checkout) []string {
+	return namesOfPools(v.candidates(ask.Choice, ask))
 }
 
 // meritOfSeats ranks a pool that would grant the request.

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -121,7 +122,7 @@ func (s *State) requeue(old *Ticket, among *fsmpb.Choice, pools []uint64, wakeMs
 	next.choice = &ticketChoice{among, others, wakeMs}
 	for _, id := range pools {
 		if p := s.poolNumbered(id); !slices.Contains(was, id) {
-			s.arrivals = append(s.arrivals, place{id, old.ID})
+			s.arrivals = append(s.arrivals, poolKey{pool: id, id: old.ID})
 			if addOnce(&s.stirred, id); s.use(p).waiting == 0 {
 				s.beginPace(p)
 			}
@@ -208,13 +209,8 @@ func (s *State) widenQueues(contract string) {
 // widenQueue is like widenQueues, for one pool.
 func (s *State) widenQueue(p *Pool) {
 	for _, x := range p.Products {
-		var ids []uint64
-		ownedBy(s.choosers, choosersOf(VendorOf(p.Contract), x.Name), 0, func(id uint64) bool {
-			ids = append(ids, id)
-			return true
-		})
-		for _, id := range ids {
-			if t, _ := s.tickets.get(id); s.wouldTake(p, t) {
+		for _, t := range rowsOwned(s.tickets, s.choosers, []string{choosersOf(VendorOf(p.Contract), x.Name)}, 0, math.MaxInt) {
+			if s.wouldTake(p, t) {
 				s.spread(t)
 			}
 		}

@@ -412,12 +412,9 @@ func (r *request) queueFull(tickets, limit uint64, more ...any) *fsmpb.Refusal {
 }
 
 func (r *request) checkQueueLimitEach() *fsmpb.Refusal {
-	most := uint64(r.pool.QueueLimitEach)
-	if most == 0 {
-		return nil
-	}
-	if waits := r.t.waitsInPool(r.pool, r.ask.User, most); waits >= most {
-		return refuse(UserQueueFull, "user", r.ask.User, "pool", r.pool.Name, "tickets", waits, "limit", most)
+	most := int(r.pool.QueueLimitEach)
+	if most > 0 && len(upTo(most, where(r.t.ticketsOfUser(r.pool, r.ask.User), r.t.inForce))) == most {
+		return refuse(UserQueueFull, "user", r.ask.User, "pool", r.pool.Name, "tickets", int64(most), "limit", int64(most))
 	}
 	return nil
 }

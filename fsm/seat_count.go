@@ -147,10 +147,7 @@ func (d *draw) beyondPromise(p *Pool) *uint64 {
 }
 
 func (a drawRow) less(b drawRow) bool {
-	if a.contract != b.contract {
-		return a.contract < b.contract
-	}
-	return a.product < b.product
+	return ownedName{a.contract, a.product}.less(ownedName{b.contract, b.product})
 }
 
 // equal compares the counts, and not the cache.

@@ -320,15 +320,8 @@ func (a member) less(b member) bool {
 }
 
 // sessions returns up to limit leases of a holding, those in use first.
-func (t *tables) sessions(key string, limit int) (list []*Lease) {
-	t.members.keys.Ascend(member{key: key}, func(k member) bool {
-		if k.key == key {
-			l, _ := t.leases.get(k.id)
-			list = append(list, l)
-		}
-		return k.key == key && len(list) < limit
-	})
-	return list
+func (t *tables) sessions(key string, limit int) []*Lease {
+	return upTo(limit, rowsBy(t.leases, t.members, member{key: key}, func(k member) (uint64, bool) { return k.id, k.key == key }))
 }
 
 // lingeringIn returns the lingering lease of a holding, or nil. Only the last session lingers, and

@@ -49,31 +49,16 @@ func (l *Lease) setIdleness(to idleness) {
 	}
 }
 
-// idler is the index key for the overdue leases of a pool. Those that were warned come first.
-type idler struct {
-	pool   uint64
-	spared bool
-	id     uint64
-}
-
-func (a idler) less(b idler) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	if a.spared != b.spared {
-		return b.spared
-	}
-	return a.id < b.id
-}
-
 // indexSession updates the indexes that depend on a lease's holding and idleness.
 func (t *tables) indexSession(d direction, l *Lease) {
 	x := l.idleness()
 	if key := l.holdingKey(); key != "" {
 		updateIndex(t.members, d, member{key, x.overdue, l.ID})
 	}
-	if x.overdue {
-		updateIndex(t.idlers, d, idler{l.pool, !x.warned, l.ID})
+	if x.warned {
+		updateIndex(t.idlers, d, poolKey{l.pool, 0, l.ID})
+	} else if x.overdue {
+		updateIndex(t.idlers, d, poolKey{l.pool, 1, l.ID})
 	}
 }
 
@@ -104,13 +89,10 @@ func (t *tables) othersIdle(l *Lease) bool {
 	if key == "" {
 		return true
 	}
-	idle := !slices.ContainsFunc(t.sessions(key, 2), func(x *Lease) bool { return x.ID != l.ID && !x.idleness().overdue })
 	x := t.holding(key)
-	t.ticketsFor(t.poolNumbered(l.pool), share{key: key, user: x.User, machine: x.Machine}, x.Project, func(ticket *Ticket) bool {
-		idle = idle && !ticket.joins()
-		return idle
-	})
-	return idle
+	tickets := t.ticketsFor(t.poolNumbered(l.pool), share{key: key, user: x.User, machine: x.Machine}, x.Project)
+	return !slices.ContainsFunc(t.sessions(key, 2), func(other *Lease) bool { return other.ID != l.ID && !other.idleness().overdue }) &&
+		firstOf(where(tickets, (*Ticket).joins)) == nil
 }
 
 // wanted reports whether the queue needs the seats of an idle lease (rule L3). It tries that on two
@@ -155,21 +137,15 @@ func (t *tables) idleBeside(p *Pool, l *Lease) (warned, spared []*Lease) {
 		pools = t.sharedWith(p)
 	}
 	for _, each := range pools {
-		seen := 0
-		t.idlers.keys.Ascend(idler{pool: each.ID}, func(k idler) bool {
-			if k.pool != each.ID {
-				return false
-			}
-			switch other, _ := t.leases.get(k.id); {
+		for _, other := range upTo(maxWeighed+1, rowsIn(t.leases, t.idlers, poolKey{pool: each.ID})) {
+			switch {
 			case other.ID == l.ID, own != "" && other.holdingKey() == own, !t.othersIdle(other):
-			case !k.spared:
+			case other.idleness().warned:
 				warned = append(warned, other)
 			case len(spared) < maxWeighed:
 				spared = append(spared, other)
 			}
-			seen++
-			return seen <= maxWeighed
-		})
+		}
 	}
 	return warned, spared
 }

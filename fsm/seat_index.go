@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"cmp"
+	"iter"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -12,23 +14,24 @@ import (
 // need no further code.
 type seatIndexes struct {
 	leaseDue index[leaseDeadline]
-	byUser   index[userKey]
+	byUser   index[poolKey]
 	// leaseTerms finds leases by user or project.
 	leaseTerms index[leaseTerm]
 	// lingering holds the leases that linger. lingerWaits has an entry for each person who has such a lease and
 	// a ticket in the same pool.
 	lingering   index[lingerer]
-	lingerWaits index[userKey]
-	// members holds the leases of each holding, and idlers those that have been idle for too long.
+	lingerWaits index[poolKey]
+	// members holds the leases of each holding, and idlers those that have been idle for too long,
+	// the warned ones first.
 	members index[member]
-	idlers  index[idler]
+	idlers  index[poolKey]
 	// anchored holds the leases of each anchor.
 	anchored index[anchorKey]
 	// endingAge orders the endings by their time, and ticketPlaces the tickets by project or machine.
 	endingAge    index[leaseDeadline]
 	ticketPlaces index[ticketKey]
 	// byPool holds all tickets, and waiting holds those without an offer.
-	byPool      index[place]
+	byPool      index[poolKey]
 	waiting     index[ticketKey]
 	ticketUsers index[ticketKey]
 	// waiterCounts has the waiters again, by their counts, for pools that let requests pass.
@@ -46,15 +49,15 @@ type seatIndexes struct {
 func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 	for _, p := range []named{
 		keys("leaseDue", &x.leaseDue, leaseDeadline.less),
-		keys("byUser", &x.byUser, userKey.less),
+		keys("byUser", &x.byUser, poolKey.less),
 		keys("leaseTerms", &x.leaseTerms, leaseTerm.less),
 		keys("lingering", &x.lingering, lingerer.less),
-		keys("lingerWaits", &x.lingerWaits, userKey.less),
+		keys("lingerWaits", &x.lingerWaits, poolKey.less),
 		keys("members", &x.members, member.less),
-		keys("idlers", &x.idlers, idler.less),
+		keys("idlers", &x.idlers, poolKey.less),
 		keys("endingAge", &x.endingAge, leaseDeadline.less),
 		keys("ticketPlaces", &x.ticketPlaces, ticketKey.less),
-		keys("byPool", &x.byPool, place.less),
+		keys("byPool", &x.byPool, poolKey.less),
 		keys("waiting", &x.waiting, ticketKey.less),
 		keys("ticketUsers", &x.ticketUsers, ticketKey.less),
 		keys("waiters", &x.waiters, waiter.less),
@@ -127,7 +130,7 @@ func (t *tables) indexTicket(d direction, x *Ticket) {
 // indexPlace is the part of indexTicket for one of the pools in which a ticket stands.
 func (t *tables) indexPlace(d direction, pool uint64, x *Ticket) {
 	user := loginHash(x.Ask.User)
-	updateIndex(t.byPool, d, place{pool, x.ID})
+	updateIndex(t.byPool, d, poolKey{pool: pool, id: x.ID})
 	updateIndex(t.ticketUsers, d, ticketKey{pool, user, x.turn()})
 	updateIndex(t.ticketPlaces, d, ticketKey{pool, hash64(placeOf(x.Ask)), x.turn()})
 	t.pairLingering(pool, user)
@@ -175,27 +178,20 @@ func (t *tables) indexLane(d direction, p *Pool, x *Ticket) {
 	}
 }
 
-// userKey orders leases by pool and by the hash of the user's name.
-type userKey struct{ pool, user, id uint64 }
+// poolKey orders the leases or tickets of a pool by their ids. An index that keeps some of them together gives them
+// the same group, such as the hash of their user's name.
+type poolKey struct{ pool, group, id uint64 }
 
-func (a userKey) less(b userKey) bool {
+func (a poolKey) less(b poolKey) bool {
 	if a.pool != b.pool {
 		return a.pool < b.pool
 	}
-	if a.user != b.user {
-		return a.user < b.user
-	}
-	return a.id < b.id
+	return a.group < b.group || a.group == b.group && a.id < b.id
 }
 
-// place says that a ticket stands in a pool.
-type place struct{ pool, id uint64 }
-
-func (a place) less(b place) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	return a.id < b.id
+// rowsIn yields the rows that an index has for a pool, from one key on.
+func rowsIn[R row](t table[uint64, R], x index[poolKey], from poolKey) iter.Seq[R] {
+	return rowsBy(t, x, from, func(k poolKey) (uint64, bool) { return k.id, k.pool == from.pool })
 }
 
 // ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or
@@ -274,21 +270,11 @@ func (t *tables) waiter(p *Pool, ticket *Ticket) waiter {
 
 // relane reassigns a pool's waiting tickets to lanes after its reservations have changed.
 func (t *tables) relane(p *Pool) {
-	var stale []waiter
-	t.waiters.keys.Ascend(waiter{pool: p.ID}, func(w waiter) bool {
-		if w.pool == p.ID {
-			stale = append(stale, w)
-		}
-		return w.pool == p.ID
-	})
-	for _, w := range stale {
+	for _, w := range slices.Collect(keysWhile(t.waiters, waiter{pool: p.ID}, func(w waiter) bool { return w.pool == p.ID })) {
 		t.waiters.keys.Delete(w)
 		ticket, _ := t.tickets.get(w.id)
 		w.count = ticket.Ask.Count
 		t.waiterCounts.keys.Delete(w)
-	}
-	for _, w := range stale {
-		ticket, _ := t.tickets.get(w.id)
 		t.indexLane(comes, p, ticket)
 	}
 }

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+	"iter"
 	"math"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -13,39 +15,31 @@ import (
 func (t *Ticket) joins() bool { return t.Offered && t.held.count == 0 }
 
 // placeOf returns the project of a request, or else its machine.
-func placeOf(ask *fsmpb.Checkout) string {
-	if ask.Project != "" {
-		return ask.Project
-	}
-	return machineOf(ask)
-}
+func placeOf(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, machineOf(ask)) }
 
-// ticketsFor visits in queue order the tickets that wait for a holding or are invited to it, until
-// more returns false. Project is empty for other holdings.
-func (t *tables) ticketsFor(p *Pool, of share, project string, more func(*Ticket) bool) {
+// ticketsFor yields in queue order the tickets that wait for a holding or are invited to it. Project is empty for
+// other holdings.
+func (t *tables) ticketsFor(p *Pool, of share, project string) iter.Seq[*Ticket] {
 	by, name := t.ticketPlaces, project+of.machine
 	if of.user != "" {
 		by, name = t.ticketUsers, loginOf(of.user)
 	}
-	from := ticketKey{pool: p.ID, user: hash64(name)}
-	by.keys.Ascend(from, func(k ticketKey) bool {
-		if k.pool != from.pool || k.user != from.user {
-			return false
-		}
-		x, _ := t.tickets.get(k.id)
-		return x.held.count > 0 || x.waits() && t.ticketOver(x) || t.shareOf(p, x.Ask).key != of.key || more(x)
+	return where(t.ticketsUnder(by, p, hash64(name)), func(x *Ticket) bool {
+		return (x.joins() || x.waits() && !t.ticketOver(x)) && t.shareOf(p, x.Ask).key == of.key
 	})
 }
 
 // invited counts the invitations to a person's or machine's holding that come before a ticket's. Like
 // any offer, an expired one counts until it is dropped.
 func (t *tables) invited(p *Pool, of share, before uint64) (n uint64) {
-	t.ticketsFor(p, of, "", func(x *Ticket) bool {
-		if x.joins() && x.ID != before {
+	for x := range t.ticketsFor(p, of, "") {
+		if x.ID == before || !x.joins() && !t.follows(queuesAreServedLast) {
+			break
+		}
+		if x.joins() {
 			n++
 		}
-		return x.ID != before && (x.joins() || t.follows(queuesAreServedLast))
-	})
+	}
 	return n
 }
 
@@ -73,7 +67,7 @@ func (s *State) wronglyInvited(p *Pool, of share, project string) (wrong []*Tick
 	}
 	// If a ticket can be unfit, those behind it may have invitations.
 	gaps := project != "" || exact && len(p.Limits)+len(p.MoreContracts) > 0
-	s.ticketsFor(p, of, project, func(x *Ticket) bool {
+	s.ticketsFor(p, of, project)(func(x *Ticket) bool {
 		fits := room > 0 && s.suits(p, open, of, x)
 		if fits {
 			room--

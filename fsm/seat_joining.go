@@ -11,14 +11,8 @@ import (
 // would grant all the sessions, and all must cost the same (rules H1, U1).
 
 // holdingsOf returns the holdings of a key, the last one first.
-func (t *tables) holdingsOf(key string) (list []*Holding) {
-	t.holdings.rows.Ascend(key, func(_ string, x *Holding) bool {
-		if x.key() == key {
-			list = append(list, x)
-		}
-		return x.key() == key
-	})
-	return list
+func (t *tables) holdingsOf(key string) []*Holding {
+	return slices.Collect(rowsWhile(t.holdings, key, func(x *Holding) bool { return x.key() == key }))
 }
 
 // mayJoin reports whether the contracts of an open holding let a request share its seats. open may be nil.

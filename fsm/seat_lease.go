@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -478,19 +479,13 @@ func BorrowToken(cluster string, x *fsmpb.LeaseStatus) *signed.Borrow {
 	}
 }
 
-func (t *tables) poolLeases(p *Pool, limit int) (list []*Lease) {
-	if limit <= 0 {
-		return nil
-	}
-	t.byUser.keys.Ascend(userKey{pool: p.ID}, func(k userKey) bool {
-		if k.pool != p.ID {
-			return false
-		}
-		l, _ := t.leases.get(k.id)
-		list = append(list, l)
-		return len(list) < limit
-	})
-	return list
+func (t *tables) poolLeases(p *Pool, limit int) []*Lease {
+	return upTo(limit, rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}))
+}
+
+// leasesByAge returns all leases of a pool, the oldest first.
+func (t *tables) leasesByAge(p *Pool) []*Lease {
+	return slices.SortedFunc(rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}), func(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 func (t *tables) hasLeases(p *Pool) bool { return len(t.poolLeases(p, 1)) > 0 }

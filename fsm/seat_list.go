@@ -42,12 +42,9 @@ func (v *View) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
 	}
 	var ids []uint64
 	for _, p := range pools {
-		v.byUser.keys.Ascend(userKey{pool: p.ID}, func(k userKey) bool {
-			if k.pool == p.ID {
-				ids = append(ids, k.id)
-			}
-			return k.pool == p.ID && len(ids) <= most
-		})
+		for k := range keysWhile(v.byUser, poolKey{pool: p.ID}, func(k poolKey) bool { return k.pool == p.ID && len(ids) <= most }) {
+			ids = append(ids, k.id)
+		}
 	}
 	if f.Pool+v.customer == "" || len(ids) > most {
 		v.leases.rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.takes(l) || visit(l) })
@@ -72,11 +69,7 @@ func (v *View) ascendTickets(visit func(*Ticket) bool) {
 		list = append(list, slices.DeleteFunc(v.poolTickets(p, math.MaxInt), func(t *Ticket) bool { return t.pool != p.ID })...)
 	}
 	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })
-	for _, t := range list {
-		if !visit(t) {
-			return
-		}
-	}
+	slices.Values(list)(visit)
 }
 
 // Leases returns the leases that match the filter in id order, including lingering ones.

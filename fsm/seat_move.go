@@ -88,9 +88,7 @@ func (t *tables) occupants(p *Pool, of func(*Contract) bool) (list []occupant) {
 			list = append(list, h)
 		}
 	}
-	leases := t.poolLeases(p, math.MaxInt)
-	slices.SortFunc(leases, func(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) })
-	seen := map[string]bool{}
+	leases, seen := t.leasesByAge(p), map[string]bool{}
 	for _, lingering := range []bool{false, true} {
 		for _, l := range leases {
 			switch key := l.holdingKey(); {

@@ -18,12 +18,7 @@ type seatNumber struct {
 	lease uint64
 }
 
-func (a seatNumber) less(b seatNumber) bool {
-	if a.pool != b.pool {
-		return a.pool < b.pool
-	}
-	return a.n < b.n
-}
+func (a seatNumber) less(b seatNumber) bool { return a.pool < b.pool || a.pool == b.pool && a.n < b.n }
 
 func (l *Lease) numbers() []uint32 {
 	if l.payer == nil {

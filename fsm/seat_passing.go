@@ -20,14 +20,7 @@ func (t *tables) smaller(list []head, first head) []head {
 	from := waiter{pool: first.pool, product: first.product, lane: first.lane, kind: first.kind}
 	var limited lastLimited
 	for range maxPassing {
-		var w waiter
-		t.waiterCounts.keys.Ascend(from, func(next waiter) bool {
-			if p := first.block.of; len(p.Limits) > 0 && next.lane == from.lane && limited.skips(t, p, next) {
-				return true
-			}
-			w = next
-			return false
-		})
+		w := limited.next(t, first.block.of, t.waiterCounts, from)
 		if w.pool != from.pool || w.product != from.product || w.lane != from.lane || w.kind != from.kind {
 			break
 		}

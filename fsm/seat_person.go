@@ -15,31 +15,17 @@ func (v *View) SeatsOf(users []string, counts func(pool string) bool, limit int)
 		_, refusal := v.lease(x.Lease.Id)
 		return refusal != nil
 	})
-	v.ascendPools("", func(p *Pool) bool {
-		if !counts(p.Name) {
-			return true
-		}
-
+	for _, p := range slices.DeleteFunc(v.PoolDefinitions(), func(p *Pool) bool { return !counts(p.Name) }) {
 		for _, user := range f.Users {
 			tickets = append(tickets, v.ticketsOfUser(p, user, limit-len(tickets))...)
 		}
-		return true
-	})
+	}
 	return leases, tickets
 }
 
-func (v *View) ticketsOfUser(p *Pool, user string, limit int) (list []*fsmpb.TicketStatus) {
-	from := ticketKey{pool: p.ID, user: loginHash(user)}
-	v.ticketUsers.keys.Ascend(from, func(k ticketKey) bool {
-		if k.pool != from.pool || k.user != from.user || len(list) >= limit {
-			return false
-		}
-		if x, refusal := v.ticket(k.id); refusal == nil && x.Ask.User == user && x.pool == p.ID {
-			list = append(list, v.ticketStatus(x))
-		}
-		return true
-	})
-	return list
+func (v *View) ticketsOfUser(p *Pool, user string, limit int) []*fsmpb.TicketStatus {
+	own := func(x *Ticket) bool { return v.inForce(x) && x.Ask.User == user && x.pool == p.ID }
+	return mapped(upTo(limit, where(v.tables.ticketsOfUser(p, user), own)), v.ticketStatus)
 }
 
 // Holder returns the handle hash of a lease or ticket, or nil if there is none. A node uses it for

@@ -82,12 +82,11 @@ func (t *tables) wouldJoin(r *request) (n uint64) {
 	if !t.follows(ticketsJoinHoldings) || r.model != signed.Team {
 		return 0
 	}
-	t.ticketsFor(r.pool, t.shareOf(r.pool, r.ask), r.ask.Project, func(x *Ticket) bool {
+	for x := range t.ticketsFor(r.pool, t.shareOf(r.pool, r.ask), r.ask.Project) {
 		if x.waits() && x.Ask.Product == r.product.Name {
 			n++
 		}
-		return true
-	})
+	}
 	return n
 }
 
@@ -119,18 +118,6 @@ func (v *View) Project(pool, project string) (*Holding, bool) {
 
 // Projects returns up to limit open projects of a pool whose names come after the given one.
 func (v *View) Projects(pool, after string, limit int) []*Holding {
-	var list []*Holding
-	if limit <= 0 {
-		return nil
-	}
-	v.holdings.rows.Ascend(projectKey(pool, after), func(_ string, x *Holding) bool {
-		if x.Pool != pool || x.Project == "" {
-			return false
-		}
-		if x.Project != after {
-			list = append(list, x)
-		}
-		return len(list) < limit
-	})
-	return list
+	ofPool := func(x *Holding) bool { return x.Pool == pool && x.Project != "" }
+	return upTo(limit, rowsWhile(v.holdings, projectKey(pool, after)+"\x00", ofPool))
 }

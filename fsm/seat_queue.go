@@ -48,14 +48,7 @@ func (t *tables) heads(p *Pool, list []head, b *holdback) []head {
 	left, from := t.use(p).waiting, waiter{pool: p.ID}
 	var limited lastLimited
 	for left > 0 {
-		var first waiter
-		t.waiters.keys.Ascend(from, func(w waiter) bool {
-			if len(p.Limits) > 0 && limited.skips(t, p, w) {
-				return true
-			}
-			first = w
-			return false
-		})
+		first := limited.next(t, p, t.waiters, from)
 		if first.pool != p.ID {
 			return list
 		}

@@ -21,7 +21,7 @@ type marks struct {
 	// joinable lists the holdings that may have room for other tickets than before.
 	joinable []holdingMark
 	// arrivals lists the places that tickets without a pool have just taken, where a holding may be open.
-	arrivals []place
+	arrivals []poolKey
 }
 
 // holdingMark stands for the holding of a request, or for all of a pool if ask is nil.

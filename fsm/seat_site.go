@@ -54,15 +54,8 @@ func (t *tables) overdue(node string, leaseMs int64) bool {
 	return t.endsBetween(node, 0, leaseMs-overdueMs)
 }
 
-func (t *tables) anchoredAt(node string) (list []*Lease) {
-	t.anchored.keys.Ascend(anchorKey{node: node}, func(k anchorKey) bool {
-		if k.node == node {
-			l, _ := t.leases.get(k.id)
-			list = append(list, l)
-		}
-		return k.node == node
-	})
-	return list
+func (t *tables) anchoredAt(node string) []*Lease {
+	return slices.Collect(rowsBy(t.leases, t.anchored, anchorKey{node: node}, func(k anchorKey) (uint64, bool) { return k.id, k.node == node }))
 }
 
 // seatCounter counts the sessions of each holding, so that those which share seats count once.

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"iter"
 	"math"
 	"sort"
 
@@ -155,41 +156,22 @@ func (s *State) askAgain(o *fsmpb.Outcome, t *Ticket, ask *fsmpb.Checkout) {
 }
 
 // ticketOf returns the user's first ticket for the pool and product, or nil.
-func (t *tables) ticketOf(ask *fsmpb.Checkout) (found *Ticket) {
+func (t *tables) ticketOf(ask *fsmpb.Checkout) *Ticket {
 	p, ok := t.pools.get(ask.Pool)
 	if !ok {
 		return nil
 	}
-	t.ticketsOfUser(p, ask.User, func(x *Ticket) bool {
-		if x.Ask.Product == ask.Product {
-			found = x
-		}
-		return found == nil
-	})
-	return found
+	return firstOf(where(t.ticketsOfUser(p, ask.User), func(x *Ticket) bool { return x.Ask.Product == ask.Product }))
 }
 
-// ticketsOfUser visits a user's tickets in a pool in queue order, until more returns false.
-func (t *tables) ticketsOfUser(p *Pool, user string, more func(*Ticket) bool) {
-	from, person := ticketKey{pool: p.ID, user: loginHash(user)}, t.personIn(p, user)
-	t.ticketUsers.keys.Ascend(from, func(k ticketKey) bool {
-		if k.pool != from.pool || k.user != from.user {
-			return false
-		}
-		x, _ := t.tickets.get(k.id)
-		return t.personIn(p, x.Ask.User) != person || more(x)
-	})
+// ticketsUnder yields in queue order the tickets of a pool that an index keeps under the hash of a name.
+func (t *tables) ticketsUnder(x index[ticketKey], p *Pool, name uint64) iter.Seq[*Ticket] {
+	return rowsBy(t.tickets, x, ticketKey{pool: p.ID, user: name}, func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.user == name })
 }
 
-// waitsInPool counts a user's unexpired tickets in a pool, up to the given maximum (rule Q5).
-func (t *tables) waitsInPool(p *Pool, user string, most uint64) (n uint64) {
-	t.ticketsOfUser(p, user, func(x *Ticket) bool {
-		if t.inForce(x) {
-			n++
-		}
-		return n < most
-	})
-	return n
+// ticketsOfUser yields a person's tickets in a pool, in queue order.
+func (t *tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
+	return where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) })
 }
 
 // withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
@@ -393,19 +375,8 @@ func (t *tables) rank(k ticketKey) int {
 	})
 }
 
-func (t *tables) poolTickets(p *Pool, limit int) (list []*Ticket) {
-	if limit <= 0 {
-		return nil
-	}
-	t.byPool.keys.Ascend(place{p.ID, 0}, func(k place) bool {
-		if k.pool != p.ID {
-			return false
-		}
-		x, _ := t.tickets.get(k.id)
-		list = append(list, x)
-		return len(list) < limit
-	})
-	return list
+func (t *tables) poolTickets(p *Pool, limit int) []*Ticket {
+	return upTo(limit, rowsIn(t.tickets, t.byPool, poolKey{pool: p.ID}))
 }
 
 func (t *tables) hasTickets(p *Pool) bool { return len(t.poolTickets(p, 1)) > 0 }
@@ -422,20 +393,13 @@ func (v *View) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
 // Tickets returns up to limit tickets of a pool in the order of their ids, starting after the given id. A
 // ticket that waits in several pools is shown as it stands in this one.
 func (v *View) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketStatus {
-	var list []*fsmpb.TicketStatus
 	p, ok := v.pools.get(pool)
-	if limit <= 0 || !ok {
+	if !ok {
 		return nil
 	}
-	v.byPool.keys.Ascend(place{p.ID, after + 1}, func(k place) bool {
-		if k.pool != p.ID {
-			return false
-		}
-		x, _ := v.tickets.get(k.id)
+	return mapped(upTo(limit, rowsIn(v.tickets, v.byPool, poolKey{pool: p.ID, id: after + 1})), func(x *Ticket) *fsmpb.TicketStatus {
 		status := v.statusBehind(p, x, v.aheadIn(p, x))
 		status.Ticket.Ask.Pool = p.Name
-		list = append(list, status)
-		return len(list) < limit
+		return status
 	})
-	return list
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -77,14 +78,8 @@ func (s *State) checkShare(c *Contract, x *Share) error {
 }
 
 // Shares returns the shares of a contract, sorted by site.
-func (t *tables) Shares(contract string) (list []*Share) {
-	t.shares.rows.Ascend(nameKey(contract, ""), func(_ string, x *Share) bool {
-		if x.Contract == contract {
-			list = append(list, x)
-		}
-		return x.Contract == contract
-	})
-	return list
+func (t *tables) Shares(contract string) []*Share {
+	return slices.Collect(rowsUnder(t.shares, nameKey(contract, "")))
 }
 
 // Taken returns how much of a share the site's instances and pools use. It includes accounts and

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 
@@ -74,9 +73,7 @@ func (s *State) matchLines(p *Pool, f *fsmpb.ObservedFeature) (keys []uint64) {
 // leasesByKind returns licet's own leases of a pool, what those that ran out have left behind, and the other outside
 // leases. Each list has the oldest first.
 func (t *tables) leasesByKind(p *Pool) (jobs, lapsed []*job, outside []*Lease) {
-	leases := t.poolLeases(p, math.MaxInt)
-	slices.SortFunc(leases, func(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) })
-	for _, l := range leases {
+	for _, l := range t.leasesByAge(p) {
 		switch {
 		case !l.outside():
 			jobs = append(jobs, &job{Lease: l, who: t.holderOf(p, l), unfilled: l.held.count})

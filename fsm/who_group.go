@@ -281,23 +281,13 @@ func (v *View) Group(name string) (*Group, *fsmpb.Refusal) {
 // order, starting after the given name.
 func (v *View) Groups(after string, limit int) []*Group { return v.groupsOf(v.customer, after, limit) }
 
-func (t *tables) groupsOf(customer, after string, limit int) (list []*Group) {
-	t.groups.rows.Ascend(groupKey(customer, after), func(_ string, g *Group) bool {
-		if g.Customer == customer && g.Name != after && len(list) < limit {
-			list = append(list, g)
-		}
-		return g.Customer == customer && len(list) < limit
-	})
-	return list
+func (t *tables) groupsOf(customer, after string, limit int) []*Group {
+	return upTo(limit, rowsWhile(t.groups, groupKey(customer, after)+"\x00", func(g *Group) bool { return g.Customer == customer }))
 }
 
 // PoolsNaming returns the names of the pools whose rules name a group, sorted.
-func (v *View) PoolsNaming(g *Group) (names []string) {
-	for _, p := range v.poolsNaming(g) {
-		names = append(names, p.Name)
-	}
-	slices.Sort(names)
-	return names
+func (v *View) PoolsNaming(g *Group) []string {
+	return slices.Sorted(slices.Values(namesOfPools(v.poolsNaming(g))))
 }
 
 // IsNamed reports whether the rules of any pool have a group of this name.

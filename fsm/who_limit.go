@@ -172,15 +172,10 @@ func (t *tables) tallyOffer(d direction, x *Ticket) {
 
 // recount counts a pool's leases and offers afresh, after its limits or their groups have changed.
 func (t *tables) recount(p *Pool) {
-	var stale []string
-	t.tallies.Ascend(p.Name+"\x00", func(key string, _ uint64) bool {
-		own := strings.HasPrefix(key, p.Name+"\x00")
-		if own {
-			stale = append(stale, key)
-		}
-		return own
-	})
-	for _, key := range stale {
+	own := func(yield func(string) bool) {
+		t.tallies.Ascend(p.Name+"\x00", func(key string, _ uint64) bool { return strings.HasPrefix(key, p.Name+"\x00") && yield(key) })
+	}
+	for _, key := range slices.Collect(own) {
 		t.tallies.Delete(key)
 	}
 	if len(p.Limits) == 0 {
@@ -307,11 +302,19 @@ func (r *request) refuseLimit(code Code, q quota, used, count uint64) *fsmpb.Ref
 // of one person's jobs can wait in a row, and need only one look at the limits.
 type lastLimited struct{ ask *fsmpb.Checkout }
 
-// skips reports whether a waiter is a ticket of the pool that is at its limit.
+// next returns the first waiter of an index from one on, and passes over the pool's tickets that are at their limit.
+func (l *lastLimited) next(t *tables, p *Pool, x index[waiter], from waiter) (found waiter) {
+	x.keys.Ascend(from, func(w waiter) bool {
+		skips := len(p.Limits) > 0 && w.pool == p.ID && l.skips(t, p, w)
+		if !skips {
+			found = w
+		}
+		return skips
+	})
+	return found
+}
+
 func (l *lastLimited) skips(t *tables, p *Pool, w waiter) bool {
-	if w.pool != p.ID {
-		return false
-	}
 	x, _ := t.tickets.get(w.id)
 	a, b := x.Ask, l.ask
 	alike := b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Product == b.Product && a.Count == b.Count &&

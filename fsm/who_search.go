@@ -41,16 +41,12 @@ func (v *View) OwnPools() []string {
 	if v.customer == "" {
 		return nil
 	}
-	names := []string{}
-	for _, p := range v.PoolDefinitions() {
-		names = append(names, p.Name)
-	}
-	return names
+	return append([]string{}, namesOfPools(v.PoolDefinitions())...)
 }
 
 // PoolDefinition returns a pool without working out its use, or nil.
-func (v *View) PoolDefinition(name string) *Pool {
-	p, _ := v.pools.get(name)
+func (t *tables) PoolDefinition(name string) *Pool {
+	p, _ := t.pools.get(name)
 	return p
 }
 
