@@ -10,17 +10,17 @@ func init() {
 	type body = fsmpb.Body
 
 	// Seats.
-	on((*body).GetRenew, (*State).renew).by(MayHaveSeats, reachHeldLease).orInBulk()
+	gives((*body).GetRenew, (*State).renew).by(MayHaveSeats, reachHeldLease).orInBulk()
 	on((*body).GetCheckout, (*State).checkout).by(MayHaveSeats, reachCheckout).orInBulk()
-	on((*body).GetCheckIn, (*State).checkIn).by(MayHaveSeats, reachHeldLease).orInBulk()
+	gives((*body).GetCheckIn, (*State).checkIn).by(MayHaveSeats, reachHeldLease).orInBulk()
 	// Judge asks about each item of a Bulk.
 	gives((*body).GetBulk, (*State).bulk)
-	on((*body).GetKeepTicket, (*State).keepTicket).by(MayHaveSeats, reachHeldTicket)
-	on((*body).GetClaimOffer, (*State).claimOffer).by(MayHaveSeats, reachHeldTicket)
-	on((*body).GetLeaveQueue, (*State).leaveQueue).by(MayHaveSeats, reachHeldTicket)
-	on((*body).GetConvertProject, (*State).convertProject).by(MayHaveSeats, reachProject)
-	on((*body).GetReturnBorrow, (*State).returnBorrow).by(MayHaveSeats, reachBorrow)
-	on((*body).GetRevoke, (*State).revoke).by(MayEndSeats, reachLease)
+	gives((*body).GetKeepTicket, (*State).keepTicket).by(MayHaveSeats, reachHeldTicket)
+	gives((*body).GetClaimOffer, (*State).claimOffer).by(MayHaveSeats, reachHeldTicket)
+	gives((*body).GetLeaveQueue, (*State).leaveQueue).by(MayHaveSeats, reachHeldTicket)
+	gives((*body).GetConvertProject, (*State).convertProject).by(MayHaveSeats, reachProject)
+	gives((*body).GetReturnBorrow, (*State).returnBorrow).by(MayHaveSeats, reachBorrow)
+	gives((*body).GetRevoke, (*State).revoke).by(MayEndSeats, reachLease)
 
 	// Accounts.
 	gives((*body).GetCreateAccount, (*State).createAccount).by(MayKeepAccounts, reachInstance)
@@ -48,14 +48,14 @@ func init() {
 
 	// Pools.
 	on((*body).GetPutPool, (*State).putAnyPool).by(MayManagePools, reachDefinition).needs(rulesForPutPool).tells(definitionVersion)
-	on((*body).GetActivatePool, (*State).activatePool).by(MayManagePools, reachPool).tells(activationVersion)
-	on((*body).GetDeletePool, (*State).deletePool).by(MayManagePools, reachPool)
-	on((*body).GetObserve, (*State).observe).by(MayObserve, nil).since(RulesOfCounts)
+	gives((*body).GetActivatePool, (*State).activatePool).by(MayManagePools, reachPool).tells(activationVersion)
+	gives((*body).GetDeletePool, (*State).deletePool).by(MayManagePools, reachPool)
+	gives((*body).GetObserve, (*State).observe).by(MayObserve, nil).since(RulesOfCounts)
 	// Judge asks about each pool of a MoveSeats.
-	on((*body).GetMoveSeats, (*State).moveSeats).since(RulesOfYears)
-	on((*body).GetChangeGroup, (*State).changeGroup).by(MayKeepGroups, reachGroup).needs(rulesForGroup).replaces(replacedGroup)
-	on((*body).GetPutShare, (*State).putShare).by(MayAdminister, nil).since(RulesOfPrivacy).replaces(replacedShare).tells(shareVersion)
-	on((*body).GetDeclareDark, (*State).declareDark).by(MayAdminister, nil).since(RulesOfYears)
+	gives((*body).GetMoveSeats, (*State).moveSeats).since(RulesOfYears)
+	gives((*body).GetChangeGroup, (*State).changeGroup).by(MayKeepGroups, reachGroup).needs(rulesForGroup).replaces(replacedGroup)
+	gives((*body).GetPutShare, (*State).putShare).by(MayAdminister, nil).since(RulesOfPrivacy).replaces(replacedShare).tells(shareVersion)
+	gives((*body).GetDeclareDark, (*State).declareDark).by(MayAdminister, nil).since(RulesOfYears)
 
 	// Contracts and vendors.
 	on((*body).GetPutContract, (*State).putContract).by(MayLoadContracts, reachContract).needs((*fsmpb.PutContract).GetRules)

@@ -73,14 +73,6 @@ func (c *Contract) outlook() (trial bool, endsMs int64) {
 	return c.Doc.TrialDays > 0, max(c.Doc.Ends().UnixMilli(), c.startMs())
 }
 
-// noteValues says in a new lease's outcome whether the vendor has values for it, so that the API
-// need not look for them otherwise.
-func (r *request) noteValues(o *fsmpb.Outcome) {
-	if terms := r.contract.Doc.Terms; terms != nil || len(r.pool.MoreContracts) > 0 {
-		o.GetLease().HasValues = len(terms[r.ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
-	}
-}
-
 // changesValues reports whether seats that are in use in a pool would have other values in another contract.
 // They then need charges, which say that they have moved.
 func (t *tables) changesValues(p *Pool, to *Contract) bool {

@@ -185,7 +185,7 @@ func (s *State) endLeased(next leaseDeadline, done *fsmpb.Expired) {
 		case l.Lingering:
 			s.endLease(l, causeLingered)
 		case l.idleness().warned:
-			s.takeAway(l, causeIdle, "")
+			s.takeIdle(l)
 		default:
 			s.endLease(l, causeRanOut)
 		}

@@ -94,7 +94,7 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case o.Refusal != nil:
 		s.swapContract(next, old)
 	case cmd.Create:
-		s.activatePool(o, &fsmpb.ActivatePool{Pool: spec.Name, Active: true})
+		o.Result, o.Refusal = s.activatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
 	case watched != nil && s.over(watched):
 		// Its outside leases ended with it, so it would look empty.
 		s.makeStale(s.poolNumbered(watched.ID))

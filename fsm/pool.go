@@ -150,7 +150,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serve func()) 
 		if exists {
 			s.wakeContracts(old.Contracts()...)
 		}
-		s.poolResult(o, next, changed)
+		o.Result = s.poolResult(next, changed)
 	}
 }
 
@@ -290,47 +290,43 @@ func (s *State) endRemains(p *Pool, changed *fsmpb.PoolChanged) {
 }
 
 // activatePool activates or deactivates a pool (rule P6).
-func (s *State) activatePool(o *fsmpb.Outcome, cmd *fsmpb.ActivatePool) {
+func (s *State) activatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refusal) {
 	p, refusal := s.pool(cmd.Pool)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	changed := new(fsmpb.PoolChanged)
 	if p.Active != cmd.Active {
-		next := edit(p)
-		next.Active = cmd.Active
-		s.setPool(next)
-		p = next
-		if !p.Active {
+		p = edit(p)
+		p.Active = cmd.Active
+		if s.setPool(p); !p.Active {
 			s.withdrawOffers(p, changed)
 		}
 		s.holdingChanged(p, nil)
 		s.wakeContracts(p.Contracts()...)
 	}
-	s.poolResult(o, p, changed)
+	return s.poolResult(p, changed), nil
 }
 
 // deletePool removes a pool. It needs Force if the pool has leases or tickets. It ends up to
 // namedAtOnce of them at once, and later Expire commands end the rest.
-func (s *State) deletePool(o *fsmpb.Outcome, cmd *fsmpb.DeletePool) {
+func (s *State) deletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
 	p, refusal := s.pool(cmd.Pool)
 	if refusal == nil && p.GetFixed() && !s.byOperator() {
 		refusal = refuse(PoolFixed, "pool", p.Name)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	if total := s.use(p); (s.hasLeases(p) || s.hasTickets(p)) && !cmd.Force {
-		o.Refusal = refuse(PoolInUse, "pool", p.Name, "used", total.used, "offered", total.offered, "waiting", total.waiting)
+		facts := []any{"pool", p.Name, "used", total.used, "offered", total.offered, "waiting", total.waiting}
 		if p.Watch != nil {
-			o.Refusal.Facts = append(o.Refusal.Facts, refuse(PoolInUse, "server", p.Watch.Server).Facts...)
+			facts = append(facts, "server", p.Watch.Server)
 		}
-		return
+		return nil, refuse(PoolInUse, facts...)
 	}
-	if o.Refusal = s.borrowsRefusal(p, 0); o.Refusal != nil {
-		return
+	if refusal := s.borrowsRefusal(p, 0); refusal != nil {
+		return nil, refusal
 	}
 	next := edit(p)
 	next.Deleting = true
@@ -338,10 +334,10 @@ func (s *State) deletePool(o *fsmpb.Outcome, cmd *fsmpb.DeletePool) {
 	done := new(fsmpb.Expired)
 	withdrawn := s.drain(next, done, namedAtOnce)
 	done.Leases = append(done.Leases, withdrawn...)
-	o.Result = &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{
+	return &fsmpb.Outcome_Pool{Pool: &fsmpb.PoolChanged{
 		Pool: p.proto(), Deleted: true, Leases: done.Leases, Tickets: append(done.Offers, done.Tickets...),
 		LeasesTotal: uint64(len(done.Leases)), TicketsTotal: uint64(len(done.Offers) + len(done.Tickets)),
-	}}
+	}}, nil
 }
 
 // drain ends up to limit tickets and leases of an ended pool. It removes a Deleting pool once that
@@ -432,9 +428,9 @@ func (s *State) findBarred(p *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
-func (s *State) poolResult(o *fsmpb.Outcome, p *Pool, changed *fsmpb.PoolChanged) {
+func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool, changed.Use = p.proto(), s.poolUse(p)
-	o.Result = &fsmpb.Outcome_Pool{Pool: changed}
+	return &fsmpb.Outcome_Pool{Pool: changed}
 }
 
 func (t *tables) pool(name string) (*Pool, *fsmpb.Refusal) {

@@ -21,10 +21,10 @@ type poolShift struct {
 
 // moveSeats changes all the pools that a command names, or none (rule P10). The result has an
 // outcome for each pool, as PutPool would give it.
-func (s *State) moveSeats(o *fsmpb.Outcome, cmd *fsmpb.MoveSeats) {
+func (s *State) moveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 	puts, refusal := s.planMoves(cmd)
-	if o.Refusal = refusal; refusal != nil {
-		return
+	if refusal != nil {
+		return nil, refusal
 	}
 	// Whether a pool may grow depends on the changes before it, so try them all on a copy.
 	trial := s.View().Fork()
@@ -32,11 +32,10 @@ func (s *State) moveSeats(o *fsmpb.Outcome, cmd *fsmpb.MoveSeats) {
 	for _, put := range puts {
 		tried := new(fsmpb.Outcome)
 		if trial.definePool(tried, put); tried.Refusal != nil {
-			o.Refusal = tried.Refusal
-			return
+			return nil, tried.Refusal
 		}
 	}
-	done := new(fsmpb.BulkDone)
+	done, whole := new(fsmpb.BulkDone), s.story.out
 	var serve []func()
 	for _, put := range puts {
 		item, before := new(fsmpb.Outcome), s.poolVersion(put.Pool.Name)
@@ -52,8 +51,8 @@ func (s *State) moveSeats(o *fsmpb.Outcome, cmd *fsmpb.MoveSeats) {
 	}
 	// The offers are told with the last pool, because readers of a bulk look only at its items.
 	s.settle()
-	s.story.turnTo(o)
-	o.Result = &fsmpb.Outcome_Bulk{Bulk: done}
+	s.story.turnTo(whole)
+	return &fsmpb.Outcome_Bulk{Bulk: done}, nil
 }
 
 // planMoves returns the new definitions of the pools. Those that shrink come first, to make room.

@@ -211,13 +211,6 @@ func (s *State) returnWithdrawn(cmd *fsmpb.CheckIn) {
 	}
 }
 
-// withdrawnResult is the result for a lease that was just withdrawn.
-func (s *State) withdrawnResult(o *fsmpb.Outcome, id uint64) {
-	l, _ := s.leases.get(id)
-	s.endedBeside(o, l)
-	o.GetLeaseEnded().Anchor, o.GetLeaseEnded().HeldUntilMs = s.anchorStatus(s.poolNumbered(l.pool), l), s.awaitedUntilMs(l)
-}
-
 // confirm takes an anchor off the leases that it has given up, expireLimit at a time (rule S3).
 func (s *State) confirm(c *fsmpb.Confirmation) {
 	var keys []anchorKey

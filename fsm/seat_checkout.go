@@ -97,15 +97,14 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	switch {
 	case refusal == nil && (r.holding != nil || !waits):
 		s.tellLostAsk(ask, true)
-		s.leaseResult(o, r.pool, s.grant(r))
-		r.noteValues(o)
+		o.Result = r.grantResult(s.grant(r))
 		if r.holding != nil && t != nil && t.Ask.Project == ask.Project {
 			// The project is open now, so the user's ticket for its token is not needed.
 			s.dropTicket(r.pool, t, causeClaimed)
 		}
 		return
 	case waits:
-		s.askAgain(o, t, ask)
+		o.Result = s.askAgain(t, ask)
 		return
 	case r.mayWait(refusal):
 		// A ticket replaces nothing, so the lease that the request has named stays.
@@ -113,7 +112,7 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		if s.follows(ticketsSayWhy) {
 			s.story.lacks = refusal.Code
 		}
-		if refusal = s.enqueue(o, r); refusal == nil {
+		if o.Result, refusal = s.enqueue(r); refusal == nil {
 			return
 		}
 	}

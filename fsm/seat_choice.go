@@ -236,7 +236,7 @@ func (s *State) checkoutAnywhere(o *fsmpb.Outcome, from *fsmpb.Checkout) {
 	}
 	if status := o.GetTicket(); status != nil {
 		t, _ := s.tickets.get(status.Ticket.Id)
-		s.ticketResult(o, s.waitAnywhere(t, from.Choice))
+		o.Result = s.ticketResult(s.waitAnywhere(t, from.Choice))
 	}
 }
 

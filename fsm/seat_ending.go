@@ -26,10 +26,10 @@ func (s *State) setEnding(r *fsmpb.EndingRecord) {
 	s.endingAge.keys.Set(x.age())
 }
 
-// takeAway ends a lease against its holder's will, and remembers why.
-func (s *State) takeAway(l *Lease, cause fsmpb.SeatCause, reason string) {
-	s.endLease(l, cause)
-	s.noteEnding(l, cause, reason)
+// takeIdle ends a lease whose program has been idle for too long, and remembers why.
+func (s *State) takeIdle(l *Lease) {
+	s.endLease(l, causeIdle)
+	s.noteEnding(l, causeIdle, "")
 }
 
 func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {

@@ -192,7 +192,7 @@ func (x *trial) end(l *Lease) {
 		if t, ok := x.tickets.get(told.SeatChanges[i].Ticket); ok && t.Offered && !seen[t.ID] {
 			seen[t.ID] = true
 			x.served++
-			x.claimOffer(new(fsmpb.Outcome), &fsmpb.ClaimOffer{Ticket: t.ID, Holder: t.Ask.Holder})
+			x.claimOffer(&fsmpb.ClaimOffer{Ticket: t.ID, Holder: t.Ask.Holder})
 			x.settle()
 		}
 	}

@@ -259,21 +259,18 @@ func (t *tables) heldLease(id uint64, holder []byte) (*Lease, *fsmpb.Refusal) {
 }
 
 // renew extends a lease (rule K2).
-func (s *State) renew(o *fsmpb.Outcome, cmd *fsmpb.Renew) {
+func (s *State) renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.heldLease(cmd.Lease, cmd.Holder)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	if l.Borrow {
-		o.Refusal = refuse(BorrowNotRenewable, "lease", l.ID)
-		return
+		return nil, refuse(BorrowNotRenewable, "lease", l.ID)
 	}
 	p := s.poolNumbered(l.pool)
 	ttl, refusal := renewalTTL(p, l, cmd.Ttl)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	next := edit(l)
 	next.TTL = ttl
@@ -295,11 +292,11 @@ func (s *State) renew(o *fsmpb.Outcome, cmd *fsmpb.Renew) {
 	if next.idleness().warned {
 		told.Warned, told.Idle, told.Ttl = true, next.session.seconds, s.secondsLeft(next)
 	}
-	o.Result = &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{Lease: told, EndsMs: s.leaseEndsMs(p, next), IdleAfter: idleAfter}}
-	o.GetLease().HasValues = s.chargeOf(p, next).GetMoved()
+	status := &fsmpb.LeaseStatus{Lease: told, EndsMs: s.leaseEndsMs(p, next), IdleAfter: idleAfter, HasValues: s.chargeOf(p, next).GetMoved()}
 	if anchored {
-		o.GetLease().Anchor = s.anchorStatus(p, next)
+		status.Anchor = s.anchorStatus(p, next)
 	}
+	return &fsmpb.Outcome_Lease{Lease: status}, nil
 }
 
 // renewalTTL returns the lease time that a renewal gets. asked is 0 if it names none.
@@ -326,30 +323,30 @@ func (s *State) replaceLease(old, next *Lease) {
 }
 
 // checkIn returns a lease (rule K3). It also succeeds if the lease has already ended.
-func (s *State) checkIn(o *fsmpb.Outcome, cmd *fsmpb.CheckIn) {
+func (s *State) checkIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.heldLease(cmd.Lease, cmd.Holder)
 	switch {
 	case refusal.GetCode() == string(LeaseEnded):
 		s.returnWithdrawn(cmd)
-		s.endedResult(o, cmd.Lease, true)
+		return endedAlready(cmd.Lease), nil
 	case refusal != nil:
 		l, _ = s.leases.get(cmd.Lease)
-		o.Refusal = cmp.Or(s.outsideRefusal(l), refusal)
+		return nil, cmp.Or(s.outsideRefusal(l), refusal)
 	case l.Borrow:
-		o.Refusal = refuse(BorrowTokenNeeded, "lease", l.ID)
+		return nil, refuse(BorrowTokenNeeded, "lease", l.ID)
 	case cmd.ByPerson && s.withdrawLease(l, causeReturned):
-		s.withdrawnResult(o, l.ID)
-	default:
-		s.endedBeside(o, l)
-		s.letGo(l)
+		return s.endResult(l.ID, true), nil
 	}
+	result := s.endResult(l.ID, false)
+	s.letGo(l)
+	return result, nil
 }
 
 // letGo frees a lease's seats at once, or after the pool's linger.
 func (s *State) letGo(l *Lease) {
 	p := s.poolNumbered(l.pool)
 	if l.idleness().warned {
-		s.takeAway(l, causeIdle, "")
+		s.takeIdle(l)
 		return
 	}
 	if p.Linger == 0 || l.Project != "" || s.sharesWithOthers(l) {
@@ -372,12 +369,12 @@ func (s *State) letGo(l *Lease) {
 }
 
 // returnBorrow ends a borrow early. The caller must present its token (rule K4).
-func (s *State) returnBorrow(o *fsmpb.Outcome, cmd *fsmpb.ReturnBorrow) {
+func (s *State) returnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
 	token, err := signed.VerifyBorrow(cmd.Token, s.meta.SigningKeys)
 	if err != nil {
-		o.Refusal = refuse(TokenInvalid, "reason", documentFault(err))
-		o.Refusal.Hint = err.Error()
-		return
+		refusal := refuse(TokenInvalid, "reason", documentFault(err))
+		refusal.Hint = err.Error()
+		return nil, refusal
 	}
 	l, refusal := s.lease(token.Lease)
 	if refusal == nil {
@@ -385,54 +382,56 @@ func (s *State) returnBorrow(o *fsmpb.Outcome, cmd *fsmpb.ReturnBorrow) {
 	}
 	switch {
 	case refusal.GetCode() == string(LeaseEnded):
-		s.endedResult(o, token.Lease, true)
+		return endedAlready(token.Lease), nil
 	case refusal != nil:
-		o.Refusal = refusal
-	default:
-		s.endLease(l, causeReturned)
-		s.endedResult(o, l.ID, false)
+		return nil, refusal
 	}
+	s.endLease(l, causeReturned)
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 }
 
 // revoke ends a lease without its handle (rule K6).
-func (s *State) revoke(o *fsmpb.Outcome, cmd *fsmpb.Revoke) {
-	if cmd.Reason != "" {
-		if err := CheckLine("reason", cmd.Reason); err != nil {
-			o.Refusal = invalid(err)
-			return
-		}
+func (s *State) revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := ifGiven(CheckLine, "reason", cmd.Reason); err != nil {
+		return nil, invalid(err)
 	}
 	l, ok := s.leases.get(cmd.Lease)
 	if !ok {
-		_, o.Refusal = s.lease(cmd.Lease)
-		return
+		_, refusal := s.lease(cmd.Lease)
+		return nil, refusal
 	}
-	if o.Refusal = cmp.Or(s.outsideRefusal(l), s.returnRefusal(l)); o.Refusal != nil {
-		return
+	if refusal := cmp.Or(s.outsideRefusal(l), s.returnRefusal(l)); refusal != nil {
+		return nil, refusal
 	}
-	if s.withdrawUntil(l, causeRevoked, !cmd.Force && s.mayStillRun(l)) {
-		s.withdrawnResult(o, l.ID)
-		s.noteEnding(l, causeRevoked, cmd.Reason)
-		return
+	withdrawn := s.withdrawUntil(l, causeRevoked, !cmd.Force && s.mayStillRun(l))
+	result := s.endResult(l.ID, withdrawn)
+	if !withdrawn {
+		s.endLease(l, causeRevoked)
 	}
-	s.endedBeside(o, l)
-	s.takeAway(l, causeRevoked, cmd.Reason)
+	s.noteEnding(l, causeRevoked, cmd.Reason)
+	return result, nil
 }
 
-// endedBeside is the result for a lease that is about to end. It says whether its seat stays.
-func (s *State) endedBeside(o *fsmpb.Outcome, l *Lease) {
-	s.endedResult(o, l.ID, false)
-	if l.session != nil && l.session.key != "" {
-		o.GetLeaseEnded().Kept = s.holding(l.session.key).Connections > 1
+// endResult is the result for a lease that is about to end, or was just withdrawn. It says whether its seat stays.
+func (s *State) endResult(id uint64, withdrawn bool) fsmpb.Result {
+	l, _ := s.leases.get(id)
+	x := &fsmpb.LeaseEnded{Lease: id, Kept: l.session != nil && l.session.key != "" && s.holding(l.session.key).Connections > 1}
+	if withdrawn {
+		x.Anchor, x.HeldUntilMs = s.anchorStatus(s.poolNumbered(l.pool), l), s.awaitedUntilMs(l)
 	}
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: x}
 }
 
-func (s *State) endedResult(o *fsmpb.Outcome, lease uint64, already bool) {
-	o.Result = &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: already}}
+func endedAlready(lease uint64) fsmpb.Result {
+	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: lease, Already: true}}
 }
 
-func (s *State) leaseResult(o *fsmpb.Outcome, p *Pool, l *Lease) {
-	o.Result = &fsmpb.Outcome_Lease{Lease: s.leaseStatus(p, l)}
+// grantResult is the result for the new lease of a request. It says whether the vendor may have values for it, so
+// that the API need not look for them otherwise.
+func (r *request) grantResult(l *Lease) fsmpb.Result {
+	status := r.t.leaseStatus(r.pool, l)
+	status.HasValues = len(r.contract.Doc.Terms[r.ask.Product].Values)+len(r.pool.MoreContracts) > 0
+	return &fsmpb.Outcome_Lease{Lease: status}
 }
 
 func (t *tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {

@@ -9,14 +9,13 @@ import (
 )
 
 // convertProject switches an open project to a product of the other model (rule T5).
-func (s *State) convertProject(o *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
+func (s *State) convertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
 	l, refusal := s.heldLease(cmd.Lease, cmd.Holder)
 	if refusal == nil && (l.Pool != cmd.Pool || l.Project == "" || l.Project != cmd.Project) {
 		refusal = refuse(NotHolder, "lease", cmd.Lease)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	x := s.holding(l.holdingKey())
 	r := &request{t: &s.tables, ask: &fsmpb.Checkout{
@@ -30,12 +29,12 @@ func (s *State) convertProject(o *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 		}
 	}
 	if cmd.Product != x.Product {
-		if o.Refusal = s.convertible(r, x); o.Refusal != nil {
-			return
+		if refusal := s.convertible(r, x); refusal != nil {
+			return nil, refusal
 		}
 		x = s.convert(r, x)
 	}
-	o.Result = &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: x.Proto()}}
+	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: x.Proto()}}, nil
 }
 
 // convertible checks the conditions for a conversion, as if the current token had been returned

@@ -167,7 +167,7 @@ func (s *State) finish(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if len(s.stirred)+len(s.redefined)+len(s.joinable) > 0 {
 		s.settle()
 		if t, ok := s.tickets.get(o.GetTicket().GetTicket().GetId()); ok && !o.GetTicket().Gone {
-			s.ticketResult(o, t)
+			o.Result = s.ticketResult(t)
 		}
 	}
 	if body.GetPutPool() == nil && body.GetActivatePool() == nil && body.GetMoveSeats() == nil {

@@ -84,7 +84,7 @@ func (s *State) finishEarlier(o *fsmpb.Outcome, body *fsmpb.Body) {
 			s.invite(p, t.Ask)
 		}
 		s.wakeStirred()
-		s.ticketResult(o, t)
+		o.Result = s.ticketResult(t)
 	}
 	if len(s.stirred) > 0 {
 		s.wakeStirred()

@@ -74,15 +74,13 @@ func (c seatCounter) add(t *tables, l *Lease) seats {
 }
 
 // declareDark takes the anchors of a site off their leases, as if they had confirmed (rule S5).
-func (s *State) declareDark(o *fsmpb.Outcome, cmd *fsmpb.DeclareDark) {
+func (s *State) declareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("site", cmd.Site); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	nodes := s.DarkAnchors(cmd.Site)
 	if len(nodes) == 0 {
-		o.Refusal = refuse(NothingAnchored, "site", cmd.Site)
-		return
+		return nil, refuse(NothingAnchored, "site", cmd.Site)
 	}
 	done, seen := &fsmpb.DarkSite{Site: cmd.Site}, seatCounter{}
 	var due []uint64
@@ -105,7 +103,7 @@ func (s *State) declareDark(o *fsmpb.Outcome, cmd *fsmpb.DeclareDark) {
 			s.endLeased(l.deadline(), new(fsmpb.Expired))
 		}
 	}
-	o.Result = &fsmpb.Outcome_Dark{Dark: done}
+	return &fsmpb.Outcome_Dark{Dark: done}, nil
 }
 
 // DarkAnchors returns the anchors of a site or node. If seats wait for only some of them, the

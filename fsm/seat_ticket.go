@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
 	"math"
 	"sort"
@@ -108,9 +109,9 @@ func (t *tables) ticketOver(x *Ticket) bool { return t.clock.LeaseMs() >= x.Ends
 func (t *tables) inForce(x *Ticket) bool { return x != nil && !t.ticketOver(x) }
 
 // enqueue creates a ticket for a request that found no seats (rule Q1).
-func (s *State) enqueue(o *fsmpb.Outcome, r *request) *fsmpb.Refusal {
+func (s *State) enqueue(r *request) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := r.queueRefusal(); refusal != nil {
-		return refusal
+		return nil, refusal
 	}
 	total := s.use(r.pool)
 	s.counters.lastTicket++
@@ -128,31 +129,26 @@ func (s *State) enqueue(o *fsmpb.Outcome, r *request) *fsmpb.Refusal {
 	}
 	if r.stale != nil || r.ask.HeadStart > 0 {
 		s.wake(r.pool)
-		s.ticketResult(o, t)
-		return nil
+		return s.ticketResult(t), nil
 	}
 	// The new ticket is last in the queue, so its position needs no search.
-	o.Result = &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, t, total.waiting)}
-	return nil
+	return &fsmpb.Outcome_Ticket{Ticket: s.statusBehind(r.pool, t, total.waiting)}, nil
 }
 
 func (s *State) ticketEnd(p *Pool) int64 { return s.clock.LeaseMs() + int64(p.TicketTtl)*1000 }
 
 // askAgain answers a user who already has a ticket, under revision 0 of the rules. On the same
 // client, the new handle replaces the old one, which the program may have lost.
-func (s *State) askAgain(o *fsmpb.Outcome, t *Ticket, ask *fsmpb.Checkout) {
-	p := s.poolNumbered(t.pool)
-	if t.Ask.Client == ask.Client {
-		next := edit(t)
+func (s *State) askAgain(t *Ticket, ask *fsmpb.Checkout) fsmpb.Result {
+	if p, next := s.poolNumbered(t.pool), edit(t); t.Ask.Client == ask.Client {
 		next.Ask = clone(t.Ask)
 		next.Ask.Holder = ask.Holder
 		if !t.Offered {
 			next.EndsMs = s.ticketEnd(p)
 		}
 		s.setTicket(p, t, next)
-		t = next
 	}
-	s.ticketResult(o, t)
+	return s.ticketResult(t)
 }
 
 // ticketOf returns the user's first ticket for the pool and product, or nil.
@@ -242,45 +238,41 @@ func (t *tables) ticket(id uint64) (*Ticket, *fsmpb.Refusal) {
 }
 
 // keepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
-func (s *State) keepTicket(o *fsmpb.Outcome, cmd *fsmpb.KeepTicket) {
+func (s *State) keepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal) {
 	t, p, refusal := s.heldTicket(cmd.Ticket, cmd.Holder)
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	if !t.Offered {
 		next := edit(t)
 		next.EndsMs = s.ticketEnd(p)
 		s.tickets.set(&s.digest, t.ID, next)
 		s.reindexTicket(p, t, next)
-		t = next
 	}
-	s.ticketResult(o, t)
+	return s.ticketResult(t), nil
 }
 
 // claimOffer turns an offer into a lease (rule Q2).
-func (s *State) claimOffer(o *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
+func (s *State) claimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal) {
 	t, p, refusal := s.heldTicket(cmd.Ticket, cmd.Holder)
 	if refusal == nil && !t.Offered {
 		refusal = refuse(NotOffered, "ticket", t.ID, "ahead", s.ticketStatus(t).Ahead)
 	}
 	if refusal != nil {
-		o.Refusal = refusal
-		return
+		return nil, refusal
 	}
 	if t.choice != nil && !t.joins() {
 		t, p = s.followHolding(t, p)
 	}
 	r := &request{t: &s.tables, ask: t.Ask, by: s.limited(s.actor), claims: t.ID}
 	// Check again: the pool may have changed, or somebody else may have opened the project.
-	if o.Refusal = r.decide(claiming); o.Refusal != nil {
-		s.noteDenial(p, t.Ask.Product, o.Refusal.Code)
+	if refusal = r.decide(claiming); refusal != nil {
+		s.noteDenial(p, t.Ask.Product, refusal.Code)
 		s.tellAsk(t.Ask)
-		return
+		return nil, refusal
 	}
 	if t.joins() && r.holding == nil {
-		o.Refusal = refuse(NotOffered, "ticket", t.ID, "ahead", uint64(0))
-		return
+		return nil, refuse(NotOffered, "ticket", t.ID, "ahead", uint64(0))
 	}
 	s.removeTicket(p, t, causeClaimed)
 	l := s.admit(r, t.held)
@@ -288,23 +280,20 @@ func (s *State) claimOffer(o *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 		// The holding already has its seats, so the offered ones go to the next ticket.
 		s.wake(p)
 	}
-	s.leaseResult(o, p, l)
-	r.noteValues(o)
+	return r.grantResult(l), nil
 }
 
 // leaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is
 // already gone.
-func (s *State) leaveQueue(o *fsmpb.Outcome, cmd *fsmpb.LeaveQueue) {
-	t, p, refusal := s.heldTicket(cmd.Ticket, cmd.Holder)
-	switch {
-	case refusal.GetCode() == string(TicketGone):
-		o.Result = &fsmpb.Outcome_Ticket{Ticket: &fsmpb.TicketStatus{Ticket: &fsmpb.TicketRecord{Id: cmd.Ticket}, Gone: true}}
-	case refusal != nil:
-		o.Refusal = refusal
-	default:
+func (s *State) leaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal) {
+	gone := &fsmpb.TicketStatus{Ticket: &fsmpb.TicketRecord{Id: cmd.Ticket}, Gone: true}
+	if t, p, refusal := s.heldTicket(cmd.Ticket, cmd.Holder); refusal == nil {
 		s.dropTicket(p, t, causeReturned)
-		o.Result = &fsmpb.Outcome_Ticket{Ticket: &fsmpb.TicketStatus{Ticket: withoutHolder(t), Gone: true}}
+		gone.Ticket = withoutHolder(t)
+	} else if Code(refusal.Code) != TicketGone {
+		return nil, refusal
 	}
+	return &fsmpb.Outcome_Ticket{Ticket: gone}, nil
 }
 
 // dropTicket deletes a ticket and offers the seats that it held or blocked to the queue.
@@ -334,12 +323,10 @@ func publicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	}
 }
 
-func (s *State) ticketResult(o *fsmpb.Outcome, t *Ticket) {
+func (s *State) ticketResult(t *Ticket) fsmpb.Result {
 	// The ticket may have received an offer in the meantime.
-	if now, ok := s.tickets.get(t.ID); ok {
-		t = now
-	}
-	o.Result = &fsmpb.Outcome_Ticket{Ticket: s.ticketStatus(t)}
+	now, _ := s.tickets.get(t.ID)
+	return &fsmpb.Outcome_Ticket{Ticket: s.ticketStatus(cmp.Or(now, t))}
 }
 
 func (t *tables) ticketStatus(x *Ticket) *fsmpb.TicketStatus {

@@ -33,31 +33,28 @@ func ShareFromProto(r *fsmpb.ShareRecord) *Share {
 
 // putShare sets or removes a site's share. A site that is already above its new share keeps what it
 // has, but can't grow.
-func (s *State) putShare(o *fsmpb.Outcome, cmd *fsmpb.PutShare) {
+func (s *State) putShare(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal) {
 	areas, badAreas := checkAreas("areas", cmd.Share.GetAreas())
 	products, badProducts := checkAreas("products", cmd.Share.GetProducts())
 	x := &Share{Contract: cmd.Share.GetContract(), Site: cmd.Share.GetSite(), Areas: areas, Products: products}
 	if err := errors.Join(checkBought(x.Contract), signed.CheckName("site", x.Site), badAreas, badProducts); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	c, ok := s.contracts.get(x.Contract)
 	if !ok {
-		o.Refusal = refuse(ContractNotFound, "contract", x.Contract)
-		return
+		return nil, refuse(ContractNotFound, "contract", x.Contract)
 	}
 	if cmd.Remove {
 		s.shares.delete(&s.digest, nameKey(x.Contract, x.Site))
 		s.restockSite(x)
-		return
+		return nil, nil
 	}
 	if err := s.checkShare(c, x); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	s.shares.set(&s.digest, nameKey(x.Contract, x.Site), x)
 	s.restockSite(x)
-	o.Result = &fsmpb.Outcome_Share{Share: x.proto()}
+	return &fsmpb.Outcome_Share{Share: x.proto()}, nil
 }
 
 func (s *State) checkShare(c *Contract, x *Share) error {

@@ -110,10 +110,9 @@ func checkFeature(server string, f *fsmpb.ObservedFeature) error {
 }
 
 // observe brings a server's pools up to date.
-func (s *State) observe(o *fsmpb.Outcome, cmd *fsmpb.Observe) {
+func (s *State) observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := checkObserve(cmd); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
 	total := uint64(s.sightings.len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
@@ -122,11 +121,9 @@ func (s *State) observe(o *fsmpb.Outcome, cmd *fsmpb.Observe) {
 		}
 	}
 	if total > MaxWatchedPools {
-		o.Refusal = refuse(TooManyWatched, "pools", total, "max", uint64(MaxWatchedPools))
-		return
+		return nil, refuse(TooManyWatched, "pools", total, "max", uint64(MaxWatchedPools))
 	}
 	done := &fsmpb.Observed{Server: cmd.Server}
-	o.Result = &fsmpb.Outcome_Observed{Observed: done}
 	for _, p := range s.unobserved(cmd) {
 		s.makeStale(p)
 		done.Stale++
@@ -144,6 +141,7 @@ func (s *State) observe(o *fsmpb.Outcome, cmd *fsmpb.Observe) {
 			s.mirror(p, f, cmd.ValidFor)
 		}
 	}
+	return &fsmpb.Outcome_Observed{Observed: done}, nil
 }
 
 // unobserved returns the server's pools that an observation should have, and lacks.

@@ -110,7 +110,7 @@ func normalMembers(m *fsmpb.Members, with who) (who, error) {
 
 // changeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
 // count for the limits of their new groups.
-func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
+func (s *State) changeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusal) {
 	key := groupKey(cmd.Customer, cmd.Group)
 	old, _ := s.groups.get(key)
 	kept := old.who()
@@ -120,11 +120,10 @@ func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
 	gone, badRemove := normalMembers(cmd.Remove, who{})
 	next, badAdd := normalMembers(cmd.Add, kept.without(gone))
 	if err := cmp.Or(signed.CheckName("group", cmd.Group), badRemove, badAdd); err != nil {
-		o.Refusal = invalid(err)
-		return
+		return nil, invalid(err)
 	}
-	if o.Refusal = s.groupRefusal(cmd, old, next); o.Refusal != nil {
-		return
+	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
+		return nil, refusal
 	}
 	if cmd.Delete {
 		next = who{}
@@ -139,10 +138,10 @@ func (s *State) changeGroup(o *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
 	if g, ok := s.groups.get(key); ok && (added.len()+removed.len() > 0 || old == nil && cmd.Customer != "") {
 		s.rematch(s.poolsNaming(g), changed)
 	}
-	o.Result = &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
+	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
 		Customer: cmd.Customer, Group: cmd.Group, Size: sizeOf(next), Added: added.members(namedAtOnce), AddedTotal: sizeOf(added),
 		Removed: removed.members(namedAtOnce), RemovedTotal: sizeOf(removed), Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
-	}}
+	}}, nil
 }
 
 func sizeOf(w who) uint64 { return uint64(w.len()) } //nolint:gosec // G115: a length is not negative

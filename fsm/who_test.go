@@ -24,7 +24,7 @@ func TestGroupsAreBounded(t *testing.T) {
 	change := func(cmd *fsmpb.ChangeGroup, refused string) {
 		t.Helper()
 		o := new(fsmpb.Outcome)
-		s.changeGroup(o, cmd)
+		o.Result, o.Refusal = s.changeGroup(cmd)
 		if (o.Refusal == nil) != (refused == "") || o.Refusal != nil && !strings.Contains(Detail(o.Refusal), refused) {
 			t.Fatalf("%s: %v, want %q", cmd.Group, o.Refusal, refused)
 		}
