@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 )
@@ -12,6 +13,20 @@ func mapped[T, U any](items []T, f func(T) U) []U {
 		list = append(list, f(x))
 	}
 	return list
+}
+
+// addUp returns the sum of a number of each item.
+func addUp[T any](items []T, number func(T) uint64) (sum uint64) {
+	for _, x := range items {
+		sum += number(x)
+	}
+	return sum
+}
+
+// sortedSet sorts a list in place, and drops what appears twice.
+func sortedSet[T cmp.Ordered](list []T) []T {
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // firstOf returns the first item, or the zero value if there is none.

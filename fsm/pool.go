@@ -74,9 +74,6 @@ func (p *Pool) product(name string) *fsmpb.PoolProduct {
 }
 
 func reservationNamed(x *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
-	if name == "" {
-		return nil
-	}
 	for _, r := range x.GetReservations() {
 		if r.Name == name {
 			return r

@@ -180,8 +180,7 @@ func (s *State) poolsOfAny(contracts []string) (names []string) {
 	for _, key := range contracts {
 		names = append(names, namesIn(s.poolsOf, key)...)
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return sortedSet(names)
 }
 
 // startOfWaiting returns when a revision takes over, or 0 if it does not wait.

@@ -60,19 +60,16 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	return next, nil
 }
 
-func normalList(list []string) []string {
-	next := make([]string, len(list))
-	for i, entry := range list {
-		next[i] = lower(entry)
-	}
-	slices.Sort(next)
-	return slices.Compact(next)
-}
+func normalList(list []string) []string { return sortedSet(mapped(list, lower)) }
 
 func checkList(field string, list []string, check func(field, entry string) error) error {
 	if len(list) > maxEntries {
 		return fmt.Errorf("%s: %d entries exceed the limit of %d", field, len(list), maxEntries)
 	}
+	return checkEach(field, list, check)
+}
+
+func checkEach(field string, list []string, check func(field, entry string) error) error {
 	for _, entry := range list {
 		if err := check(field, entry); err != nil {
 			return err

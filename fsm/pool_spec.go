@@ -16,19 +16,10 @@ func normalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 		return nil, fmt.Errorf("pool: the value is missing")
 	}
 	p := clone(cmd)
-	for _, x := range []struct {
-		value *uint32
-		most  uint32
-		other uint32
-	}{{&p.TtlMin, MaxTTL, DefaultTTLMin}, {&p.TtlMax, MaxTTL, DefaultTTLMax}, {&p.OfferTtl, MaxTTL, DefaultOfferTTL}, {&p.TicketTtl, MaxTTL, DefaultTicketTTL}} {
-		if *x.value == 0 {
-			*x.value = x.other
-		}
-	}
-	if p.TtlDefault == 0 {
-		p.TtlDefault = min(max(DefaultTTL, p.TtlMin), p.TtlMax)
-	}
-	for _, err := range []error{
+	p.TtlMin, p.TtlMax = cmp.Or(p.TtlMin, DefaultTTLMin), cmp.Or(p.TtlMax, DefaultTTLMax)
+	p.OfferTtl, p.TicketTtl = cmp.Or(p.OfferTtl, DefaultOfferTTL), cmp.Or(p.TicketTtl, DefaultTicketTTL)
+	p.TtlDefault = cmp.Or(p.TtlDefault, min(max(DefaultTTL, p.TtlMin), p.TtlMax))
+	if err := cmp.Or(
 		signed.CheckName("name", p.Name), signed.CheckContractName("contract", p.Contract),
 		between("size", p.Size, 1, signed.MaxQuantity),
 		between("ttl_min", uint64(p.TtlMin), MinTTL, MaxTTL),
@@ -43,25 +34,16 @@ func normalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 		between("ticket_ttl", uint64(p.TicketTtl), MinTTL, MaxTTL),
 		between("number of products", uint64(len(p.Products)), 1, MaxPoolProducts),
 		CheckNote("note", p.Note), checkMoreContracts(p), checkSeatTerms(p),
-	} {
-		if err != nil {
-			return nil, err
-		}
-	}
-	if p.MailOffers && p.OfferTtl < MinMailedOffer {
-		return nil, fmt.Errorf("mail_offers: an offer that is held for %d s ends before a mail is read; offer_ttl must be %d at least", p.OfferTtl, MinMailedOffer)
-	}
-	if err := checkSite(p.Site); err != nil {
+		faultIf(p.MailOffers && p.OfferTtl < MinMailedOffer,
+			"mail_offers: an offer that is held for %d s ends before a mail is read; offer_ttl must be %d at least", p.OfferTtl, MinMailedOffer),
+		checkSite(p.Site),
+		faultIf(p.ValidUntilMs < 0 || p.ValidUntilMs > maxDateMs, "valid_until: it is not between 1970 and 9900"),
+	); err != nil {
 		return nil, err
-	}
-	if p.ValidUntilMs < 0 || p.ValidUntilMs > maxDateMs {
-		return nil, fmt.Errorf("valid_until: it is not between 1970 and 9900")
 	}
 	var err error
-	if p.Restriction, err = normalRestriction("restriction", p.Restriction); err != nil {
-		return nil, err
-	}
-	return p, cmp.Or(normalLoginDomain(p), normalProducts(p), normalLimits(p))
+	p.Restriction, err = normalRestriction("restriction", p.Restriction)
+	return p, cmp.Or(err, normalLoginDomain(p), normalProducts(p), normalLimits(p))
 }
 
 // maxDateMs is the end of the year 9900. RFC 3339 allows only four-digit years.
@@ -90,28 +72,21 @@ func normalProducts(p *fsmpb.Pool) error {
 			return fmt.Errorf("products.%s.reservations: %d seats are more than the cap of %d", x.Name, seats, x.Cap)
 		}
 	}
-	if reserved > p.Size {
-		return fmt.Errorf("reservations: %d seats are more than the pool's %d", reserved, p.Size)
-	}
-	return nil
+	return faultIf(reserved > p.Size, "reservations: %d seats are more than the pool's %d", reserved, p.Size)
 }
 
 func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err error) {
-	for _, err := range []error{
+	var badUsers, badBorrowers error
+	x.Restriction, badUsers = normalRestriction(field+".restriction", x.Restriction)
+	x.BorrowRestriction, badBorrowers = normalRestriction(field+".borrow_restriction", x.BorrowRestriction)
+	if err := cmp.Or(
 		signed.CheckName("products", x.Name),
 		between(field+".cap", x.Cap, 0, signed.MaxQuantity),
 		between(field+".low_water", x.LowWater, 0, signed.MaxQuantity),
 		between(field+".max_checkout_days", uint64(x.MaxCheckoutDays), 0, MaxCheckoutDays),
 		between(field+": number of reservations", uint64(len(x.Reservations)), 0, MaxReservations),
-	} {
-		if err != nil {
-			return 0, err
-		}
-	}
-	if x.Restriction, err = normalRestriction(field+".restriction", x.Restriction); err != nil {
-		return 0, err
-	}
-	if x.BorrowRestriction, err = normalRestriction(field+".borrow_restriction", x.BorrowRestriction); err != nil {
+		badUsers, badBorrowers,
+	); err != nil {
 		return 0, err
 	}
 	names := make([]string, 0, len(x.Reservations))
@@ -131,13 +106,8 @@ func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err err
 func normalReservation(field string, r *fsmpb.Reservation) error {
 	w, bad := whoOf(r).normal(field + ".")
 	r.Users, r.Domains, r.Groups, r.Machines, r.Networks = w.users, w.domains, w.groups, w.machines, w.networks
-	if err := cmp.Or(signed.CheckName(field+".name", r.Name), between(field+".seats", r.Seats, 1, signed.MaxQuantity), bad); err != nil {
-		return err
-	}
-	if w.len() == 0 {
-		return fmt.Errorf("%s: it names no user, domain or group, and no machine or network", field)
-	}
-	return nil
+	return cmp.Or(signed.CheckName(field+".name", r.Name), between(field+".seats", r.Seats, 1, signed.MaxQuantity), bad,
+		faultIf(w.len() == 0, "%s: it names no user, domain or group, and no machine or network", field))
 }
 
 func normalLoginDomain(p *fsmpb.Pool) error {

@@ -99,18 +99,14 @@ func (v *View) Products(c *Contract) []ProductStatus {
 	for d := range keysWhile(v.draws, drawRow{contract: c.Key()}, func(d drawRow) bool { return d.contract == c.Key() }) {
 		names = append(names, d.product)
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	list := make([]ProductStatus, len(names))
-	for i, name := range names {
+	return mapped(sortedSet(names), func(name string) ProductStatus {
 		line, _ := c.line(name)
 		d := v.draw(c.Key(), name)
-		list[i] = ProductStatus{
+		return ProductStatus{
 			Name: name, Product: line, Promised: d.promised, Used: d.used,
 			Over: beyond(d.promised, line.Quantity), Overdrawn: c.overdrawn(name, d.used),
 		}
-	}
-	return list
+	})
 }
 
 // SeatsOf is how many seats of a product can be in use at once, or of all if product is empty. Own seats that are

@@ -17,12 +17,12 @@ func (p *Pool) drawsOn(contract string) bool {
 	return p.Contract == contract || slices.Contains(p.MoreContracts, contract)
 }
 
-func (t *tables) contractsIn(p *Pool) []*Contract {
-	list := make([]*Contract, 1+len(p.MoreContracts))
-	for i, key := range p.Contracts() {
-		list[i], _ = t.contracts.get(key)
-	}
-	return list
+func (t *tables) contractsIn(p *Pool) []*Contract { return mapped(p.Contracts(), t.contractNamed) }
+
+// contractNamed returns the contract with a key, or nil.
+func (t *tables) contractNamed(key string) *Contract {
+	c, _ := t.contracts.get(key)
+	return c
 }
 
 // lastContract returns the contract with which a pool ends.
@@ -75,13 +75,8 @@ func (p *Pool) promiseIn(contract, line string) uint64 {
 
 // setQueues notes for each contract of a pool whether tickets wait in it.
 func (t *tables) setQueues(p *Pool, waits bool) {
-	d := goes
-	if waits {
-		d = comes
-	}
-	updateIndex(t.queues, d, ownedName{p.Contract, p.Name})
-	for _, key := range p.MoreContracts {
-		updateIndex(t.queues, d, ownedName{key, p.Name})
+	for _, key := range p.Contracts() {
+		updateIndex(t.queues, comesIf(waits), ownedName{key, p.Name})
 	}
 }
 
@@ -224,14 +219,6 @@ func (s *State) setDue(old *Pool, ms int64) *Pool {
 		s.due.keys.Set(deadline{ms: ms, kind: stockChanges, name: old.Name})
 	}
 	return next
-}
-
-// rulesForStock returns the revision of the rules that a pool's contracts need.
-func rulesForStock(p *fsmpb.Pool) uint32 {
-	if len(p.GetMoreContracts()) > 0 {
-		return RulesOfYears
-	}
-	return 0
 }
 
 // unsettled reports whether a pool's contracts have changed, and Expire has not applied that yet.

@@ -106,10 +106,7 @@ func (s *State) productsRefusal(old, next *Pool) *fsmpb.Refusal {
 func (s *State) needRefusal(old, next *Pool, n *need, before []*need) *fsmpb.Refusal {
 	wanted, had := uint64(0), uint64(0)
 	if i := slices.IndexFunc(before, func(x *need) bool { return x.line == n.line }); i >= 0 {
-		wanted = before[i].wants
-		for _, c := range before[i].from {
-			had += old.promiseIn(c.Key(), n.line)
-		}
+		wanted, had = before[i].wants, addUp(before[i].from, func(c *Contract) uint64 { return old.promiseIn(c.Key(), n.line) })
 	}
 	if n.got >= n.wants || n.wants <= wanted && n.kept >= min(n.wants, had) {
 		return nil

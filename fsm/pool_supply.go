@@ -73,11 +73,8 @@ type Supply struct {
 }
 
 // has returns how many seats or units a pool with several contracts has now.
-func (t *tables) has(p *Pool) (sum uint64) {
-	for _, n := range t.needs(p) {
-		sum += t.supplyAt(p, n, t.clock.WallMs)
-	}
-	return min(sum, p.Size)
+func (t *tables) has(p *Pool) uint64 {
+	return min(p.Size, addUp(t.needs(p), func(n *need) uint64 { return t.supplyAt(p, n, t.clock.WallMs) }))
 }
 
 // supplies describes the contracts of a pool that has several, in its order.

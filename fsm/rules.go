@@ -1,6 +1,10 @@
 package fsm
 
-import "github.com/licet/licet/fsm/fsmpb"
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
 
 // Rules is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
@@ -225,10 +229,14 @@ func rulesForPool(p *fsmpb.Pool) uint32 {
 	if len(p.GetSeats()) > 0 || p.GetMaxHeadStart() != 0 || p != nil && p.Fixed != nil {
 		return RulesOfCounts
 	}
-	if needsRulesOfWho(p) || p.GetOrder() != 0 || p.GetPassFor() != 0 || p.GetRideOut() != 0 {
+	hasTerms := func(x *fsmpb.PoolProduct) bool {
+		return x.GetSeat() != "" || max(x.GetIdleAfter(), x.GetSessions()) != 0
+	}
+	if needsRulesOfWho(p) || max(p.GetOrder(), p.GetPassFor(), p.GetRideOut(), p.GetIdleAfter()) != 0 || p.GetIdleAlways() ||
+		len(p.GetMoreContracts()) > 0 || slices.ContainsFunc(p.GetProducts(), hasTerms) {
 		return RulesOfYears
 	}
-	return max(rulesForSeatTerms(p), rulesForStock(p))
+	return 0
 }
 
 // adopt raises the cluster's revision of the rules for this command and all later ones. This is

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -52,9 +51,8 @@ func (s *State) settleDays(ask *fsmpb.Checkout, actor string) bool {
 		// Where borrowing is forbidden, one day gets the refusal that says so.
 		limits = append(limits, max(days, 1))
 	}
-	slices.Sort(limits)
-	best, chosen := answer{merit: -1}, limits[0]
-	if limits = slices.Compact(limits); len(limits) > 1 {
+	best, chosen := answer{merit: -1}, slices.Min(limits)
+	if limits = sortedSet(limits); len(limits) > 1 {
 		for _, ask.BorrowDays = range limits {
 			if a := (&request{t: &s.tables, ask: ask, by: s.limited(actor)}).answerOf(); a.beats(best) {
 				best, chosen = a, ask.BorrowDays
@@ -82,17 +80,16 @@ func (t *tables) returnRefusal(l *Lease) *fsmpb.Refusal {
 
 // borrowsRefusal refuses to end a pool at wall time ms if that would cut a borrow short which can't
 // be returned early. It names the oldest such borrow.
-func (t *tables) borrowsRefusal(p *Pool, ms int64) (refusal *fsmpb.Refusal) {
+func (t *tables) borrowsRefusal(p *Pool, ms int64) *fsmpb.Refusal {
 	if !t.follows(contractsHaveTerms) || t.use(p).borrowed == 0 {
 		return nil
 	}
-	oldest := uint64(math.MaxUint64)
-	for _, l := range t.poolLeases(p, math.MaxInt) {
-		if r := t.returnRefusal(l); r != nil && ms < l.EndsMs && l.ID < oldest {
-			refusal, oldest = r, l.ID
+	for _, l := range t.leasesByAge(p) {
+		if refusal := t.returnRefusal(l); refusal != nil && ms < l.EndsMs {
+			return refusal
 		}
 	}
-	return refusal
+	return nil
 }
 
 // cutsBorrows refuses a change that would free such a borrow's seats: an earlier end of its pool, or
@@ -110,16 +107,22 @@ func (t *tables) cutsBorrows(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
 
 // meterReturn counts a borrow that ends before its token does, however that comes about. The
 // borrow's seats must already be free.
-func (s *State) meterReturn(p *Pool, l *Lease) {
-	if !s.follows(metersHaveDetails) || l.EndsMs <= s.clock.WallMs {
-		return
+func (s *State) meterReturn(l *Lease) {
+	if s.follows(metersHaveDetails) && l.EndsMs > s.clock.WallMs {
+		s.meterSeats(l, l.held, func(row *Meter, n uint64) {
+			row.EarlyReturns += n
+			row.ReturnedSeconds += n * uint64(l.EndsMs-s.clock.WallMs) / 1000 //nolint:gosec // G115: it is positive
+		})
 	}
-	for _, x := range p.borneBy(l.held.charge, l.held.count) {
-		of, n := &Meter{Contract: x.Name, Product: l.Product}, seatsIn(l.held.charge, x.N)
+}
+
+// meterSeats notes what has happened to a lease's seats, in the meter of each contract that bears some.
+func (s *State) meterSeats(l *Lease, held seats, note func(row *Meter, n uint64)) {
+	for _, x := range s.poolNumbered(l.pool).borneBy(held.charge, held.count) {
+		of := &Meter{Contract: x.Name, Product: l.Product}
 		used := s.inUse(of)
 		row := edit(s.measure(of, used, used))
-		row.EarlyReturns += n
-		row.ReturnedSeconds += n * uint64(l.EndsMs-s.clock.WallMs) / 1000 //nolint:gosec // G115: it is positive
+		note(row, seatsIn(held.charge, x.N))
 		s.meters.set(&s.digest, row.key(), row)
 	}
 }

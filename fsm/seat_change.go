@@ -130,7 +130,7 @@ func (s *State) tellGrant(r *request, l *Lease) {
 	c := s.story.add()
 	c.Event, c.Seats, c.Ticket = leaseBegan, l.shift().used, r.claims
 	if r.share.key != "" && r.holding == nil {
-		c.Seats = s.seatsBehind(l).used
+		c.Seats = s.occupantOf(l).shift().used
 	}
 }
 

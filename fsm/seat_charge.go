@@ -36,19 +36,14 @@ func (p *Pool) borneBy(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 
 // contractsOf returns the contracts that bear a charge in a pool. There is at least one. Where their
 // terms differ, the strictest apply (rule U1).
-func (t *tables) contractsOf(p *Pool, charge *fsmpb.Charge) (list []*Contract) {
-	for _, x := range p.borneBy(charge, 0) {
-		c, _ := t.contracts.get(x.Name)
-		list = append(list, c)
-	}
-	return list
+func (t *tables) contractsOf(p *Pool, charge *fsmpb.Charge) []*Contract {
+	return mapped(p.borneBy(charge, 0), func(x *fsmpb.Quantity) *Contract { return t.contractNamed(x.Name) })
 }
 
 // heldUntilMs returns the latest end of seats with this charge, unless they move (rules C5, P3).
 func (t *tables) heldUntilMs(p *Pool, charge *fsmpb.Charge) int64 {
 	if charge == nil {
-		c, _ := t.contracts.get(p.Contract)
-		return p.endsMs(c)
+		return p.endsMs(t.contractNamed(p.Contract))
 	}
 	ends := int64(math.MaxInt64)
 	for _, c := range t.contractsOf(p, charge) {
@@ -127,11 +122,7 @@ func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 		return refusal
 	case code == CountAboveLimit:
 	case code.Is(weighed):
-		for _, f := range refusal.Facts {
-			if f.Name == "asked" {
-				f.Value = &fsmpb.Fact_Number{Number: int64(r.ask.Count * cost)} //nolint:gosec // G115: at most 10^18
-			}
-		}
+		fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: int64(r.ask.Count * cost)} //nolint:gosec // G115: at most 10^18
 	default:
 		return refusal
 	}
@@ -155,7 +146,7 @@ func onlyDetail(r *fsmpb.Refusal) string {
 // unitsDetail returns the sentence that a weighed refusal adds to its detail, or "".
 func unitsDetail(r *fsmpb.Refusal) string {
 	switch {
-	case !slices.ContainsFunc(r.Facts, func(f *fsmpb.Fact) bool { return f.Name == "cost" }):
+	case fact(r, "cost") == nil:
 		return ""
 	case Code(r.Code) == CountAboveLimit:
 		return fill(" A seat takes {cost} unit{cost:s}.", r)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -20,48 +21,21 @@ func normalAsk(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
-	next := &fsmpb.Checkout{
-		Pool: ask.Pool, Product: ask.Product, User: lower(ask.User), Client: ask.Client, Count: max(ask.Count, 1), Ttl: ask.Ttl,
-		Project: ask.Project, Groups: ask.Groups, BorrowDays: ask.BorrowDays, Queue: ask.Queue, Holder: ask.Holder, ReleasedMs: ask.ReleasedMs,
-		CostCentre: ask.CostCentre, Choice: ask.Choice, Machine: ask.Machine, Seat: ask.Seat, Job: ask.Job,
-		HeadStart: ask.HeadStart, Replaces: ask.Replaces,
+	x := publicAsk(ask)
+	x.User, x.Count, x.Holder, x.Choice, x.Replaces = lower(ask.User), max(ask.Count, 1), ask.Holder, ask.Choice, ask.Replaces
+	err := cmp.Or(
+		checkPlace(x), signed.CheckName("product", x.Product), CheckLine("user", x.User), CheckLine("client", x.Client),
+		between("count", x.Count, 1, signed.MaxQuantity),
+		between("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked), checkHolder(x.Holder),
+		ifGiven(CheckLine, "project", x.Project), ifGiven(CheckLine, "machine", x.Machine), ifGiven(signed.CheckName, "seat", x.Seat),
+		faultIf(x.Seat != "" && x.Count > 1, "count: a request that names a seat gets that one, and not %d", x.Count),
+		ifGiven(CheckLine, "job", x.Job), ifGiven(CheckCostCentre, "cost_centre", x.CostCentre),
+		checkEach("groups", x.Groups, signed.CheckName),
+		faultIf(x.ReleasedMs < 0 || x.ReleasedMs > maxDateMs, "released: it is not between 1970 and 9900"))
+	if err != nil {
+		return nil, err
 	}
-	errs := []error{
-		checkPlace(next), signed.CheckName("product", next.Product),
-		CheckLine("user", next.User), CheckLine("client", next.Client),
-		between("count", next.Count, 1, signed.MaxQuantity),
-		between("number of groups", uint64(len(next.Groups)), 0, MaxGroupsAsked), checkHolder(next.Holder),
-	}
-	if next.Project != "" {
-		errs = append(errs, CheckLine("project", next.Project))
-	}
-	if next.Machine != "" {
-		errs = append(errs, CheckLine("machine", next.Machine))
-	}
-	if next.Seat != "" {
-		errs = append(errs, signed.CheckName("seat", next.Seat))
-		if next.Count > 1 {
-			errs = append(errs, fmt.Errorf("count: a request that names a seat gets that one, and not %d", next.Count))
-		}
-	}
-	if next.Job != "" {
-		errs = append(errs, CheckLine("job", next.Job))
-	}
-	if next.CostCentre != "" {
-		errs = append(errs, CheckCostCentre("cost_centre", next.CostCentre))
-	}
-	for _, g := range next.Groups {
-		errs = append(errs, signed.CheckName("groups", g))
-	}
-	if next.ReleasedMs < 0 || next.ReleasedMs > maxDateMs {
-		errs = append(errs, fmt.Errorf("released: it is not between 1970 and 9900"))
-	}
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	return next, nil
+	return x, nil
 }
 
 // MaxCostCentre is the length of the longest cost centre, in characters.

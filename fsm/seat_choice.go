@@ -36,10 +36,8 @@ func checkPlace(ask *fsmpb.Checkout) error {
 	case len(c.VendorKeys) > MaxVendorKeys:
 		return fmt.Errorf("vendor_keys: %d exceed the limit of %d", len(c.VendorKeys), MaxVendorKeys)
 	}
-	errs := []error{ScopeFromProto(&fsmpb.TokenScope{Pools: c.Pools, Site: c.Site, Customer: c.Customer}).checkTexts()}
-	if c.GetVendor() != "" {
-		errs = append(errs, signed.CheckName("vendor", c.GetVendor()))
-	}
+	scope := ScopeFromProto(&fsmpb.TokenScope{Pools: c.Pools, Site: c.Site, Customer: c.Customer})
+	errs := []error{scope.checkTexts(), ifGiven(signed.CheckName, "vendor", c.GetVendor())}
 	for _, id := range c.VendorKeys {
 		errs = append(errs, signed.CheckKeyID("vendor_keys", id))
 	}
@@ -78,9 +76,8 @@ func (t *tables) allows(c *fsmpb.Choice, p *Pool) bool {
 		owner, known := t.vendorOfKey(id)
 		return known && owner == vendor
 	}
-	contract, _ := t.contracts.get(p.Contract)
 	return !p.Deleting && (len(c.Pools) == 0 || t.covers(c.Pools, p.Pool)) &&
-		(c.Site == "" || c.Site == p.Site) && (c.Customer == "" || c.Customer == contract.Doc.Customer) &&
+		(c.Site == "" || c.Site == p.Site) && (c.Customer == "" || c.Customer == t.contractNamed(p.Contract).Doc.Customer) &&
 		(c.Vendor == nil || *c.Vendor == vendor) && (len(c.VendorKeys) == 0 || slices.ContainsFunc(c.VendorKeys, ofVendor))
 }
 

@@ -175,7 +175,7 @@ func (s *State) followHolding(t *Ticket, from *Pool) (*Ticket, *Pool) {
 	if i < 0 {
 		return t, from
 	}
-	return s.setInvited(pools[i], s.withdraw(from, t), true), pools[i]
+	return s.offer(pools[i], s.withdraw(from, t), seats{}), pools[i]
 }
 
 // turnAway takes a ticket out of a pool that can't serve it, and reports whether that ended it. A

@@ -37,7 +37,7 @@ func (list claims) plus(t *tables, p *Pool, who claimant, ticket uint64) claims 
 	for g := range left.groups {
 		// If only the product's own quantity is short, other products may take the units.
 		need, line := g.weight(who.ask), who.product
-		if g[0].units != "" && need > g.sum(func(x source) uint64 { return x.uncapped }) {
+		if g[0].units != "" && need > addUp(g, func(x source) uint64 { return x.uncapped }) {
 			line = g[0].units
 		}
 		for _, x := range all[i : i+len(g)] {

@@ -113,13 +113,20 @@ func (r *request) decide(at phase) *fsmpb.Refusal {
 }
 
 // queueRefusal returns why a request can't get a ticket, or nil.
-func (r *request) queueRefusal() *fsmpb.Refusal {
-	for _, check := range queueConditions {
+func (r *request) queueRefusal() *fsmpb.Refusal { return r.firstRefusal(queueConditions...) }
+
+func (r *request) firstRefusal(checks ...func(*request) *fsmpb.Refusal) *fsmpb.Refusal {
+	for _, check := range checks {
 		if refusal := check(r); refusal != nil {
 			return refusal
 		}
 	}
 	return nil
+}
+
+// checkOpen has the conditions that don't depend on who asks.
+func (r *request) checkOpen() *fsmpb.Refusal {
+	return r.firstRefusal((*request).checkPool, (*request).checkContract, (*request).checkEnd, (*request).checkActive, (*request).checkProduct)
 }
 
 // standingRefusal returns why a pool could never serve a ticket, or nil if it could. It skips the
@@ -132,14 +139,11 @@ func (t *tables) standingRefusal(p *Pool, x *Ticket) *fsmpb.Refusal {
 	return r.checkCount()
 }
 
-func (r *request) checkPool() *fsmpb.Refusal {
-	p, refusal := r.t.pool(r.ask.Pool)
-	if refusal != nil {
-		return refusal
+func (r *request) checkPool() (refusal *fsmpb.Refusal) {
+	if r.pool, refusal = r.t.pool(r.ask.Pool); refusal == nil {
+		r.contract = r.t.leadContract(r.pool, r.ask)
 	}
-	r.pool = p
-	r.contract = r.t.leadContract(p, r.ask)
-	return nil
+	return refusal
 }
 
 func (r *request) checkContract() *fsmpb.Refusal {
@@ -207,9 +211,12 @@ func (r *request) checkModel() *fsmpb.Refusal {
 	return refuse(code, "product", r.product.Name, "model", string(r.model))
 }
 
-func (r *request) checkTTL() *fsmpb.Refusal {
-	if ttl := r.ask.Ttl; ttl != 0 && (ttl < r.pool.TtlMin || ttl > r.pool.TtlMax) {
-		return refuse(TTLOutOfBounds, "pool", r.pool.Name, "ttl", uint64(ttl), "min", uint64(r.pool.TtlMin), "max", uint64(r.pool.TtlMax))
+func (r *request) checkTTL() *fsmpb.Refusal { return r.pool.ttlRefusal(r.ask.Ttl) }
+
+// ttlRefusal refuses a lease time that a pool doesn't allow. 0 leaves the choice to the pool.
+func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
+	if ttl != 0 && (ttl < p.TtlMin || ttl > p.TtlMax) {
+		return refuse(TTLOutOfBounds, "pool", p.Name, "ttl", uint64(ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
 	}
 	return nil
 }
@@ -241,9 +248,8 @@ var openAs = map[signed.Model]Code{signed.Mono: ProjectOpenAsMono, signed.Team: 
 // model returns the model of a project's token. It assumes Team if a contract revision has dropped
 // the product.
 func (t *tables) model(p *Pool, product string) signed.Model {
-	c := t.contractFor(p, product)
-	if m := c.Doc.Products[product].Model; m == signed.Mono {
-		return m
+	if t.contractFor(p, product).Doc.Products[product].Model == signed.Mono {
+		return signed.Mono
 	}
 	return signed.Team
 }
@@ -328,7 +334,7 @@ func (r *request) setAside(d direction) {
 	if r.own == nil {
 		return
 	}
-	by := r.t.seatsBehind(r.own)
+	by := r.t.occupantOf(r.own).shift()
 	if d == goes {
 		by = by.negative()
 	}

@@ -273,11 +273,7 @@ func (t *tables) poolsCompete(p *Pool, product string) bool {
 
 // unusedSeats returns how many reserved seats of a product are free.
 func (p *Pool) unusedSeats(x *fsmpb.PoolProduct, out Quantities) uint64 {
-	n := p.Watch.GetReserved()
-	for _, r := range x.GetReservations() {
-		n += r.Seats - min(r.Seats, out.Get(r.Name))
-	}
-	return n
+	return p.Watch.GetReserved() + addUp(x.GetReservations(), func(r *fsmpb.Reservation) uint64 { return beyond(r.Seats, out.Get(r.Name)) })
 }
 
 // seats describes the seats that a lease, project token or offer holds.
@@ -295,9 +291,7 @@ func (x seats) taken() useDelta {
 	return useDelta{used: int64(x.count), reserved: int64(x.reserved), reservation: x.reservation, charge: x.charge} //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
 }
 
-func (x seats) freed() useDelta {
-	return useDelta{used: -int64(x.count), reserved: -int64(x.reserved), reservation: x.reservation, charge: x.charge} //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
-}
+func (x seats) freed() useDelta { return x.taken().negative() }
 
 // take is like shiftUse, but also updates the hourly and monthly usage.
 func (s *State) take(p *Pool, product string, by useDelta) {
@@ -342,7 +336,6 @@ func (s *State) take(p *Pool, product string, by useDelta) {
 
 // quantity returns how many seats of a product the contract allows, including overdraft (rule P7).
 func (t *tables) quantity(contract, product string) uint64 {
-	c, _ := t.contracts.get(contract)
-	line, _ := c.line(product)
+	line, _ := t.contractNamed(contract).line(product)
 	return line.Quantity + line.Overdraft
 }

@@ -72,21 +72,16 @@ func (t *tables) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 }
 
 // endedDetail returns the sentence for a refusal that says why a lease ended, or "".
-func endedDetail(r *fsmpb.Refusal) (detail string) {
-	if Code(r.Code) != LeaseEnded {
+func endedDetail(r *fsmpb.Refusal) string {
+	switch {
+	case Code(r.Code) != LeaseEnded || fact(r, "cause") == nil:
 		return ""
+	case fact(r, "idle") != nil:
+		return "Lease {lease} was taken back because nobody had used the program for " + roughly(fact(r, "idle").GetNumber())
+	case fact(r, "note") != nil:
+		return "Lease {lease} was revoked: {note}"
 	}
-	for _, f := range r.Facts {
-		switch f.Name {
-		case "cause":
-			detail = "Lease {lease} was revoked"
-		case "note":
-			detail = "Lease {lease} was revoked: {note}"
-		case "idle":
-			detail = fmt.Sprintf("Lease {lease} was taken back because nobody had used the program for %s", roughly(f.GetNumber()))
-		}
-	}
-	return detail
+	return "Lease {lease} was revoked"
 }
 
 func roughly(seconds int64) string {

@@ -166,10 +166,7 @@ func (p *Pool) lendable(product string) uint64 {
 // as used (rule P7).
 func (t *tables) fitPool(p *Pool, who claimant) (seats, *lack) {
 	x, total := p.product(who.product), t.use(p)
-	u, own := total.of(who.product), uint64(0)
-	if r := reservationNamed(x, who.lane); r != nil {
-		own = r.Seats - min(r.Seats, u.out.Get(r.Name))
-	}
+	u, own := total.of(who.product), t.ownUnused(p, who)
 	got := seats{count: who.count}
 	if got.reserved = min(own, who.count); got.reserved > 0 {
 		got.reservation = who.lane
@@ -208,10 +205,10 @@ func (t *tables) shortOf(p *Pool, g sources, who claimant) *lack {
 		return nil
 	}
 	short := &lack{code: QuantityReached, used: beyond(g.most()+need-who.count, free), limit: g.most()}
-	if need > g.sum(func(x source) uint64 { return x.uncapped }) {
+	if need > addUp(g, func(x source) uint64 { return x.uncapped }) {
 		// All products of the pool take the same units.
 		short.line, short.whole = line, line != who.product
-		short.shared = need > g.sum(func(x source) uint64 { return x.left })
+		short.shared = need > addUp(g, func(x source) uint64 { return x.left })
 	}
 	if p.Stock == nil {
 		// With one contract, its own figures say more.

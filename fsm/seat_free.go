@@ -60,12 +60,8 @@ func (t *tables) freeSeats(p *Pool) []Free {
 // anybody returns the request of somebody without a reservation, or why the pool serves no request.
 func (t *tables) anybody(p *Pool, product string) (*request, NoneFree) {
 	r := &request{t: t, ask: &fsmpb.Checkout{Pool: p.Name, Product: product, Count: 1}, unlimited: true}
-	for _, check := range []func(*request) *fsmpb.Refusal{
-		(*request).checkPool, (*request).checkContract, (*request).checkEnd, (*request).checkActive, (*request).checkProduct,
-	} {
-		if refusal := check(r); refusal != nil {
-			return nil, noneFreeOf[Code(refusal.Code)]
-		}
+	if refusal := r.checkOpen(); refusal != nil {
+		return nil, noneFreeOf[Code(refusal.Code)]
 	}
 	r.lane = ""
 	return r, ""
@@ -107,7 +103,7 @@ func (t *tables) whyNever(p *Pool, product string) NoneFree {
 	ask := &fsmpb.Checkout{Product: product, Count: 1}
 	cost, granted, some := t.claimantOf(p, ask, "").count, uint64(0), false
 	for g := range t.sourcesFor(p, ask, nil).groups {
-		granted += g.sum(func(x source) uint64 { return t.quantity(x.Key(), cmp.Or(x.units, product)) })
+		granted += addUp(g, func(x source) uint64 { return t.quantity(x.Key(), cmp.Or(x.units, product)) })
 		some = some || g.most() >= g.weight(ask)
 	}
 	switch {

@@ -155,14 +155,6 @@ func (l *Lease) count() uint64 {
 	return l.held.number() + l.session.count
 }
 
-// seatsBehind returns the change that the seats of a lease, or of its holding, make to the counts.
-func (t *tables) seatsBehind(l *Lease) useDelta {
-	if key := l.holdingKey(); key != "" {
-		return t.holding(key).held.taken()
-	}
-	return l.shift()
-}
-
 // machineOf returns the one spelling of a request's machine (rule N1).
 func machineOf(ask *fsmpb.Checkout) string { return cmp.Or(ask.Machine, lower(ask.Client)) }
 

@@ -86,7 +86,7 @@ func (t *tables) indexLease(d direction, l *Lease) {
 		t.indexSession(d, l)
 	}
 	if l.apiToken != 0 {
-		tally(t.tokenLeases, d, l.apiToken)
+		tally(t.tokenLeases, d, l.apiToken, 1)
 	}
 	if t.limits > 0 {
 		t.tallyLease(d, l)
@@ -120,7 +120,7 @@ func (t *tables) indexLeaseEnd(d direction, l *Lease) {
 func (t *tables) indexTicket(d direction, x *Ticket) {
 	t.indexPlace(d, x.pool, x)
 	if x.apiToken != 0 {
-		tally(t.tokenTickets, d, x.apiToken)
+		tally(t.tokenTickets, d, x.apiToken, 1)
 	}
 	if x.choice != nil {
 		t.indexChoice(d, x)
@@ -157,11 +157,8 @@ func (t *tables) reindexTicket(p *Pool, old, next *Ticket) {
 		updateIndex(t.leaseDue, goes, old.deadline())
 		updateIndex(t.leaseDue, comes, next.deadline())
 	}
-	switch {
-	case old.waits() && !next.waits():
-		t.indexWaiting(goes, p, old)
-	case !old.waits() && next.waits():
-		t.indexWaiting(comes, p, next)
+	if old.waits() != next.waits() {
+		t.indexWaiting(comesIf(next.waits()), p, cmp.Or(next, old))
 	}
 }
 

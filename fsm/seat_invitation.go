@@ -51,7 +51,11 @@ func (s *State) invite(p *Pool, ask *fsmpb.Checkout) {
 	}
 	if of := s.shareOf(p, ask); of.key != "" {
 		for _, x := range s.wronglyInvited(p, of, ask.Project) {
-			s.setInvited(p, x, !x.joins())
+			if x.joins() {
+				s.putBack(p, x)
+			} else {
+				s.offer(p, x, seats{})
+			}
 		}
 	}
 }
@@ -86,22 +90,6 @@ func (t *tables) suits(p *Pool, open *Holding, of share, x *Ticket) bool {
 		(!t.follows(sessionsFitTheirSeats) || t.mayJoin(p, open, x.Ask))
 }
 
-func (s *State) setInvited(p *Pool, t *Ticket, invited bool) *Ticket {
-	if invited && t.choice != nil {
-		t = s.requeue(t, t.choice.among, []uint64{p.ID}, 0)
-	}
-	next := edit(t)
-	next.Offered, next.EndsMs = invited, s.ticketEnd(p)
-	if invited {
-		next.EndsMs = s.clock.LeaseMs() + int64(p.OfferTtl)*1000
-		s.waits = append(s.waits, max(0, s.clock.WallMs-t.SinceMs))
-	}
-	if s.setTicket(p, t, next); !invited && t.choice != nil {
-		s.spread(next)
-	}
-	return next
-}
-
 // inviteAfter marks the holding of a lease that has been returned or ended. With any number of sessions, only
 // the holding's end changes its invitations.
 func (s *State) inviteAfter(p *Pool, l *Lease, freed uint64) {
@@ -124,7 +112,7 @@ func (s *State) inviteAll(p *Pool) {
 		key := s.shareOf(p, x.Ask).key
 		switch {
 		case key == "" && x.joins() && !s.ticketOver(x):
-			s.setInvited(p, x, false)
+			s.putBack(p, x)
 		case !seen[key]:
 			seen[key] = true
 			s.invite(p, x.Ask)

@@ -118,18 +118,15 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 func (l *Lease) shift() useDelta {
 	by := l.held.taken()
 	if l.Borrow {
-		by.borrowed = int64(l.held.count) //nolint:gosec // G115: a quantity, or a sum of them, is far below 2^63
+		by.borrowed = by.used
 	}
 	return by
 }
 
 // plus adds two changes. They must not refer to different reservations.
 func (x useDelta) plus(y useDelta) useDelta {
-	name := x.reservation
-	if name == "" {
-		name = y.reservation
-	}
-	return useDelta{x.used + y.used, x.offered + y.offered, x.borrowed + y.borrowed, x.waiting + y.waiting, name, x.reserved + y.reserved, cmp.Or(x.charge, y.charge)}
+	name, charge := cmp.Or(x.reservation, y.reservation), cmp.Or(x.charge, y.charge)
+	return useDelta{x.used + y.used, x.offered + y.offered, x.borrowed + y.borrowed, x.waiting + y.waiting, name, x.reserved + y.reserved, charge}
 }
 
 func (x useDelta) negative() useDelta {
@@ -196,7 +193,7 @@ func (s *State) removeLease(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 		s.take(p, l.Product, l.shift().negative())
 	}
 	if l.Borrow && cause != causeReplaced {
-		s.meterReturn(p, l)
+		s.meterReturn(l)
 	}
 	freed := l.held.count
 	if freed == 0 {
@@ -301,14 +298,8 @@ func (s *State) renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 
 // renewalTTL returns the lease time that a renewal gets. asked is 0 if it names none.
 func renewalTTL(p *Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) {
-	switch {
-	case asked == 0:
-		// The pool's limits may have changed since the last renewal.
-		return min(max(l.TTL, p.TtlMin), p.TtlMax), nil
-	case asked < p.TtlMin || asked > p.TtlMax:
-		return 0, refuse(TTLOutOfBounds, "pool", p.Name, "ttl", uint64(asked), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
-	}
-	return asked, nil
+	// The pool's limits may have changed since the last renewal.
+	return cmp.Or(asked, min(max(l.TTL, p.TtlMin), p.TtlMax)), p.ttlRefusal(asked)
 }
 
 // replaceLease stores a changed lease. The change must not affect its seats.
@@ -484,8 +475,10 @@ func (t *tables) poolLeases(p *Pool, limit int) []*Lease {
 
 // leasesByAge returns all leases of a pool, the oldest first.
 func (t *tables) leasesByAge(p *Pool) []*Lease {
-	return slices.SortedFunc(rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}), func(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.SortedFunc(rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}), byAge)
 }
+
+func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
 
 func (t *tables) hasLeases(p *Pool) bool { return len(t.poolLeases(p, 1)) > 0 }
 
@@ -511,8 +504,7 @@ func (v *View) LastsUntil(id uint64, leaseMs int64) bool {
 }
 
 func (v *View) statusOf(l *Lease) *fsmpb.LeaseStatus {
-	p := v.poolNumbered(l.pool)
-	return v.leaseStatus(p, l)
+	return v.leaseStatus(v.poolNumbered(l.pool), l)
 }
 
 // OwnerOf returns the pool and user of a lease or ticket. Pass 0 for the other id. It also finds

@@ -34,12 +34,9 @@ func (t *tables) pairLingering(pool, user uint64) {
 	if t.lingering.keys.Len()+t.lingerWaits.keys.Len() == 0 {
 		return
 	}
-	d, key := goes, poolKey{pool, user, 0}
 	l, _ := t.lingering.from(lingerer{pool: pool, user: user})
-	if x, _ := t.ticketUsers.from(ticketKey{pool: pool, user: user}); l.pool == pool && l.user == user && x.pool == pool && x.user == user {
-		d = comes
-	}
-	updateIndex(t.lingerWaits, d, key)
+	x, _ := t.ticketUsers.from(ticketKey{pool: pool, user: user})
+	updateIndex(t.lingerWaits, comesIf(l.pool == pool && l.user == user && x.pool == pool && x.user == user), poolKey{pool, user, 0})
 }
 
 // retakes reports whether a request passes the queue, because its user's own lease has the seats. A

@@ -73,35 +73,22 @@ func (v *View) ascendTickets(visit func(*Ticket) bool) {
 }
 
 // Leases returns the leases that match the filter in id order, including lingering ones.
-func (v *View) Leases(f LeaseFilter) (list []*fsmpb.LeaseStatus) {
-	if f.Limit <= 0 {
-		return nil
-	}
+func (v *View) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	f.Users = normalList(f.Users)
-	full := f.Limit
-	take := func(id uint64) bool {
-		if l, ok := v.leases.get(id); ok && f.takes(l) {
-			list = append(list, v.statusOf(l))
-		}
-		return len(list) < full
+	terms := f.Users
+	if len(terms) == 0 && f.Project != "" {
+		terms = []string{f.Project}
 	}
-	switch {
 	// All customers may have the same logins and projects, so a customer's own leases are the shorter way.
-	case v.customer != "", len(f.Users) == 0 && f.Project == "":
-		v.ascendLeases(&f, func(l *Lease) bool {
-			list = append(list, v.statusOf(l))
-			return len(list) < full
-		})
-	case len(f.Users) > 0:
-		for _, user := range f.Users {
-			f.Users, full = []string{user}, len(list)+f.Limit
-			v.leasesWith(user, f.After, take)
-		}
-		slices.SortFunc(list, func(a, b *fsmpb.LeaseStatus) int { return cmp.Compare(a.Lease.Id, b.Lease.Id) })
-	default:
-		v.leasesWith(f.Project, f.After, take)
+	if v.customer != "" || len(terms) == 0 {
+		return mapped(upTo(f.Limit, func(yield func(*Lease) bool) { v.ascendLeases(&f, yield) }), v.statusOf)
 	}
-	return list[:min(len(list), f.Limit)]
+	var list []*Lease
+	for _, term := range terms {
+		list = append(list, upTo(f.Limit, where(v.leasesWith(term, f.After), f.takes))...)
+	}
+	slices.SortFunc(list, byAge)
+	return mapped(upTo(f.Limit, slices.Values(slices.Compact(list))), v.statusOf)
 }
 
 // Seats yields all pools, then all leases, then all tickets, each in the form of an outcome. A

@@ -287,8 +287,7 @@ func (t *tables) stranded(p *Pool) (found bool) {
 		return false
 	}
 	t.use(p).eachDrawn(func(contract, _ string, _ uint64) {
-		c, _ := t.contracts.get(contract)
-		found = found || c.ended(t.clock)
+		found = found || t.contractNamed(contract).ended(t.clock)
 	})
 	return found
 }
@@ -340,10 +339,7 @@ func (s *State) leave(p *Pool, h occupant, ended func(*Contract) bool, done *fsm
 		s.removeTicket(p, h.offer, causeRanOut)
 		done.Offers = append(done.Offers, h.offer.ID)
 	default:
-		// The ticket waits again, in its place.
-		if t := s.withdraw(p, h.offer); t.choice != nil {
-			s.spread(t)
-		}
+		s.putBack(p, h.offer)
 	}
 }
 

@@ -162,13 +162,10 @@ func (s *State) withdrawUnseated(p *Pool) {
 		return
 	}
 	for _, t := range slices.Backward(s.poolTickets(p, math.MaxInt)) {
-		if !t.Offered || s.ticketOver(t) {
-			continue
-		}
-		if x := p.Seat(t.Ask.Seat); x.GetNumber() != t.number || x.GetOutOfService() != "" || s.use(p).used+p.Watch.GetReserved() > s.sizeInService(p) {
-			if t = s.withdraw(p, t); t.choice != nil {
-				s.spread(t)
-			}
+		switch x := p.Seat(t.Ask.Seat); {
+		case !t.Offered, s.ticketOver(t):
+		case x.GetNumber() != t.number, x.GetOutOfService() != "", s.use(p).used+p.Watch.GetReserved() > s.sizeInService(p):
+			s.putBack(p, t)
 		}
 	}
 }

@@ -40,13 +40,8 @@ func (s *State) convertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 // convertible checks the conditions for a conversion, as if the current token had been returned
 // first.
 func (s *State) convertible(r *request, x *Holding) *fsmpb.Refusal {
-	for _, check := range []func(*request) *fsmpb.Refusal{
-		(*request).checkPool, (*request).checkContract, (*request).checkEnd, (*request).checkActive,
-		(*request).checkProduct, (*request).checkRestriction, (*request).checkModel,
-	} {
-		if refusal := check(r); refusal != nil {
-			return refusal
-		}
+	if refusal := r.firstRefusal((*request).checkOpen, (*request).checkRestriction, (*request).checkModel); refusal != nil {
+		return refusal
 	}
 	if refusal := r.checkRelease(); refusal != nil && s.follows(contractsHaveTerms) {
 		return refusal

@@ -10,10 +10,9 @@ type holdback struct {
 	of *Pool
 	// pool is true if a ticket waits because the pool is full. That holds back every later request.
 	pool bool
-	// products and lanes list what the earlier tickets wait for. They hold back only requests for
-	// the same seats.
-	products []string
-	lanes    [][2]string
+	// lanes lists the products and reservations that the earlier tickets wait for. They hold back only requests
+	// for the same seats.
+	lanes [][2]string
 }
 
 // holds reports whether a claimant must wait behind earlier tickets. own is the number of free
@@ -22,23 +21,21 @@ func (b *holdback) holds(who claimant, own uint64) bool {
 	if who.lane != "" && who.count <= own {
 		return slices.Contains(b.lanes, [2]string{who.product, who.lane})
 	}
-	return b.pool || slices.Contains(b.products, who.product)
+	return b.pool || slices.ContainsFunc(b.lanes, func(lane [2]string) bool { return lane[0] == who.product })
 }
 
 // add records a claimant that got no seats.
 func (b *holdback) add(who claimant, whole bool) {
 	b.pool = b.pool || whole
-	b.products = append(b.products, who.product)
 	b.lanes = append(b.lanes, [2]string{who.product, who.lane})
 }
 
 // ownUnused returns the number of free seats in a claimant's reservation.
 func (t *tables) ownUnused(p *Pool, who claimant) uint64 {
-	r := reservationNamed(p.product(who.product), who.lane)
-	if r == nil {
+	if who.lane == "" {
 		return 0
 	}
-	return r.Seats - min(r.Seats, t.use(p).of(who.product).out.Get(r.Name))
+	return beyond(reservationNamed(p.product(who.product), who.lane).GetSeats(), t.use(p).of(who.product).out.Get(who.lane))
 }
 
 // heads appends to list the first waiting ticket of each lane of a pool, and those that may pass it.
@@ -250,17 +247,20 @@ func (r *request) heldBack(q *queueScan) (ahead uint64, held bool) {
 	return ahead, held
 }
 
-// offer keeps seats of a pool for a waiting ticket, which leaves all other queues.
-func (s *State) offer(p *Pool, t *Ticket, got seats) {
+// offer keeps seats of a pool for a waiting ticket, which leaves all other queues. Without seats, it is an
+// invitation.
+func (s *State) offer(p *Pool, t *Ticket, got seats) *Ticket {
 	if t.choice != nil {
 		t = s.requeue(t, t.choice.among, []uint64{p.ID}, 0)
 	}
 	next := edit(t)
 	next.Offered, next.held, next.number = true, got, p.Seat(t.Ask.Seat).GetNumber()
 	next.EndsMs = s.clock.LeaseMs() + int64(p.OfferTtl)*1000
-	s.setTicket(p, t, next)
-	s.notePace(p)
+	if s.setTicket(p, t, next); !next.joins() {
+		s.notePace(p)
+	}
 	s.waits = append(s.waits, max(0, s.clock.WallMs-t.SinceMs))
+	return next
 }
 
 // Waits returns how long each ticket had waited that got an offer in the last entry, in wall clock

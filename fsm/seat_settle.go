@@ -94,8 +94,7 @@ func (s *State) settle() {
 	if !s.follows(queuesAreServedLast) {
 		return
 	}
-	slices.Sort(s.redefined)
-	for _, key := range slices.Compact(s.redefined) {
+	for _, key := range sortedSet(s.redefined) {
 		s.widenQueues(key)
 		for _, p := range s.queuesOf(key) {
 			s.joinable = append(s.joinable, holdingMark{pool: p.ID})

@@ -91,7 +91,9 @@ func (s *State) declareDark(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusa
 			}
 			held := seen.add(&s.tables, l)
 			done.Leases, done.Seats = done.Leases+1, done.Seats+held.number()
-			s.meterDark(l, held)
+			if held.count > 0 && !IsOwn(s.poolNumbered(l.pool).Contract) {
+				s.meterSeats(l, held, func(row *Meter, n uint64) { row.FreedDark += n })
+			}
 			if l.keptMs() <= s.clock.LeaseMs() && len(due) < expireLimit {
 				due = append(due, l.ID)
 			}
@@ -122,21 +124,4 @@ func (t *tables) DarkAnchors(name string) []string {
 		return awaited
 	}
 	return all
-}
-
-// meterDark counts freed seats for the vendor's page of usage.
-func (s *State) meterDark(l *Lease, held seats) {
-	if held.count == 0 {
-		return
-	}
-	for _, x := range s.poolNumbered(l.pool).borneBy(held.charge, held.count) {
-		if IsOwn(x.Name) {
-			continue
-		}
-		of := &Meter{Contract: x.Name, Product: l.Product}
-		used := s.inUse(of)
-		row := edit(s.measure(of, used, used))
-		row.FreedDark += seatsIn(held.charge, x.N)
-		s.meters.set(&s.digest, row.key(), row)
-	}
 }

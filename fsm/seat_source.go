@@ -107,10 +107,7 @@ func (t *tables) onlyContracts(p *Pool, ask *fsmpb.Checkout) string {
 		return ""
 	}
 	lead := t.leadContract(p, ask)
-	keys := slices.DeleteFunc(p.Contracts(), func(key string) bool {
-		c, _ := t.contracts.get(key)
-		return !t.grants(c, lead, ask)
-	})
+	keys := slices.DeleteFunc(p.Contracts(), func(key string) bool { return !t.grants(t.contractNamed(key), lead, ask) })
 	if len(keys) > len(p.MoreContracts) {
 		return ""
 	}
@@ -234,16 +231,11 @@ func (g sources) charge(parts Quantities) *fsmpb.Charge {
 	return &fsmpb.Charge{Contracts: parts.proto(), Units: g[0].units, Cost: g[0].cost}
 }
 
-func (g sources) most() uint64 { return g.sum(func(x source) uint64 { return x.most }) }
+func (g sources) most() uint64 { return addUp(g, func(x source) uint64 { return x.most }) }
 
-func (g sources) sum(of func(source) uint64) (n uint64) {
-	for _, x := range g {
-		n += of(x)
-	}
-	return n
+func (g sources) free(tier int) uint64 {
+	return addUp(g, func(x source) uint64 { return x.free[tier] })
 }
-
-func (g sources) free(tier int) uint64 { return g.sum(func(x source) uint64 { return x.free[tier] }) }
 
 // tierFor returns the first tier that has n, or tiers if none has.
 func (g sources) tierFor(n uint64) (tier int) {

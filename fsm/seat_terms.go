@@ -129,27 +129,10 @@ func checkSeatTerms(p *fsmpb.Pool) error {
 		switch signed.SeatKind(x.GetSeat()) {
 		case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
 		case eachSession:
-			if x.Sessions != 0 {
-				err = cmp.Or(err, fmt.Errorf("%s.sessions: each session has its own seat; leave sessions out", field))
-			}
+			err = cmp.Or(err, faultIf(x.Sessions != 0, "%s.sessions: each session has its own seat; leave sessions out", field))
 		default:
 			err = cmp.Or(err, fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, x.Seat))
 		}
 	}
-	if p.IdleAlways && !some {
-		err = cmp.Or(err, fmt.Errorf("idle_always: set idle_after, too; it says how long a seat may be idle"))
-	}
-	return err
-}
-
-// rulesForSeatTerms returns the revision of the rules that a pool's shared and idle seats need.
-func rulesForSeatTerms(p *fsmpb.Pool) uint32 {
-	uses := p.GetIdleAfter() != 0 || p.GetIdleAlways()
-	for _, x := range p.GetProducts() {
-		uses = uses || x.GetIdleAfter() != 0 || x.GetSeat() != "" || x.GetSessions() != 0
-	}
-	if uses {
-		return RulesOfYears
-	}
-	return 0
+	return cmp.Or(err, faultIf(p.IdleAlways && !some, "idle_always: set idle_after, too; it says how long a seat may be idle"))
 }

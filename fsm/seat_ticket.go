@@ -180,9 +180,7 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 			s.removeTicket(p, t, causeRanOut)
 			nameID(&changed.Tickets, &changed.TicketsTotal, t.ID)
 		default:
-			if t = s.withdraw(p, t); t.choice != nil {
-				s.spread(t)
-			}
+			s.putBack(p, t)
 		}
 	}
 }
@@ -194,10 +192,15 @@ func (s *State) withdrawUnborne(p *Pool) {
 	}
 	for _, t := range s.poolTickets(p, math.MaxInt) {
 		if t.held.count > 0 && !s.ticketOver(t) && !s.bears(p, t.held, t.Ask) {
-			if t = s.withdraw(p, t); t.choice != nil {
-				s.spread(t)
-			}
+			s.putBack(p, t)
 		}
+	}
+}
+
+// putBack withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
+func (s *State) putBack(p *Pool, t *Ticket) {
+	if t = s.withdraw(p, t); t.choice != nil {
+		s.spread(t)
 	}
 }
 

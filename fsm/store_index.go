@@ -19,6 +19,13 @@ const (
 	goes  direction = -1
 )
 
+func comesIf(wanted bool) direction {
+	if wanted {
+		return comes
+	}
+	return goes
+}
+
 // updateIndex adds a key to an index or removes it.
 func updateIndex[T any](x index[T], d direction, key T) {
 	if d == comes {
@@ -46,14 +53,12 @@ func (x index[T]) from(key T) (first T, ok bool) {
 	return first, ok
 }
 
-// tally increments or decrements a count, and deletes the entry at zero.
-func tally[K cmp.Ordered](counts ordered[K, uint64], d direction, key K) {
+// tally adds to a count or takes from it, and returns the new count. It deletes the entry at zero.
+func tally[K cmp.Ordered](counts ordered[K, uint64], d direction, key K, by uint64) uint64 {
 	n, _ := counts.Get(key)
-	if add(&n, int64(d)); n == 0 {
-		counts.Delete(key)
-	} else {
-		counts.Set(key, n)
-	}
+	add(&n, int64(d)*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
+	keepIf(n != 0, counts, key, n)
+	return n
 }
 
 // owned is an index key that lists row ids by the name of their owner.

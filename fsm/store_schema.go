@@ -25,7 +25,7 @@ type tables struct {
 	meters    table[string, *Meter]
 	// paces and sightings are keyed by pool id.
 	sightings table[uint64, *sighting]
-	paces     table[uint64, *Pace]
+	paces     table[uint64, *pace]
 	writes    table[uint64, *Write]
 
 	accounts     table[string, *Account]

@@ -17,11 +17,11 @@ type leaseTerm struct{ hash, id uint64 }
 
 func (a leaseTerm) less(b leaseTerm) bool { return a.hash < b.hash || a.hash == b.hash && a.id < b.id }
 
-// leasesWith visits the leases whose user or project has the same hash as term, starting after the
+// leasesWith yields the leases whose user or project has the same hash as term, starting after the
 // given id.
-func (t *tables) leasesWith(term string, after uint64, visit func(id uint64) bool) {
+func (t *tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
 	from := leaseTerm{hash64(term), after + 1}
-	t.leaseTerms.keys.Ascend(from, func(k leaseTerm) bool { return k.hash == from.hash && visit(k.id) })
+	return rowsBy(t.leases, t.leaseTerms, from, func(k leaseTerm) (uint64, bool) { return k.id, k.hash == from.hash })
 }
 
 // Term is the attribute by which FindAccounts searches.

@@ -353,7 +353,7 @@ func (s *State) loadPace(r *fsmpb.PaceRecord) error {
 	if _, ok := s.uses.Get(r.Pool); !ok {
 		return damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))
 	}
-	s.paces.set(&s.digest, r.Pool, paceFromProto(r))
+	s.setPace(r)
 	return nil
 }
 

@@ -90,7 +90,7 @@ func (s *State) clearAPITokens() {
 			next := edit(l)
 			next.apiToken = 0
 			s.leases.set(&s.digest, l.ID, next)
-			tally(s.tokenLeases, goes, l.apiToken)
+			tally(s.tokenLeases, goes, l.apiToken, 1)
 		}
 	}
 	for _, x := range s.tickets.rows.Values() {
@@ -98,7 +98,7 @@ func (s *State) clearAPITokens() {
 			next := edit(x)
 			next.apiToken = 0
 			s.tickets.set(&s.digest, x.ID, next)
-			tally(s.tokenTickets, goes, x.apiToken)
+			tally(s.tokenTickets, goes, x.apiToken, 1)
 		}
 	}
 }

@@ -81,16 +81,14 @@ func (s *State) leaveLines(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 }
 
 // leftBehind returns what has the lines of the lease that a request names, which has run out, or nil.
-func (r *request) leftBehind() (found *Lease) {
-	if named := r.ask.Replaces; r.pool.Watch != nil && named.Lease > 0 {
-		r.t.leasesWith(r.ask.User, named.Lease-1, func(id uint64) bool {
-			if l, _ := r.t.leases.get(id); l.pool == r.pool.ID && len(l.lines()) > 0 && !l.withdrawn() && bytes.Equal(l.Holder[:], named.Holder) {
-				found = l
-			}
-			return found == nil
-		})
+func (r *request) leftBehind() *Lease {
+	named := r.ask.Replaces
+	if r.pool.Watch == nil || named.Lease == 0 {
+		return nil
 	}
-	return found
+	return firstOf(where(r.t.leasesWith(r.ask.User, named.Lease-1), func(l *Lease) bool {
+		return l.pool == r.pool.ID && len(l.lines()) > 0 && !l.withdrawn() && bytes.Equal(l.Holder[:], named.Holder)
+	}))
 }
 
 // setLines gives a lease other lines. The lease must be new, or a copy.

@@ -120,12 +120,7 @@ func fillSwapped(jobs []*job, all []*line, outside []*Lease) {
 	fillAnew(jobs, slices.DeleteFunc(slices.Clone(all), func(x *line) bool { return x.left == 0 || wasOutside[x.Key] }))
 }
 
-func seatsOfLines(lines []*fsmpb.LineSeats) (n uint64) {
-	for _, x := range lines {
-		n += x.Seats
-	}
-	return n
-}
+func seatsOfLines(lines []*fsmpb.LineSeats) uint64 { return addUp(lines, (*fsmpb.LineSeats).GetSeats) }
 
 // fillAnew lets lines fill the jobs of their user: those on the same machine first, and then any.
 func fillAnew(jobs []*job, lines []*line) {

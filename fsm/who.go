@@ -32,22 +32,16 @@ func (w who) len() int {
 	return len(w.users) + len(w.domains) + len(w.groups) + len(w.machines) + len(w.networks)
 }
 
-// normal returns a copy whose lists are sorted and in one spelling, or the first fault. The names
+// normal returns a copy whose lists are sorted and in one spelling, and the first fault. The names
 // of the lists in an error begin with prefix.
 func (w who) normal(prefix string) (who, error) {
 	next := who{normalList(w.users), normalList(w.domains), slices.Sorted(slices.Values(w.groups)), normalList(w.machines), normalNetworks(w.networks)}
-	for _, err := range []error{
+	return next, cmp.Or(
 		checkList(prefix+"users", next.users, CheckLine),
 		checkList(prefix+"domains", next.domains, checkDomain),
 		checkList(prefix+"groups", next.groups, signed.CheckName),
 		checkList(prefix+"machines", next.machines, CheckMachine),
-		checkList(prefix+"networks", next.networks, CheckNetwork),
-	} {
-		if err != nil {
-			return who{}, err
-		}
-	}
-	return next, nil
+		checkList(prefix+"networks", next.networks, CheckNetwork))
 }
 
 // CheckMachine accepts the name of a machine, the beginning of names (lab-*), or their domain
@@ -81,14 +75,12 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 }
 
 func normalNetworks(list []string) []string {
-	next := slices.Clone(list)
-	for i, text := range next {
+	return sortedSet(mapped(list, func(text string) string {
 		if network, ok := parseNetwork(text); ok {
-			next[i] = network.String()
+			return network.String()
 		}
-	}
-	slices.Sort(next)
-	return slices.Compact(next)
+		return text
+	}))
 }
 
 // asker is what a pool knows of whoever asks for seats or holds them.
@@ -240,22 +232,24 @@ func (t *tables) lane(p *Pool, x *fsmpb.PoolProduct, ask *fsmpb.Checkout) string
 // TrustsCaller reports whether the pool believes the groups that a request names (rule W2).
 func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.TrustCallerGroups }
 
-// whosOf returns everybody whom a pool's restrictions, reservations and limits name.
-func whosOf(p *fsmpb.Pool) (list []who) {
-	add := func(r *fsmpb.Restriction) {
-		if r != nil {
-			list = append(list, included(r), excluded(r))
-		}
+// restrictionsOf returns all restrictions of a pool. Some may be nil.
+func restrictionsOf(p *fsmpb.Pool) []*fsmpb.Restriction {
+	list := []*fsmpb.Restriction{p.Restriction}
+	for _, x := range p.Products {
+		list = append(list, x.Restriction, x.BorrowRestriction)
 	}
-	add(p.GetRestriction())
-	for _, x := range p.GetProducts() {
-		add(x.GetRestriction())
-		add(x.GetBorrowRestriction())
-		for _, r := range x.GetReservations() {
+	return list
+}
+
+// whosOf returns everybody whom a pool's restrictions, reservations and limits name, apart from addresses.
+func whosOf(p *fsmpb.Pool) []who {
+	list := slices.Concat(mapped(restrictionsOf(p), included), mapped(restrictionsOf(p), excluded))
+	for _, x := range p.Products {
+		for _, r := range x.Reservations {
 			list = append(list, whoOf(r))
 		}
 	}
-	for _, x := range p.GetLimits() {
+	for _, x := range p.Limits {
 		list = append(list, whoOf(x))
 	}
 	return list
@@ -277,8 +271,7 @@ func namesOfPool(p *fsmpb.Pool) (n poolNames) {
 		n.groups = append(n.groups, w.groups...)
 		n.located = n.located || len(w.groups)+len(w.networks) > 0
 	}
-	slices.Sort(n.groups)
-	n.groups = slices.Compact(n.groups)
+	n.groups = sortedSet(n.groups)
 	n.seats, n.out = indexSeats(p.Seats)
 	return n
 }

@@ -90,22 +90,13 @@ func (w who) without(others who) who {
 
 // normalMembers joins two sets of members, and validates the first.
 func normalMembers(m *fsmpb.Members, with who) (who, error) {
-	for _, x := range []struct {
-		field string
-		list  []string
-		check func(field, entry string) error
-	}{{"users", m.GetUsers(), CheckLine}, {"machines", m.GetMachines(), CheckMachine}, {"networks", m.GetNetworks(), CheckNetwork}} {
-		for _, entry := range x.list {
-			if err := x.check(x.field, entry); err != nil {
-				return who{}, err
-			}
-		}
-	}
+	err := cmp.Or(checkEach("users", m.GetUsers(), CheckLine), checkEach("machines", m.GetMachines(), CheckMachine),
+		checkEach("networks", m.GetNetworks(), CheckNetwork))
 	return who{
 		users:    normalList(slices.Concat(m.GetUsers(), with.users)),
 		machines: normalList(slices.Concat(m.GetMachines(), with.machines)),
 		networks: normalNetworks(slices.Concat(m.GetNetworks(), with.networks)),
-	}, nil
+	}, err
 }
 
 // changeGroup creates, changes or deletes a group. Holders keep their seats, which from then on
@@ -286,7 +277,7 @@ func (t *tables) groupsOf(customer, after string, limit int) []*Group {
 
 // PoolsNaming returns the names of the pools whose rules name a group, sorted.
 func (v *View) PoolsNaming(g *Group) []string {
-	return slices.Sorted(slices.Values(namesOfPools(v.poolsNaming(g))))
+	return sortedSet(namesOfPools(v.poolsNaming(g)))
 }
 
 // IsNamed reports whether the rules of any pool have a group of this name.

@@ -117,7 +117,7 @@ func (of share) begins(others uint64) bool {
 func (a *asker) tally(d direction, product string, count uint64, of share) {
 	for _, q := range a.quotas(product) {
 		if of.key != "" {
-			others := a.t.shiftTally(q.sharedKey(a.p, of), d, 1)
+			others := tally(a.t.tallies, d, q.sharedKey(a.p, of), 1)
 			if d == comes {
 				others--
 			}
@@ -125,18 +125,8 @@ func (a *asker) tally(d direction, product string, count uint64, of share) {
 				continue
 			}
 		}
-		a.t.shiftTally(q.key(a.p), d, count)
+		tally(a.t.tallies, d, q.key(a.p), count)
 	}
-}
-
-func (t *tables) shiftTally(key string, d direction, by uint64) uint64 {
-	n, _ := t.tallies.Get(key)
-	if add(&n, int64(d)*int64(by)); n == 0 { //nolint:gosec // G115: a quantity is far below 2^63
-		t.tallies.Delete(key)
-	} else {
-		t.tallies.Set(key, n)
-	}
-	return n
 }
 
 // tallyLease counts a lease for or against the limits of its pool. Its holding must be there.

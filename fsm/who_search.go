@@ -52,21 +52,11 @@ func (t *tables) PoolDefinition(name string) *Pool {
 
 // People returns the logins and addresses in a pool's restrictions, reservations and limits.
 func (p *Pool) People() (list []string) {
-	add := func(r *fsmpb.Restriction) {
-		for _, part := range [][]string{r.GetIncludeEmails(), r.GetExcludeEmails(), r.GetIncludeUsers(), r.GetExcludeUsers()} {
-			list = append(list, part...)
-		}
+	for _, r := range restrictionsOf(p.Pool) {
+		list = append(append(list, r.GetIncludeEmails()...), r.GetExcludeEmails()...)
 	}
-	add(p.Restriction)
-	for _, x := range p.Products {
-		add(x.Restriction)
-		add(x.BorrowRestriction)
-		for _, r := range x.Reservations {
-			list = append(list, r.Users...)
-		}
-	}
-	for _, x := range p.Limits {
-		list = append(list, x.Users...)
+	for _, w := range whosOf(p.Pool) {
+		list = append(list, w.users...)
 	}
 	return list
 }
