@@ -66,8 +66,10 @@ func (v *View) bearers(pool string, charge *fsmpb.Charge) []*Contract {
 func lineKey(contract, line string) string { return contract + " " + line }
 
 // drawnBy returns how much of a contract's line is in use in a pool.
-func (u *poolUse) drawnBy(contract, line string) uint64 {
-	n := u.drawn.Get(lineKey(contract, line))
+func (u *poolUse) drawnBy(contract, line string) (n uint64) {
+	if len(u.drawn) > 0 {
+		n = u.drawn.Get(lineKey(contract, line))
+	}
 	if own := u.of(line); contract == u.pool.Contract {
 		n += own.used - own.charged
 	}
