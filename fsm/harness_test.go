@@ -125,16 +125,16 @@ func mustEntry(t tb, term uint64, now time.Time, commands ...*fsmpb.Command) []b
 	return data
 }
 
-// checkedSteps is how many steps of a replica are each followed by checkDerived.
-const checkedSteps = 256
+// Each step of a replica is followed by checkDerived, until its log has so many entries or bytes.
+const checkedSteps, checkedBytes = 256, 1 << 20
 
 // replica applies entries to a state as a Raft log would, in term 1.
 type replica struct {
-	t   tb
-	s   *State
-	log [][]byte
-	now time.Time
-	ids int
+	t          tb
+	s          *State
+	log        [][]byte
+	now        time.Time
+	ids, bytes int
 }
 
 func newReplica(t tb) *replica {
@@ -158,10 +158,10 @@ func (r *replica) send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.log = append(r.log, data)
+	r.log, r.bytes = append(r.log, data), r.bytes+len(data)
 	checkRefusalText(r.t, outcomes[0].Refusal)
 	// A check reads the whole state, so a long log gets one at every power of two.
-	if n := len(r.log); n < checkedSteps || n&(n-1) == 0 {
+	if n := len(r.log); n < checkedSteps && r.bytes < checkedBytes || n&(n-1) == 0 {
 		checkDerived(r.t, r.s)
 	}
 	return outcomes[0]

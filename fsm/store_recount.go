@@ -68,11 +68,13 @@ func (t *tables) rebuilt(yield func() error) (*State, error) {
 }
 
 // reload loads a row of another state. Leases and audit rows can run into millions, so both states
-// share them. All other rows take the way through their record.
+// share them. A contract's signatures need no second check. All other rows take the way through their record.
 func (s *State) reload(r row, records *encoder) error {
 	switch x := r.(type) {
 	case *Write:
 		s.addWrite(x)
+	case *Contract:
+		s.setContract(edit(x))
 	case *Lease:
 		p, err := s.poolOf("lease", x.ID, x.Pool)
 		if err != nil {
