@@ -61,21 +61,28 @@ func (c *Client) putBack(ctx context.Context, done apiv1.CheckoutDone) {
 	}
 }
 
-// ofVendor adds the ids of the client's vendor keys to a request that names no pool.
-func (c *Client) ofVendor(ask apiv1.Checkout) apiv1.Checkout {
-	if ask.Pool == "" && ask.VendorKeys == nil {
+// sendAsk sends a request for seats with the ids of the client's vendor keys, so that it gets seats which they can
+// prove (rule C6). Nodes of release b008f8e and earlier refuse that field. They have only one contract in a pool, so a
+// request that names its pool goes to them again without it.
+func sendAsk[T any](ctx context.Context, c *Client, ask apiv1.Checkout, r *request) (*Answer[T], error) {
+	told := ask
+	if ask.VendorKeys == nil {
 		for _, key := range c.vendors {
-			ask.VendorKeys = append(ask.VendorKeys, signed.KeyID(key))
+			told.VendorKeys = append(told.VendorKeys, signed.KeyID(key))
 		}
 	}
-	return ask
+	a, err := call[T](ctx, c, r.with(told))
+	var e *Error
+	if errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys") && ask.Pool != "" && ask.VendorKeys == nil {
+		return call[T](ctx, c, r.with(ask))
+	}
+	return a, err
 }
 
 func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
-	ask = c.ofVendor(ask)
-	r := routeCheckout.write(ctx).with(ask)
+	r := routeCheckout.write(ctx)
 	r.checks, r.borrows, r.hurried = seatsOf(ask).checks, ask.BorrowDays > 0, true
-	a, err := call[apiv1.CheckoutDone](ctx, c, r)
+	a, err := sendAsk[apiv1.CheckoutDone](ctx, c, ask, r)
 	c.giveBack(ctx, err)
 	if ask.BorrowDays > 0 {
 		adviseNoQueue(err)
@@ -88,7 +95,7 @@ func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.Ch
 
 // Explain reports the result of every condition of a checkout. It changes nothing (rule K7).
 func (c *Client) Explain(ctx context.Context, ask apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
-	return call[apiv1.Explanation](ctx, c, routeExplainCheckout.read(options).with(c.ofVendor(ask)))
+	return sendAsk[apiv1.Explanation](ctx, c, ask, routeExplainCheckout.read(options))
 }
 
 // Bulk sends up to 1,000 checkouts, renewals and check-ins as one write. Each succeeds or fails on
