@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// host gives each customer a contract and a pool of her name, and the same logins. A tenth of the people work each
+// host gives each customer a contract and a pool of her name, a token, and the same logins. A tenth of the people work each
 // day. In the last hours all take a seat, and one more is refused.
 func (c *company) host() {
 	for i := range c.Customers {
@@ -24,6 +24,9 @@ func (c *company) host() {
 			Name: name, Contract: name, Size: uint64(c.People), Products: []*fsmpb.PoolProduct{{Name: "cad"}}, TtlMax: fsm.MaxTTL,
 		}}}})
 		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: name, Active: true}}})
+		c.operate(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
+			Name: "admin", Role: string(fsm.SiteOperator), Hash: c.secret(32), Scope: &fsmpb.TokenScope{Customer: name},
+		}}})
 		for person := range c.People + 1 {
 			last := c.Until.Add(-4*time.Hour + 3*time.Hour*time.Duration(person)/time.Duration(c.People))
 			c.at(last, func() { c.visit(name, person) })

@@ -22,6 +22,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/text"
@@ -222,6 +223,34 @@ func Rows(dir string, after uint64, limit int) ([]*fsm.Write, error) {
 		return len(rows) < limit
 	})
 	return rows, err
+}
+
+// Beginning remembers the first row of a directory, so that not every report unpacks a block for it. The zero value
+// is ready. It is safe for concurrent use.
+type Beginning struct{ kept atomic.Pointer[firstRow] }
+
+type firstRow struct {
+	file fs.FileInfo
+	row  *fsm.Write
+}
+
+// Row returns the number, time and fold of the first of Rows, or nil if there is none. The caller must not change it.
+func (b *Beginning) Row(dir string) (*fsm.Write, error) {
+	var now firstRow
+	if list, _, _ := files(dir); len(list) > 0 { // Rows reports what is wrong
+		now.file, _ = os.Stat(list[0].path)
+		if x := b.kept.Load(); x != nil && os.SameFile(x.file, now.file) && x.file.ModTime().Equal(now.file.ModTime()) {
+			return x.row, nil
+		}
+	}
+	rows, err := Rows(dir, 0, 1)
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	if now.row = (&fsm.Write{Seq: rows[0].Seq, WallMs: rows[0].WallMs, Fold: rows[0].Fold}); now.file != nil {
+		b.kept.Store(&now)
+	}
+	return now.row, nil
 }
 
 // Walk visits the rows of a directory, or of a file of copied rows, that come after a number, until

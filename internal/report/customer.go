@@ -2,9 +2,9 @@ package report
 
 import (
 	"errors"
+	"fmt"
 	"iter"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -62,10 +62,26 @@ func (s Source) wholeState() *fsm.View {
 	return s.State.Of("")
 }
 
-// hostsBusiness finds what notes say of all customers' rows and pools, and of the node's files. Remarks are stored as
-// text, also by earlier versions, so they can't be worded for each reader.
-var hostsBusiness = regexp.MustCompile(`^\d+ (rows are missing)|^row \d+ changed more seats than it lists, so |` +
-	`with row \d+, | and whose sums include pools that you may not see|(can't be read): .*`)
+// forHost returns words that tell of the node's files or of other pools, unless the reader is a customer.
+func (r *reading) forHost(words string) string {
+	if r.source.own != nil {
+		return ""
+	}
+	return words
+}
+
+// wording returns a remark's text. That counts everybody's rows, so a customer learns only its times.
+func (r *reading) wording(x remark) string {
+	switch {
+	case r.source.own == nil:
+		return x.Text
+	case x.Gap:
+		return fmt.Sprintf("history is missing from %s to %s; the report leaves that time out", moment(x.From), moment(x.To))
+	case x.From.IsZero():
+		return "the report knows nothing before " + moment(r.From) + ", and may lack seats that were taken earlier"
+	}
+	return "history has a break at " + moment(x.From) + ", such as a restored backup, so figures after it may be inexact"
+}
 
 // keepApart takes out of a customer's report what tells of the others.
 func (r *reading) keepApart(err error) error {
@@ -73,9 +89,6 @@ func (r *reading) keepApart(err error) error {
 		return err
 	}
 	r.Rows = 0
-	for i, note := range r.Notes {
-		r.Notes[i] = hostsBusiness.ReplaceAllString(note, "$1$2")
-	}
 	if fault, ok := errors.AsType[*Fault](err); ok && fault.Code == Unreadable {
 		return faultf(Unreadable, "licet could not read the trail; an operator who asks for this report is told why")
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -132,14 +133,48 @@ func TestHerReportLeavesTheOthersWhole(t *testing.T) {
 func TestTheNodeReadsTodaysRowsForItsCustomers(t *testing.T) {
 	n, q := hosting(t, 1, 3), report.Question{Kind: "seat-hours", By: "user"}
 	q.From = n.now.Truncate(day)
-	for _, hosts := range []bool{false, true} {
+	for _, kept := range []bool{false, true} {
 		n.take("other-0", "eve", 3)
-		n.upkeep()
-		n.figures.KeepToday(n.source())
-		if rows := answer(t, n.source(), q).Rows; (rows == 0) != hosts {
-			t.Errorf("a customer has asked: %v; the report read %d rows", hosts, rows)
+		if n.upkeep(); kept {
+			n.figures.KeepToday(n.source())
 		}
-		answer(t, n.sourceOf("Acme"), q)
+		if rows := answer(t, n.source(), q).Rows; (rows == 0) != kept {
+			t.Errorf("the node has read them: %v; the report read %d rows", kept, rows)
+		}
+	}
+}
+
+// It counts allocations, so it must not run beside other tests.
+func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
+	n := hosting(t, 410, 4)
+	n.restart()
+	n.upkeep()
+	n.figures.Prepare(n.source(), n.state.View())
+	cost := func() uint64 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for _, q := range herQuestions {
+			answer(t, n.sourceOf("Acme"), q)
+		}
+		runtime.ReadMemStats(&after)
+		return after.Mallocs - before.Mallocs
+	}
+	if first, second := cost(), cost(); first > second*5/4 {
+		t.Errorf("%d allocations at first, and then %d", first, second)
+	}
+}
+
+// Her day may begin within an hour of UTC, which only everybody's rows could divide.
+func TestHerUsageHasWholeHours(t *testing.T) {
+	n := hosting(t, 1, 4)
+	for _, customer := range []string{"Acme", "other-0"} {
+		n.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: customer, Replace: true}}})
+	}
+	n.upkeep()
+	hour := epoch.Add(day).Truncate(time.Hour)
+	a := answer(t, n.sourceOf("Acme"), report.Question{Kind: "usage", Span: report.Span{From: hour.Add(30 * time.Minute)}})
+	if !a.From.Equal(hour) || !strings.Contains(fmt.Sprint(a.Notes), "counts the whole hour") {
+		t.Errorf("from %s: %q", a.From, a.Notes)
 	}
 }
 
@@ -148,7 +183,7 @@ func TestHerReportTellsOfNoRowsOrFiles(t *testing.T) {
 	n.hours(3, true)
 	n.hours(5, false)
 	n.hours(3, true)
-	if a := answer(t, n.sourceOf("Acme"), report.Question{}); a.Rows != 0 || !strings.HasPrefix(fmt.Sprint(a.Notes), "[rows are missing from") {
+	if a := answer(t, n.sourceOf("Acme"), report.Question{}); a.Rows != 0 || !strings.HasPrefix(fmt.Sprint(a.Notes), "[history is missing from") {
 		t.Errorf("%d rows; %q", a.Rows, a.Notes)
 	}
 	saves, _ := filepath.Glob(filepath.Join(n.files.Dir, "seats-*"))

@@ -39,8 +39,8 @@ type Figures struct {
 	// runs counts those in levels.
 	runs  atomic.Int64
 	parts atomic.Pointer[lru.Cache[partOfDay, *keptPart]]
-	// hosts is true once a customer has asked for today's sheet.
-	hosts atomic.Bool
+
+	beginning audit.Beginning
 
 	mu sync.Mutex
 	// rows is nil before the first update and after an error.

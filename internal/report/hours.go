@@ -87,13 +87,13 @@ func (h *hourReader) day(date time.Time) error {
 	if errors.Is(err, errMixed) {
 		if !h.rowsTell(date) && !h.mixed {
 			h.mixed = true
-			h.note("the report leaves out days whose rows are gone and whose sums include pools that you may not see; ask for each pool")
+			h.note("the report leaves out days whose rows are gone%s; ask for each pool", h.forHost(" and whose sums include pools that you may not see"))
 		}
 		return nil
 	}
 	if err != nil {
 		if !h.rowsTell(date) {
-			h.note("the figures of %s can't be read: %v", date.Format(time.DateOnly), err)
+			h.note("the figures of %s can't be read%s", date.Format(time.DateOnly), h.forHost(": "+err.Error()))
 		}
 		return nil
 	}
@@ -114,16 +114,20 @@ func (h *hourReader) day(date time.Time) error {
 // usable is the part of a day that the report takes from its file. An hour that the report cuts is
 // counted again, if that is still possible.
 func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
-	const widened = "the rows of %s are gone, so the report counts that whole hour"
+	widened, canCut := "the rows of %s are gone, so the report counts that whole hour", h.canCount
+	if h.source.own != nil && h.source.State.HostsSeveral() {
+		// The rows are those of all customers.
+		widened, canCut = "the report counts the whole hour of %s", h.recent.has
+	}
 	from, to = d.From, d.To
 	if h.at.After(from) && h.at.Before(to) {
-		if from = nextHour(h.at); from.After(h.at) && !h.canCount(h.at) {
+		if from = nextHour(h.at); from.After(h.at) && !canCut(h.at) {
 			from = later(d.From, h.at.Truncate(time.Hour))
 			h.note(widened, moment(h.at))
 		}
 	}
 	if end := h.q.To; !end.IsZero() && end.Before(to) && end.After(from) {
-		if to = end.Truncate(time.Hour); to.Before(end) && !h.canCount(to) {
+		if to = end.Truncate(time.Hour); to.Before(end) && !canCut(to) {
 			to = nextHour(end)
 			h.note(widened, moment(end))
 		}
@@ -156,10 +160,10 @@ func (h *hourReader) canCount(from time.Time) bool { return h.recent.has(from) |
 func (h *hourReader) rowsTell(at time.Time) bool {
 	if !h.looked {
 		h.looked = true
-		rows, _ := audit.Rows(h.source.Path, 0, 1) // whoever goes on to read the rows reports the error
-		if h.whole = len(rows) > 0 && rows[0].First() == 1; len(rows) > 0 && !h.whole {
+		first, _ := h.source.firstRow() // whoever goes on to read the rows reports the error
+		if h.whole = first != nil && first.First() == 1; first != nil && !h.whole {
 			for _, x := range audit.Saves(h.source.Path) {
-				if x.Row+1 >= rows[0].First() && h.rowsFrom.IsZero() {
+				if x.Row+1 >= first.First() && h.rowsFrom.IsZero() {
 					h.rowsFrom = timeOf(x.Dated(h.source.Setbacks).WallMs)
 				}
 			}

@@ -102,9 +102,10 @@ func (r *reading) noteRemarks() {
 	var notes []string
 	for _, x := range r.remarks {
 		if x.overlaps(r.From.Truncate(r.q.Step()), time.Time{}) {
-			notes = append(notes, x.Text)
+			notes = append(notes, r.wording(x))
 		}
 	}
+	notes = slices.Compact(notes)
 	if r.Notes = append(notes, r.Notes...); len(notes) > maxNotes {
 		r.Notes = slices.Replace(r.Notes, maxNotes, len(notes), "the trail has further gaps, restored backups or setbacks")
 	}
@@ -132,19 +133,26 @@ func (r *reading) saveFrom(row uint64) *audit.Save {
 	return &r.saves[i]
 }
 
+func (s Source) firstRow() (*fsm.Write, error) {
+	if s.Figures == nil {
+		return new(audit.Beginning).Row(s.Path)
+	}
+	return s.Figures.beginning.Row(s.Path)
+}
+
 // begin chooses the last save before a time. If the trail does not reach that far back, the report begins later.
 func (r *reading) begin(needed time.Time) error {
-	rows, err := audit.Rows(r.source.Path, 0, 1)
+	first, err := r.source.firstRow()
 	if err == nil && r.source.Last == 0 {
 		r.source.Setbacks, err = audit.Setbacks(r.source.Path)
 	}
 	switch {
 	case err != nil:
 		return err
-	case len(rows) == 0:
+	case first == nil:
 		return faultf(NoRows, "the trail has no rows")
 	}
-	first := audit.Dated(rows[0], r.source.Setbacks)
+	first = audit.Dated(first, r.source.Setbacks)
 	if r.over(timeOf(first.WallMs)) {
 		return faultf(NoRows, "the trail has no rows for this time; it begins at %s", moment(timeOf(first.WallMs)))
 	}

@@ -56,12 +56,12 @@ func (b *book) wants(pool, products []byte, kind int) bool {
 }
 
 func (b *book) collect() error {
-	next, end := b.start, b.end(b.source.Now)
+	next, end, groups := b.start, b.end(b.source.Now), groupsOf(b.source.own)
 	for _, date := range b.source.sheetDays() {
 		if date.Before(next) || date.Add(day).After(end) {
 			continue
 		}
-		x, err := openSheet(b.source.sheetPath(date), &b.buffer, b.wants)
+		x, err := openSheet(b.source.sheetPath(date), &b.buffer, groups, b.wants)
 		if err != nil {
 			continue
 		}

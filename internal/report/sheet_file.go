@@ -106,7 +106,7 @@ func EraseSheets(trail string, names *fsm.Eraser, beforeMs int64, yield func() e
 }
 
 func eraseSheet(path string, names *fsm.Eraser, beforeMs int64, yield func() error) error {
-	x, err := openSheet(path, new([]byte), func(_, _ []byte, _ int) bool { return true })
+	x, err := openSheet(path, new([]byte), groupsOf(nil), func(_, _ []byte, _ int) bool { return true })
 	if err != nil {
 		return os.Remove(path)
 	}

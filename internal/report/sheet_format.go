@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"hash/crc32"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,12 +22,29 @@ import (
 
 // A sheet has the events of one day of UTC, with a page of each kind for each pool, so that a report unpacks only what
 // it needs. Its file has the length and the CRC-32 of an index, that index, and the pages, each packed by zstd.
-// Numbers are varints, and texts follow their length.
+// Numbers are varints, and texts follow their length. The index has its entries in groups, each as one text, so that a
+// customer passes over most of the others' pools.
 const (
 	requests = iota
 	seatTime
 	pageKinds
 )
+
+// indexGroups is how many groups an index has: one for each bit of groupsOf.
+const indexGroups = 64
+
+func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
+
+// groupsOf has a bit for each group that lists some of the pools.
+func groupsOf(own ownPools) (groups uint64) {
+	if own == nil {
+		return math.MaxUint64
+	}
+	for _, pool := range own {
+		groups |= 1 << groupOf(pool)
+	}
+	return groups
+}
 
 type sheet struct {
 	day time.Time
@@ -80,18 +98,23 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 // write stores a sheet whose pages are in memory.
 func (x *sheet) write(path string) error {
 	index, pages := appendNumbers(nil, uint64(max(x.day.Unix(), 0)), x.after, one(x.unusual)), []byte{}
+	var groups [indexGroups][]byte
 	for of, p := range x.pages {
-		index = appendNumbers(appendText(appendText(index, of.pool), p.products), one(of.kind == seatTime), one(p.denied), uint64(len(p.packed)))
+		g := &groups[groupOf(of.pool)]
+		*g = appendNumbers(appendText(appendText(*g, of.pool), p.products), one(of.kind == seatTime), one(p.denied), uint64(len(pages)), uint64(len(p.packed)))
 		pages = append(pages, p.packed...)
+	}
+	for _, g := range groups {
+		index = appendText(index, g)
 	}
 	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
 	// The unfinished file has names too, so it lies where KeepSheets finds it after a crash.
 	return renameio.WriteFile(path, slices.Concat(head, index, pages), 0o600, renameio.WithTempDir(filepath.Dir(path)))
 }
 
-// openSheet reads the index of a file into a buffer, and keeps the pages that pass a filter. The caller closes
-// the sheet.
-func openSheet(path string, buffer *[]byte, wanted func(pool, products []byte, kind int) bool) (*sheet, error) {
+// openSheet reads the index of a file into a buffer, and keeps the pages of some groups that pass a filter. The
+// caller closes the sheet.
+func openSheet(path string, buffer *[]byte, groups uint64, wanted func(pool, products []byte, kind int) bool) (*sheet, error) {
 	file, err := os.Open(path) //nolint:gosec // G304: licet made the name
 	if err != nil {
 		return nil, err
@@ -105,14 +128,19 @@ func openSheet(path string, buffer *[]byte, wanted func(pool, products []byte, k
 		x.close()
 		return nil, errDamaged
 	}
-	offset := int64(8 + len(in.data))
+	start := int64(8 + len(in.data))
 	x.day, x.after, x.unusual = time.Unix(in.small(), 0).UTC(), in.next(), in.next() != 0
-	for len(in.data) > 0 {
-		pool, products, kind, denied, size := in.bytes(), in.bytes(), int(in.small()), in.next() != 0, in.small()
-		if wanted(pool, products, kind) {
-			x.pages[pageOf{string(pool), kind}] = page{products: string(products), denied: denied, offset: offset, size: min(size, maxMember)}
+	for i := range indexGroups {
+		for g := (varints{data: in.bytes()}); groups&(1<<i) != 0 && len(g.data) > 0; {
+			pool, products, kind, denied, offset, size := g.bytes(), g.bytes(), int(g.small()), g.next() != 0, g.small(), g.small()
+			if wanted(pool, products, kind) {
+				x.pages[pageOf{string(pool), kind}] = page{products: string(products), denied: denied, offset: start + offset, size: min(size, maxMember)}
+			}
 		}
-		offset += size
+	}
+	if in.damaged || len(in.data) > 0 {
+		x.close()
+		return nil, errDamaged
 	}
 	return x, nil
 }

@@ -4,6 +4,9 @@ import (
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 const (
@@ -60,7 +63,7 @@ func (f *Figures) replayOnce(part *reading) ([]*sheet, error) {
 
 // forAll returns the source without anything that depends on its reader.
 func (s Source) forAll(yield func() error) Source {
-	return Source{Path: s.Path, Last: s.Last, Now: s.Now, Setbacks: s.Setbacks, Yield: func(int) error { return yield() }}
+	return Source{Path: s.Path, Last: s.Last, Now: s.Now, Setbacks: s.Setbacks, Figures: s.Figures, Yield: func(int) error { return yield() }}
 }
 
 // latestSheets goes on from where the last report stopped, so that a node reads today's rows only once.
@@ -97,12 +100,9 @@ func (x *latestSheets) lock(waits int, yield func() error) bool {
 
 func (x *latestSheets) unlock() { <-x.turn }
 
-// KeepToday takes new rows into today's sheet once customers use it. Otherwise each of them would first read what all
+// KeepToday takes new rows into today's sheet. Otherwise each customer would first read what all
 // have done since the last report. s is as for KeepSheets.
 func (f *Figures) KeepToday(s Source) {
-	if !f.hosts.Load() {
-		return
-	}
 	f.sheets.CompareAndSwap(nil, newLatestSheets(s.Now.UTC().Truncate(day), s))
 	x := f.sheets.Load()
 	if x == nil || x.setbacks != len(s.Setbacks) || s.Now.Sub(x.from) > 2*day || !x.lock(0, nil) {
@@ -115,13 +115,22 @@ func (f *Figures) KeepToday(s Source) {
 	}
 }
 
+// Prepare unpacks the figures and makes the sheets that all customers share, so that the first of them needn't. It
+// makes the reports of a customer who has no pool. s is as for KeepSheets.
+func (f *Figures) Prepare(s Source, v *fsm.View) {
+	s.Figures, s.State, s.Covers = f, v.Of("\x00"), func(*fsmpb.Pool, time.Time) bool { return false }
+	for _, q := range []Question{{Kind: "usage", Per: string(ByPool)}, {Kind: "usage", Per: string(ByProduct)}, {Kind: "denials"}} {
+		q.From = YearBefore(s.Now)
+		_, _ = s.Answer(q) // a customer's report meets the same error, and tells of it
+	}
+}
+
 // addLatest adds the sheets from a recent midnight on to a book, or for a customer those since a recent founding. It
 // reports whether it could. f may be nil.
 func (f *Figures) addLatest(b *book, from time.Time) bool {
 	usual, waits := from.Equal(from.Truncate(day)), 0
 	if f != nil && b.source.own != nil {
 		usual, waits = usual || from.Equal(b.founded), sheetWaits
-		f.hosts.Store(true)
 	}
 	if f == nil || !usual || from.After(b.source.Now) || b.source.Now.Sub(from) > 2*day {
 		return false

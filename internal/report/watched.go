@@ -88,7 +88,7 @@ func (r *reading) noteWatched() {
 		// A report that reads rows or sheets has met no hours. Its figures hold without them.
 		whole := &reading{source: r.source, q: r.q, percent: r.percent, sights: r.sights}
 		if err := whole.hours(r.From, PerPoolProduct, func(*Hour) {}); err != nil {
-			r.note("licet could not tell whether a watched pool was stale in this time: %v", err)
+			r.note("licet could not tell whether a watched pool was stale in this time%s", r.forHost(": "+err.Error()))
 		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(seen)) {

@@ -13,6 +13,7 @@ type sheetsDue struct {
 	hour     int64
 	erased   uint64
 	setbacks int
+	hosts    bool
 }
 
 var errErasureWaits = errors.New("an erasure waits")
@@ -22,7 +23,7 @@ var errErasureWaits = errors.New("an erasure waits")
 func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	last, _, _ := v.Chain()
 	now := time.UnixMilli(v.Clock().WallMs)
-	due := sheetsDue{now.Unix() / 3600, v.Erased(), len(v.ClockSetbacks())}
+	due := sheetsDue{now.Unix() / 3600, v.Erased(), len(v.ClockSetbacks()), v.HostsSeveral()}
 	if !v.Follows(fsm.HistoryIsPacked) || k.Last() < last || k.Erased() != v.Erased() {
 		return nil
 	}
@@ -34,7 +35,9 @@ func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 		return yield()
 	}}
 	if due == k.history.sheets {
-		k.history.figures.KeepToday(source)
+		if due.hosts {
+			k.history.figures.KeepToday(source)
+		}
 		return nil
 	}
 	err := report.KeepSheets(source)
@@ -44,8 +47,12 @@ func (k *Keeper) keepSheets(node Node, v *fsm.View, yield func() error) error {
 	if due.hour/24 != k.history.sheets.hour/24 {
 		k.history.figures.Release()
 	}
-	if err == nil {
-		k.history.sheets = due
+	if err != nil {
+		return err
 	}
-	return err
+	before := k.history.sheets
+	if k.history.sheets = due; due.hosts && (!before.hosts || due.hour/24 != before.hour/24 || due.erased != before.erased) {
+		k.history.figures.Prepare(source, v)
+	}
+	return nil
 }
