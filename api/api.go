@@ -91,8 +91,8 @@ type service struct {
 	uses    uses
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
-	// readings limits concurrent reports and searches for a person.
-	readings readings
+	// readings limits concurrent reports and searches for a person, and serving the requests of hosted customers.
+	readings, serving places
 	// scrapes is a semaphore that limits concurrent metrics scrapes.
 	scrapes chan struct{}
 	// searchers has the customers for which a search for a person is running.

@@ -58,9 +58,12 @@ func TestArrivingBodiesAreBounded(t *testing.T) {
 		return request{method: "POST", path: "/v1/instances/2/imports", body: fmt.Sprintf("name,area,state\n%s,primary,No%s", name, strings.Repeat("\n", padding))}
 	}
 	fill := func() (release func()) {
-		for i := range intake.Total / intake.Each {
-			var body io.Reader
-			body, release = api.Arriving(f.handler).Count(strconv.Itoa(i), io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+intake.Each))))
+		for used := 0; used < intake.Total; {
+			share := fsm.ShareLeft(intake.Each, intake.Total, used)
+			body, done := api.Arriving(f.handler).Count(strconv.Itoa(used), io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+share))))
+			if used += share; release == nil {
+				release = done
+			}
 			if _, err := io.Copy(io.Discard, body); err != nil {
 				t.Fatalf("a request has kept its part of the budget: %v", err)
 			}

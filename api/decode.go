@@ -45,7 +45,7 @@ func readBody(w http.ResponseWriter, r *http.Request, limit int64, want ...strin
 	case errors.As(err, &tooLarge):
 		return nil, problemf(apiv1.CodeBodyTooLarge, "The body is longer than %d bytes.", limit).with("limit", apiv1.Number(limit))
 	case errors.Is(err, intake.ErrFull):
-		p := problemf(apiv1.CodeOverloaded, "The node holds too many long requests: it takes %d MiB at a time, and %d MiB of one token or customer; nothing was done.", intake.Total>>20, intake.Each>>20)
+		p := problemf(apiv1.CodeOverloaded, "The node holds too many long requests: it takes %d MiB at a time, and at most %d MiB of one token or customer; nothing was done.", intake.Total>>20, intake.Each>>20)
 		p.next, p.retryAfter = "Try again in a moment, or through another node.", time.Second
 		return nil, p
 	case err != nil:

@@ -88,7 +88,7 @@ func Overdraw(h http.Handler, sender string) {
 // limits.
 func AllocationsOfLimits(remote, actor string) float64 {
 	many := Rate{1_000_000, 1_000_000}
-	l := newLimits(Rates{many, many, many})
+	l := newLimits(Rates{Principal: many, Address: many, Unknown: many})
 	return testing.AllocsPerRun(100, func() {
 		from, now := PrefixOf(remote), time.Now()
 		l.addresses.take(from, 1, now)
@@ -135,3 +135,8 @@ func Arriving(h http.Handler) *intake.Budget { return &h.(*Handler).service.arri
 
 // AddressOf is addressOf.
 var AddressOf = addressOf
+
+// OnListener returns the context of a request to a listener that allows so many connections.
+func OnListener(ctx context.Context, most int) context.Context {
+	return withConn(ctx, &boundConn{listener: &boundListener{bounds: Connections{Most: most, Each: most}}})
+}

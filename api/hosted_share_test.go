@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,6 +74,74 @@ func TestShareOfWaitingRequests(t *testing.T) {
 }
 
 // M6
+func TestShareOfWaitingRequestsShrinks(t *testing.T) {
+	f, a, _ := newSharersFixture(t)
+	t.Cleanup(api.FillWaiters(f.handler, api.DefaultMaxWaits-2, func(i int) (string, string) {
+		return []string{"customer a", fmt.Sprint(i)}[min(i, 1)], fmt.Sprintf("192.0.2.%d:1", 10+i%100)
+	}))
+	f.take("a", "cad", "ann", "").want(201)
+	path := fmt.Sprintf("/v1/tickets/%d?wait=1", ticket(f.take("a", "cad", "bob", `,"queue":true`).want(202)).ID)
+	f.do(request{method: "GET", path: path, usual: a.client}).refused(apiv1.CodeOverloaded)
+}
+
+// M6: her writes end at a tenth of a day's budget, but her seats stay, and so does her administration.
+func TestShareOfWrites(t *testing.T) {
+	f, a, b := newSharersFixture(t)
+	f.setRates(api.Rates{WritesPerSeat: 1})
+	post := func(bearer, path, body string) *httptest.ResponseRecorder {
+		return f.rated("192.0.2.1:1", bearer, "POST", path, body)
+	}
+	want := func(status int, w *httptest.ResponseRecorder) {
+		t.Helper()
+		if w.Code != status {
+			t.Fatalf("%d %s", w.Code, w.Body)
+		}
+	}
+	ask := func(pool string) string {
+		return fmt.Sprintf(`{"pool":%q,"product":"cad","user":"bob","client":"ws"}`, pool)
+	}
+	lease := into[apiv1.CheckoutDone](f.take("a", "cad", "ann", "").want(201)).Lease
+	path, held := fmt.Sprint("/v1/leases/", lease.ID), fmt.Sprintf(`{"handle":%q}`, lease.Handle)
+	for range 10 {
+		want(409, post(a.client, "/v1/checkouts", ask("a")))
+	}
+	refusedAs(t, post(a.ofPool, "/v1/checkouts", ask("a")), "customer a", "100 writes a day (10 at once)", "limits.writes_per_seat")
+	want(201, post(b.client, "/v1/checkouts", ask("b")))
+	want(201, post(a.admin, "/v1/tokens", `{"name":"x","role":"client","pools":["a"],"customer":"a"}`))
+	untilRefused := func(least int, path, words string) {
+		t.Helper()
+		n, w := 0, post(a.client, path, held)
+		for ; w.Code != 429 && n < 100; n++ {
+			w = post(a.client, path, held)
+		}
+		if refusedAs(t, w, words); n < least {
+			t.Errorf("only %d requests to %s passed", n, path)
+		}
+	}
+	untilRefused(10, path+"/renew", "10000 renewals a day")
+	want(200, post(a.client, path+"/return", held))
+	untilRefused(5, path+"/return", "100 writes a day")
+}
+
+// M6: requests that stall can't take the connections of others.
+func TestShareOfConnections(t *testing.T) {
+	f, a, b := newSharersFixture(t)
+	keys := func(bearer string) *http.Request {
+		return request{method: "GET", path: "/v1/keys", usual: bearer}.http(api.OnListener(t.Context(), 8))
+	}
+	status := func(bearer string) int {
+		w := httptest.NewRecorder()
+		f.handler.ServeHTTP(w, keys(bearer))
+		return w.Code
+	}
+	var got []int
+	f.handler.ServeHTTP(&busyReader{httptest.NewRecorder(), func() { got = []int{status(a.ofPool), status(a.admin), status(b.client)} }}, keys(a.client))
+	if got = append(got, status(a.ofPool)); !slices.Equal(got, []int{503, 200, 200, 200}) {
+		t.Error(got)
+	}
+}
+
+// M6
 func TestShareOfBodies(t *testing.T) {
 	f, a, b := newSharersFixture(t)
 	body, release := api.Arriving(f.handler).Count("customer a", io.NopCloser(strings.NewReader(strings.Repeat("x", intake.Free+intake.Each))))
@@ -119,6 +188,10 @@ func TestShareOfReports(t *testing.T) {
 		f.do(report(a.admin)).refused(apiv1.CodeOverloaded)
 		f.do(report(b.admin)).want(200)
 		during(token, 6, func() { f.do(report(b.admin)).refused(apiv1.CodeOverloaded) })
+		// Half of the places are taken, so the others are for customers who have none.
+		during(token, 2, func() {
+			during(b.admin, 1, func() { f.do(report(b.admin)).refused(apiv1.CodeOverloaded) })
+		})
 	})
 	f.do(report(a.admin)).want(200)
 }

@@ -38,6 +38,9 @@ type Rates struct {
 	// Unknown applies to the requests from one address that fail authentication. Over this limit,
 	// tokens that people choose are not even checked, which prevents guessing.
 	Unknown Rate
+	// WritesPerSeat is how many writes a day a hosted customer has for each seat or user that she has bought. If it
+	// is 0, there is no limit.
+	WritesPerSeat int
 }
 
 // The kinds of refusal that the Meter counts.
@@ -61,10 +64,15 @@ type limits struct {
 	principals budgets[string]
 	addresses  budgets[netip.Prefix]
 	unknown    budgets[netip.Prefix]
+	// writes start full. Whoever uses one sets its rate.
+	writes budgets[string]
 }
 
 func newLimits(r Rates) *limits {
-	return &limits{r, budgets[string]{rate: r.Principal}, budgets[netip.Prefix]{rate: r.Address}, budgets[netip.Prefix]{rate: r.Unknown}}
+	return &limits{
+		r, budgets[string]{rate: r.Principal}, budgets[netip.Prefix]{rate: r.Address}, budgets[netip.Prefix]{rate: r.Unknown},
+		budgets[string]{rate: Rate{1, math.MaxInt32}},
+	}
 }
 
 // budgets holds a token bucket for each recently used key. The zero value sets no limit. It is safe
@@ -214,11 +222,7 @@ func (s *service) spend(c *call, items int) error {
 	if items > 1 {
 		n = min(items, l.Principal.Burst) - 1
 	}
-	who := c.sender()
-	if c.countsFor != "" && c.principal.Role == fsm.SiteOperator {
-		// She must be able to revoke the token of a program that uses up her rate.
-		who = "the administration of " + who
-	}
+	who := c.spender()
 	if wait, ok := l.principals.take(who, n, time.Now()); !ok {
 		return s.tooMany(refusedPrincipal, who, l.Principal, wait)
 	}
@@ -232,6 +236,15 @@ func (c *call) sender() string {
 		return c.actor
 	}
 	return "customer " + c.countsFor
+}
+
+// spender is sender, but keeps a customer's administrators apart. They must be able to revoke the token of a program
+// that uses up her share.
+func (c *call) spender() string {
+	if c.countsFor != "" && c.principal.Role == fsm.SiteOperator {
+		return "the administration of " + c.sender()
+	}
+	return c.sender()
 }
 
 // tooMany counts a rate-limited request and returns its problem.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -19,41 +18,6 @@ const (
 	// readingPulse is the interval between keep-alive writes during a report or search.
 	readingPulse = 200 * time.Millisecond
 )
-
-// readings counts the readings that are under way. It is safe for concurrent use.
-type readings struct {
-	mu  sync.Mutex
-	all int
-	of  map[string]int
-}
-
-// begin counts a reading until end is called, unless there are too many. customer may be empty.
-func (x *readings) begin(customer string) (p *problem) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.of == nil {
-		x.of = map[string]int{}
-	}
-	switch {
-	case customer != "" && x.of[customer] >= customerReadings:
-		p = problemf(apiv1.CodeOverloaded, "This node is making %d reports for %s, which is a customer's share.", customerReadings, customer)
-	case x.all >= maxReadings:
-		p = problemf(apiv1.CodeOverloaded, "This node is making %d reports, which is the maximum.", maxReadings)
-	default:
-		x.all++
-		x.of[customer]++
-		return nil
-	}
-	p.next, p.retryAfter = "Try again when they are done, or through another node.", time.Second
-	return p
-}
-
-func (x *readings) end(customer string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.all--
-	countDown(x.of, customer)
-}
 
 // reading is a streamed response that scans much of the audit trail. It keeps its first error.
 type reading struct {
@@ -72,11 +36,16 @@ func (s *service) reading(c *call, v *fsm.View, kind string, write func(*reading
 	if err != nil {
 		return nil, err
 	}
-	if p := s.readings.begin(c.countsFor); p != nil {
+	if own, taken := s.readings.take(c.countsFor, customerReadings, maxReadings); !taken {
+		p := problemf(apiv1.CodeOverloaded, "This node is making %d reports, which is the maximum.", maxReadings)
+		if c.countsFor != "" && own > 0 {
+			p = problemf(apiv1.CodeOverloaded, "This node is making as many reports for %s as a customer's share allows now: %d.", c.countsFor, own)
+		}
+		p.next, p.retryAfter = "Try again when they are done, or through another node.", time.Second
 		return nil, p
 	}
 	return ok(stream{kind, func(w io.Writer) error {
-		defer s.readings.end(c.countsFor)
+		defer s.readings.leave(c.countsFor)
 		r := &reading{out: &streamBody{w: w, connection: http.NewResponseController(c.writer)}, rest: s.Node.Pacer().Job(c.ctx), dir: dir, said: time.Now()}
 		r.last, _, _ = v.Chain()
 		write(r)

@@ -133,6 +133,8 @@ type call struct {
 	customer string
 	// countsFor is the customer whose share of the node the request uses, or "".
 	countsFor string
+	// occupies is set while the request counts for her share of the connections.
+	occupies bool
 	// skipCatchUp rejects an unknown token at once, without catching up with the leader first.
 	skipCatchUp bool
 	// personal means that the route also serves people who have no role.
@@ -210,6 +212,11 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	c := &call{Request: r, ctx: ctx, header: w.Header(), writer: w, personal: rt.personal, right: rt.right}
+	defer func() {
+		if c.occupies {
+			s.serving.leave(c.spender())
+		}
+	}()
 	a, err := s.checkAndHandle(w, c, rt)
 	if err != nil {
 		s.fail(w, r, err)
@@ -245,10 +252,7 @@ func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
 		c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
 		exchangeOf(c.Context()).actor = c.actor
 		s.beginSpan(c, rt)
-		if err := s.spend(c, 1); err != nil {
-			return err
-		}
-		if err := s.authorise(c, rt); err != nil {
+		if err := s.letIn(c, rt); err != nil {
 			return err
 		}
 	}
@@ -274,6 +278,18 @@ func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
 		return err
 	}
 	return s.checkBody(w, c, rt.body)
+}
+
+// letIn holds a known caller to its limits and rights.
+func (s *service) letIn(c *call, rt *route) error {
+	err := s.spend(c, 1)
+	if err == nil && c.countsFor != "" {
+		err = s.occupy(c)
+	}
+	if err != nil {
+		return err
+	}
+	return s.authorise(c, rt)
 }
 
 func (s *service) checkBody(w http.ResponseWriter, c *call, want content) error {

@@ -97,11 +97,11 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	if err := s.expect(c, command, body); err != nil {
 		return nil, err
 	}
-	o, err := s.propose(c, command)
+	o, err := s.proposeWithin(c, command, body)
 	if err == nil && o.GetRefusal().GetCode() == string(fsm.IdempotencyMismatch) {
 		if before := s.answeredAs(c, o.Index, body); before != nil {
 			command.Body = before
-			o, err = s.propose(c, command)
+			o, err = s.proposeWithin(c, command, body)
 		}
 	}
 	if err != nil {

@@ -31,7 +31,7 @@ func (s *service) getUsage(c *call) (*answer, error) {
 	}
 	now := s.Node.Wall().UnixMilli() / hourMs
 	out := apiv1.Usage{Pool: pool.Name, Product: product}
-	kept := max(v.UsageFrom(), now-int64(v.Settings().UsageHours)+1) //nolint:gosec // G115: it was held to its bounds when it was read
+	kept := max(v.UsageFrom(pool.Name), now-int64(v.Settings().UsageHours)+1) //nolint:gosec // G115: it was held to its bounds when it was read
 	if from = max(from, pool.CreatedMs/hourMs); from < kept {
 		from, out.KeptFrom = kept, momentOf(kept*hourMs)
 	}

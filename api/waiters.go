@@ -70,7 +70,7 @@ func (w *waiters) take(s *service, c *call) (giveBack func(), p *problem) {
 	who, from := c.sender(), PrefixOf(c.RemoteAddr)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p := w.full(s, who, from); p != nil {
+	if p := w.full(s, c, from); p != nil {
 		return nil, p
 	}
 	if w.principals == nil {
@@ -90,13 +90,17 @@ func (w *waiters) take(s *service, c *call) (giveBack func(), p *problem) {
 
 // full returns a problem if the limit on waiting requests is reached in total, for the principal or
 // for the address.
-func (w *waiters) full(s *service, actor string, from netip.Prefix) *problem {
+func (w *waiters) full(s *service, c *call, from netip.Prefix) *problem {
 	var p *problem
+	actor, each := c.sender(), s.MaxWaitsEach
+	if c.countsFor != "" {
+		each = fsm.ShareLeft(each, s.MaxWaits, w.places-w.principals[actor])
+	}
 	switch {
 	case w.places >= s.MaxWaits:
 		p = problemf(apiv1.CodeOverloaded, "%d requests wait on node %s, which is the maximum.", s.MaxWaits, s.Node.ID())
-	case w.principals[actor] >= s.MaxWaitsEach:
-		p = problemf(apiv1.CodeOverloaded, "%d requests of %s wait on node %s, which is the maximum.", s.MaxWaitsEach, actor, s.Node.ID())
+	case w.principals[actor] >= each:
+		p = problemf(apiv1.CodeOverloaded, "%d requests of %s wait on node %s, which is the maximum.", w.principals[actor], actor, s.Node.ID())
 	case w.addresses[from] >= s.MaxWaitsEach:
 		p = problemf(apiv1.CodeOverloaded, "%d requests from address %s wait on node %s, which is the maximum.", s.MaxWaitsEach, from, s.Node.ID())
 	default:

@@ -43,6 +43,7 @@ func TestBounds(t *testing.T) {
 		{"limits.rate_principal_burst", 1, 10_000_000, "", "from 1 to 10000000 (requests)"},
 		{"limits.rate_address", 0, 10_000_000, "", "from 0 to 10000000 (requests a second)"},
 		{"limits.rate_address_burst", 1, 10_000_000, "", "from 1 to 10000000 (requests)"},
+		{"limits.writes_per_seat", 0, 10_000_000, "", "from 0 to 10000000 (writes a day)"},
 		{"limits.rate_unknown", 0, 10_000_000, "", "from 0 to 10000000 (requests a second)"},
 		{"limits.rate_unknown_burst", 1, 10_000_000, "", "from 1 to 10000000 (requests)"},
 		{"limits.connections", 16, 1_000_000, "", "from 16 to 1000000 (connections)"},

@@ -181,6 +181,8 @@ type Limits struct {
 	RateAddress, RateAddressBurst     int
 	RateUnknown, RateUnknownBurst     int
 
+	WritesPerSeat int // of a hosted customer in a day, 0 for no limit
+
 	Connections, ConnectionsEach int // open at a time; of one address
 	Waits, WaitsEach             int // requests that wait for a ticket; of one principal, or address
 }

@@ -374,6 +374,11 @@ var keys = []key{
 		kind: number(func(c *Config) *int { return &c.Limits.RateUnknownBurst }, 1, 10_000_000, "requests"),
 	},
 	{
+		name: "limits.writes_per_seat", def: "1000", reload: true,
+		doc:  "Writes per day that a hosted customer may send to this node for each seat or user in its contracts, and for 100 at least; 0 is no limit. A tenth of them can come at once. It has a hundred times as many renewals.",
+		kind: number(func(c *Config) *int { return &c.Limits.WritesPerSeat }, 0, 10_000_000, "writes a day"),
+	},
+	{
 		name: "limits.connections", def: "8192",
 		doc:  "Open connections to the API. From half of them on, the node closes each after its answer. On further ones it serves operators only, and tells others to try again.",
 		kind: number(func(c *Config) *int { return &c.Limits.Connections }, 16, 1_000_000, "connections"),

@@ -119,17 +119,18 @@ func (s *State) stageable(i *Instance, x *Stage) *fsmpb.Refusal {
 			ownLists, ownBytes = ownLists+1, ownBytes+other.bytes
 		}
 	}
+	listShare, byteShare := ShareLeft(CustomerStagings, MaxStagings, s.stagings.Len()-ownLists), ShareLeft(CustomerStagedBytes, MaxStagedBytes, bytes-ownBytes)
 	switch {
 	case accounts > s.maxListed():
 		return refuse(StagingLimitReached, "what", "accounts", "asked", int64(accounts), "max", int64(s.maxListed()))
-	case !known && ownLists >= CustomerStagings:
-		return refuse(StagingLimitReached, "what", "lists of one customer", "asked", int64(ownLists+1), "max", int64(CustomerStagings))
-	case own != nil && ownBytes > CustomerStagedBytes:
-		return refuse(StagingLimitReached, "what", "bytes of one customer", "asked", int64(ownBytes), "max", int64(CustomerStagedBytes))
 	case !known && s.stagings.Len() >= MaxStagings:
 		return refuse(StagingLimitReached, "what", "lists", "asked", uint64(s.stagings.Len()+1), "max", uint64(MaxStagings)) //nolint:gosec // G115: a count or a length is not negative
 	case bytes > MaxStagedBytes:
 		return refuse(StagingLimitReached, "what", "bytes", "asked", uint64(bytes), "max", uint64(MaxStagedBytes))
+	case !known && ownLists >= listShare:
+		return refuse(StagingLimitReached, "what", "lists of one customer", "asked", int64(ownLists+1), "max", int64(listShare))
+	case own != nil && ownBytes > byteShare:
+		return refuse(StagingLimitReached, "what", "bytes of one customer", "asked", int64(ownBytes), "max", int64(byteShare))
 	}
 	return nil
 }

@@ -92,15 +92,15 @@ func (s *State) foldUsage() {
 		if x.Hour <= hour {
 			continue
 		}
-		s.usage.delete(&s.digest, x.key())
-		s.usageAge.keys.Delete(usageAge{x.Hour, x.key()})
+		s.deleteUsage(x)
 		sum := &Usage{Pool: x.Pool, Product: x.Product, Hour: hour, Open: x.Open}
 		if old, ok := s.usage.get(sum.key()); ok {
 			sum = edit(old)
+			s.deleteUsage(old)
 		}
 		sum.HighWater, sum.Denials = max(sum.HighWater, x.HighWater), sum.Denials.plus(x.Denials)
 		s.usage.set(&s.digest, sum.key(), sum)
-		s.usageAge.keys.Set(usageAge{hour, sum.key()})
+		s.indexUsage(comes, sum)
 	}
 	s.counters.usageFrom = min(s.counters.usageFrom, hour)
 	for _, u := range s.uses.Values() {

@@ -31,23 +31,27 @@ func (t *tables) CustomerOf(contract string) string {
 
 // Hosts reports whether the cluster keeps a customer apart from all others. The name alone doesn't tell, because each
 // vendor spells a company in its own way. A customer is hosted while it has a group, or a token that is for no site.
-func (t *tables) Hosts(customer string) (hosted bool) {
-	ownedBy(t.tokensOf, customer, 0, func(id uint64) bool {
-		x, _ := t.tokens.get(id)
-		hosted = x.Scope.Site == ""
-		return !hosted
-	})
-	return hosted || customer != "" && len(t.groupsOf(customer, "", 1)) > 0
+func (t *tables) Hosts(customer string) bool {
+	_, hosted := t.hosted.Get(customer)
+	return hosted
+}
+
+// HostsSeveral reports whether the cluster hosts more than one customer.
+func (t *tables) HostsSeveral() bool { return t.hosted.Len() > 1 }
+
+// countHosted counts a token or group for Hosts.
+func (t *tables) countHosted(d direction, x Scope) {
+	if x.Customer != "" && x.Site == "" {
+		tally(t.hosted, d, x.Customer, 1)
+	}
 }
 
 // parts reports whether nothing may pass between two customers in the current command.
 func (s *State) parts(a, b string) bool {
-	return a != b && s.follows(CustomersAreApart) && (s.command.GetCustomer() != "" || s.hasHosted(a) || s.hasHosted(b))
-}
-
-// hasHosted is also true for a customer who has left, because her history stays.
-func (t *tables) hasHosted(customer string) bool {
-	return t.Hosts(customer) || slices.ContainsFunc(t.revokedOf(customer, 0, MaxTokens), func(x *Token) bool { return x.Scope.Site == "" })
+	// The history of a customer who has left stays.
+	left := func(x *Token) bool { return x.Scope.Site == "" }
+	return a != b && s.follows(CustomersAreApart) && (s.command.GetCustomer() != "" || s.Hosts(a) || s.Hosts(b) ||
+		slices.ContainsFunc(rowsOwned(s.revoked, s.revokedOf, []string{a, b}, 0, MaxTokens), left))
 }
 
 // beyondShare refuses a customer's own command that would raise a number above the customer's share.

@@ -79,12 +79,8 @@ func (s *State) nameIsTaken(p *Pool) bool {
 }
 
 // isListed reports whether a token would open a pool of this name, whoever has it.
-func (t *tables) isListed(pool string) (listed bool) {
-	t.tokens.rows.Scan(func(_ uint64, x *Token) bool {
-		listed = x.Scope.Customer == "" && !x.Expired(t.clock.WallMs) && slices.Contains(x.Scope.Pools, pool)
-		return !listed
-	})
-	return listed
+func (t *tables) isListed(pool string) bool {
+	return slices.ContainsFunc(rowsOwned(t.tokens, t.listedPools, []string{pool}, 0, MaxTokens), func(x *Token) bool { return !x.Expired(t.clock.WallMs) })
 }
 
 // ownerRefusal keeps a pool with its customer, and a customer within what the vendor allows. old is nil for a new pool.

@@ -84,26 +84,15 @@ func reachLimitedToken(v *View, cmd *fsmpb.LimitToken) target {
 	return t
 }
 
-// hostsSeveral reports whether the cluster hosts at least two customers with tokens.
-func (t *tables) hostsSeveral() bool {
-	hosted := 0
-	for k, ok := t.tokensOf.keys.Min(); ok && hosted < 2; k, ok = t.tokensOf.from(owned{owner: k.owner + "\x00"}) {
-		if t.Hosts(k.owner) {
-			hosted++
-		}
-	}
-	return hosted == 2
-}
-
 // IsOnePerson reports whether a user's name can mean only one person. Two customers may both have a jdoe, but an
 // address is the same person everywhere (rule M7).
-func (v *View) IsOnePerson(name string) bool { return strings.Contains(name, "@") || !v.hostsSeveral() }
+func (v *View) IsOnePerson(name string) bool { return strings.Contains(name, "@") || !v.HostsSeveral() }
 
 // KnowsOf reports whether somebody who has signed in may know of a pool without a role for it. users holds the
 // spellings of their name. Among customers, the pool must name them, or they must have a seat or ticket there (rule M7).
 func (v *View) KnowsOf(users []string, pool string) bool {
 	p, ok := v.pools.get(pool)
-	if !v.hostsSeveral() && (!ok || !v.Hosts(v.CustomerOf(p.Contract))) {
+	if !v.HostsSeveral() && (!ok || !v.Hosts(v.CustomerOf(p.Contract))) {
 		return true
 	}
 	return ok && slices.ContainsFunc(normalList(users), func(user string) bool {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -19,9 +20,45 @@ const (
 	CustomerSessions = 250
 	// CustomerTickets is for all queues together.
 	CustomerTickets = 10_000
-	// Beyond CustomerNotices and CustomerRevoked, the customer's own oldest notice or revoked token goes.
-	CustomerNotices, CustomerRevoked = 500, 200
+	// Beyond so many notices, revoked tokens or reasons of revoked leases, the customer's own oldest goes.
+	CustomerNotices, CustomerRevoked, CustomerEndings = 500, 200, 500
+	// customersInUsage is how many customers it takes to fill Settings.UsageLimit.
+	customersInUsage = 20
 )
+
+// ShareLeft is how much a customer may have of something that is in use only for a while. She has her whole share
+// while the others use none, and otherwise the same part of what they leave. So the last places go only to customers
+// who have none.
+func ShareLeft(share, most, others int) int {
+	return int((int64(share)*int64(max(most-others, 0)) + int64(most) - 1) / int64(max(most, 1)))
+}
+
+// oldestBetween returns the first key of a range, and whether the range has a whole share of keys.
+func oldestBetween[T any](x index[T], from, to T, share int) (oldest T, full bool) {
+	oldest, _ = x.from(from)
+	x.keys.Ascend(from, func(k T) bool {
+		if x.less(k, to) {
+			share--
+		}
+		return share > 0 && x.less(k, to)
+	})
+	return oldest, share == 0
+}
+
+func oldestOwned(x index[owned], customer string, share int) (id uint64, full bool) {
+	k, full := oldestBetween(x, owned{customer, 0}, owned{customer, math.MaxUint64}, share)
+	return k.id, full
+}
+
+// ownEnding orders the endings of each customer by their time.
+type ownEnding struct {
+	customer string
+	age      leaseDeadline
+}
+
+func (a ownEnding) less(b ownEnding) bool {
+	return a.customer < b.customer || a.customer == b.customer && a.age.less(b.age)
+}
 
 const accountsShared, sessionsShared = "accounts", "sessions on one seat"
 
@@ -43,11 +80,8 @@ func (m meaning) ofShare(r *fsmpb.Refusal) meaning {
 // administrator with a certificate or a company account needs no token.
 func (t *tables) heldToShares(customer string, sender Scope) bool {
 	return customer != "" && t.follows(CustomersAreApart) &&
-		(sender.Customer == customer && sender.Site == "" || t.mayHost() && t.Hosts(customer)) && t.hasOtherCustomer(customer)
+		(sender.Customer == customer && sender.Site == "" || t.Hosts(customer)) && t.hasOtherCustomer(customer)
 }
-
-// mayHost spares a cluster that hosts nobody all further questions.
-func (t *tables) mayHost() bool { return t.tokensOf.keys.Len()+t.customerGroups.groups > 0 }
 
 func (t *tables) hasOtherCustomer(customer string) bool {
 	k, ok := t.byCustomer.keys.Min()
@@ -57,25 +91,44 @@ func (t *tables) hasOtherCustomer(customer string) bool {
 	return ok
 }
 
-// sharingContracts returns all contracts of a contract's customer, or nil if that customer is not held to shares.
-func (s *State) sharingContracts(contract string) []string {
+// sharer returns a contract's customer, or "" if that customer is not held to shares.
+func (s *State) sharer(contract string) string {
 	customer := s.CustomerOf(contract)
 	if !s.heldToShares(customer, Scope{Customer: s.command.GetCustomer(), Site: s.command.GetSite()}) {
-		return nil
-	}
-	return namesIn(s.byCustomer, customer)
-}
-
-// CountsFor returns the customer whose share a caller uses, or "" if the caller counts alone (rule M6).
-func (v *View) CountsFor(x Scope) string {
-	customer := x.Customer
-	if customer == "" && v.mayHost() {
-		customer = v.customerBehind(x)
-	}
-	if !v.heldToShares(customer, x) {
 		return ""
 	}
 	return customer
+}
+
+// sharingContracts returns all contracts of a contract's sharer, or nil.
+func (s *State) sharingContracts(contract string) []string {
+	if customer := s.sharer(contract); customer != "" {
+		return namesIn(s.byCustomer, customer)
+	}
+	return nil
+}
+
+// CountsFor returns the customer whose share a caller uses, or "" if the caller counts alone (rule M6).
+func (t *tables) CountsFor(x Scope) string {
+	customer := x.Customer
+	if customer == "" && t.hosted.Len() > 0 {
+		customer = t.customerBehind(x)
+	}
+	if !t.heldToShares(customer, x) {
+		return ""
+	}
+	return customer
+}
+
+// Bought returns the seats and users in all of a customer's contracts.
+func (v *View) Bought(customer string) (n uint64) {
+	for _, c := range v.customerContracts(customer) {
+		n += c.Users.sum()
+		for _, name := range slices.Sorted(maps.Keys(c.Doc.Products)) {
+			n += c.Doc.Products[name].Quantity
+		}
+	}
+	return n
 }
 
 // customerBehind returns the customer who has a scope's instance or all of its pools, or "".

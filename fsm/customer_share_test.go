@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -204,6 +205,82 @@ func TestShareOfUsage(t *testing.T) {
 		remove(name)
 	}
 	equal(t, "rows", r.s.usage.len(), MaxFormerPools+2)
-	equal(t, "first whole hour", r.s.View().UsageFrom(), 0)
+	equal(t, "first whole hour", r.s.View().UsageFrom("a"), 0)
 	checkState(t, r.s)
+}
+
+// M6: she loses her own oldest hours, and her pool says so.
+func TestShareOfUsageHours(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	r.must(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{UsageLimit: MinUsageLimit}}}})
+	r.poolOfOne("a", "a2")
+	r.must(seatOrTicket("b", "ann"))
+	r.must(seatOrTicket("a2", "ann"))
+	const share = MinUsageLimit / customersInUsage
+	for range 2 * share {
+		r.now = r.now.Add(time.Hour)
+		r.revokeWith(r.must(seatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "")
+	}
+	v := r.s.View()
+	rows := func(pool string) []*Usage { return v.Usage(pool, "f", 0, math.MaxInt64, math.MaxInt) }
+	equal(t, "her rows", len(rows("a"))+len(rows("a2")), share)
+	equal(t, "first whole hours", []int64{v.UsageFrom("a"), v.UsageFrom("a2"), v.UsageFrom("b")}, []int64{rows("a")[0].Hour, 0, 0})
+	checkState(t, r.s)
+	checkRestored(t, r.s)
+}
+
+// M6, K6
+func TestShareOfReasons(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	r.revokeWith(r.must(seatOrTicket("b", "ann")).GetLease().GetLease().GetId(), "theirs")
+	r.poolOfOne("a", "a2")
+	r.must(seatOrTicket("a2", "ann"))
+	for range CustomerEndings {
+		r.revokeWith(r.must(seatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "hers")
+	}
+	r.now = r.now.Add(time.Second)
+	r.revokeWith(2, "late")
+	r.revokeWith(r.must(seatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "hers")
+	equal(t, "reasons", []string{r.whyEnded(1, 1), r.whyEnded(2, 1), r.whyEnded(4, 1), r.whyEnded(5, 1)},
+		[]string{"Lease 1 was revoked: theirs.", "Lease 2 was revoked: late.", "Lease 4 has ended.", "Lease 5 was revoked: hers."})
+	checkState(t, r.s)
+}
+
+// M6: once half of the places are taken, the rest are for customers who have none.
+func TestSharesOfStagedListsLeaveRoom(t *testing.T) {
+	r, ann := withCustomers(t, "a", "b", "plain"), listedIn("primary", "ann")
+	for n := range MaxStagings / 2 {
+		r.must(stageBody(3, fmt.Sprint("s", n), 1, ann))
+	}
+	r.must(stageBody(1, "one", 1, ann))
+	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "two", 1, ann))), "2 staged lists of one customer would be more than 1.")
+	r.must(stageBody(2, "one", 1, ann))
+}
+
+// M6: her addresses come first in the outbox, and yet another customer's mail goes out.
+func TestShareOfDeliveries(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	for n := range 20 {
+		r.s.post(r.s.addNotice(&Notice{Kind: AreaLimit, Contract: "a", Address: fmt.Sprintf("a%02d@example.com", n)}))
+	}
+	r.s.post(r.s.addNotice(&Notice{Kind: AreaLimit, Contract: "b", Address: "b@example.com"}))
+	v := r.s.View()
+	list := v.Due(r.now.UnixMilli(), 16)
+	equal(t, "number and last", []any{len(list), list[len(list)-1].Address}, []any{5, "b@example.com"})
+	equal(t, "while these are under way", len(v.Due(r.now.UnixMilli(), 16, list...)), 0)
+}
+
+// M6
+func TestShareOfNoticesHasHerTokens(t *testing.T) {
+	r := withCustomers(t, "a", "b")
+	body := tokenBody("short", SiteOperator, &fsmpb.TokenScope{Customer: "a"})
+	body.GetCreateToken().ExpiryMs = r.now.Add(30 * time.Hour).UnixMilli()
+	id := r.must(body).GetToken().Id
+	r.now = r.now.Add(20 * time.Hour)
+	r.must(postBody(&fsmpb.PostNotices{Tokens: []uint64{id}}))
+	equal(t, "first", r.s.View().Notices(0, 1)[0].Kind, TokenExpires)
+	for range CustomerNotices {
+		r.s.addNotice(&Notice{Kind: AreaLimit, Contract: "a"})
+	}
+	equal(t, "notices", r.s.notices.len(), CustomerNotices)
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -87,6 +88,8 @@ type Notice struct {
 	// Webhook, if set, is the only receiver. Otherwise the notice goes to Address and to all
 	// subscribed webhooks.
 	Webhook string
+	// Customer is the hosted customer whose share the notice counts for, or "" (rule M6).
+	Customer string
 	hashed
 }
 
@@ -97,7 +100,7 @@ func (n *Notice) proto() *fsmpb.NoticeRecord {
 		Id: n.ID, WallMs: n.WallMs, Kind: string(n.Kind), Contract: n.Contract, Address: n.Address, Serial: n.Serial, Instance: n.Instance,
 		Area: n.Area, Allocation: n.Allocation, Active: n.Active, Blocked: n.Blocked,
 		Pool: n.Pool, Product: n.Product, Used: n.Used, Size: n.Size, Percent: n.Percent, EndMs: n.EndMs, Days: n.Days,
-		Request: n.Request, State: n.State, Answer: n.Answer, Node: n.Node, SinceMs: n.SinceMs, Ticket: n.Ticket, Webhook: n.Webhook, Token: n.Token, TokenName: n.TokenName,
+		Request: n.Request, State: n.State, Answer: n.Answer, Node: n.Node, SinceMs: n.SinceMs, Ticket: n.Ticket, Webhook: n.Webhook, Token: n.Token, TokenName: n.TokenName, Customer: n.Customer,
 	}
 }
 
@@ -107,7 +110,7 @@ func NoticeFromProto(r *fsmpb.NoticeRecord) *Notice {
 		ID: r.GetId(), WallMs: r.GetWallMs(), Kind: NoticeKind(r.GetKind()), Contract: r.GetContract(), Address: r.GetAddress(), Serial: r.GetSerial(), Instance: r.GetInstance(),
 		Area: r.GetArea(), Allocation: r.GetAllocation(), Active: r.GetActive(), Blocked: r.GetBlocked(),
 		Pool: r.GetPool(), Product: r.GetProduct(), Used: r.GetUsed(), Size: r.GetSize(), Percent: r.GetPercent(), EndMs: r.GetEndMs(), Days: r.GetDays(),
-		Request: r.GetRequest(), State: r.GetState(), Answer: r.GetAnswer(), Node: r.GetNode(), SinceMs: r.GetSinceMs(), Ticket: r.GetTicket(), Webhook: r.GetWebhook(), Token: r.GetToken(), TokenName: r.GetTokenName(),
+		Request: r.GetRequest(), State: r.GetState(), Answer: r.GetAnswer(), Node: r.GetNode(), SinceMs: r.GetSinceMs(), Ticket: r.GetTicket(), Webhook: r.GetWebhook(), Token: r.GetToken(), TokenName: r.GetTokenName(), Customer: r.GetCustomer(),
 	}
 }
 
@@ -125,32 +128,26 @@ func (n *Notice) StateName() string {
 func (s *State) addNotice(n *Notice) *Notice {
 	s.counters.lastNotice++
 	n.ID, n.WallMs = s.counters.lastNotice, s.clock.WallMs
-	s.setNotice(n)
-	own, oldest := 0, n.ID
-	for _, contract := range s.sharingContracts(n.Contract) {
-		ownedBy(s.noticesOf, contract, 0, func(id uint64) bool {
-			own, oldest = own+1, min(oldest, id)
-			return own <= CustomerNotices
-		})
-	}
-	switch first, _, _ := s.notices.rows.Min(); {
-	case own > CustomerNotices:
-		s.dropNotice(oldest)
-	case s.notices.len() > MaxNotices:
+	n.Customer = cmp.Or(n.Customer, s.sharer(n.Contract))
+	if own, full := oldestOwned(s.noticesOf, n.Customer, CustomerNotices); full {
+		s.dropNotice(own)
+	} else if first, _, _ := s.notices.rows.Min(); s.notices.len() >= MaxNotices {
 		s.dropNotice(first)
 	}
+	s.setNotice(n)
 	return n
 }
 
 func (s *State) setNotice(n *Notice) {
-	s.notices.set(&s.digest, n.ID, n)
-	s.noticesOf.keys.Set(owned{n.Contract, n.ID})
+	if s.notices.set(&s.digest, n.ID, n); n.Customer != "" {
+		s.noticesOf.keys.Set(owned{n.Customer, n.ID})
+	}
 }
 
 func (s *State) dropNotice(id uint64) {
 	n, _ := s.notices.get(id)
 	s.notices.delete(&s.digest, id)
-	s.noticesOf.keys.Delete(owned{n.Contract, id})
+	s.noticesOf.keys.Delete(owned{n.Customer, id})
 	s.dropDeliveries(id)
 }
 

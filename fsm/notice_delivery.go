@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -267,10 +268,29 @@ type Letter struct {
 	To *Webhook
 }
 
-// Due returns up to limit letters to send at wall time nowMs. It takes the first waiting delivery
-// of each receiver, if its pause is over.
-func (v *View) Due(nowMs int64, limit int) (list []*Letter) {
-	next := owned{}
+// sharer returns the customer whose share a letter uses, or "". Webhooks are the operator's.
+func (l *Letter) sharer() string {
+	if l.Webhook != "" {
+		return ""
+	}
+	return l.Notice.Customer
+}
+
+// Due returns the letters to send at wall time nowMs, so that up to limit are under way. It takes the first waiting
+// delivery of each receiver that has none under way, if its pause is over. A customer's share is a quarter (rule M6).
+func (v *View) Due(nowMs int64, limit int, underWay ...*Letter) []*Letter {
+	list, next := slices.Clip(underWay), owned{}
+	fits := func(l *Letter) bool {
+		own := 0
+		for _, x := range list {
+			if x.Address == l.Address && x.Webhook == l.Webhook {
+				return false
+			} else if x.sharer() == l.sharer() {
+				own++
+			}
+		}
+		return l.sharer() == "" || own < ShareLeft(limit/4, limit, len(list)-own)
+	}
 	for len(list) < limit {
 		var first *Delivery
 		v.outbox.keys.Ascend(next, func(row owned) bool {
@@ -283,12 +303,14 @@ func (v *View) Due(nowMs int64, limit int) (list []*Letter) {
 		if first.NextMs <= nowMs {
 			n, _ := v.notices.get(first.Notice)
 			to, _ := v.webhooks.get(first.Webhook)
-			list = append(list, &Letter{Delivery: first, Cluster: v.meta.ClusterID, Notice: n, To: to})
+			if l := (&Letter{Delivery: first, Cluster: v.meta.ClusterID, Notice: n, To: to}); fits(l) {
+				list = append(list, l)
+			}
 		}
 		// Skip to the next receiver. No receiver's name contains a NUL.
 		next = owned{owner: first.Receiver() + "\x00"}
 	}
-	return list
+	return list[len(underWay):]
 }
 
 // Unposted reports whether any notice still needs its deliveries created.

@@ -182,15 +182,3 @@ func (x *Owners) Watch(spellings []string, met map[string]bool) *Eraser {
 	}
 	return e
 }
-
-// HostsSeveral reports whether the cluster hosts more than one customer.
-func (v *View) HostsSeveral() (several bool) {
-	first := ""
-	v.byCustomer.keys.Ascend(ownedName{}, func(k ownedName) bool {
-		if k.owner != first && v.Hosts(k.owner) {
-			several, first = first != "", k.owner
-		}
-		return !several
-	})
-	return several
-}

@@ -101,7 +101,11 @@ func (s *State) dropOldRecords() {
 			s.dropNotice(x.ID)
 		}
 	}
-	deleteRows(&s.digest, s.revoked, func(x *Token) bool { return x.RevokedMs < from })
+	for _, x := range s.revoked.rows.Values() {
+		if x.RevokedMs < from {
+			s.forgetRevoked(x.ID)
+		}
+	}
 	for _, x := range s.requests.rows.Values() {
 		if x.State != RequestOpen && x.ClosedMs < from {
 			s.dropRequest(x)

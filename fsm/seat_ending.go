@@ -23,7 +23,16 @@ func (x *ending) age() leaseDeadline { return leaseDeadline{x.EndedMs, x.Lease} 
 func (s *State) setEnding(r *fsmpb.EndingRecord) {
 	x := &ending{EndingRecord: r}
 	s.endings.set(&s.digest, r.Lease, x)
-	s.endingAge.keys.Set(x.age())
+	if s.endingAge.keys.Set(x.age()); r.Customer != "" {
+		s.endingsOf.keys.Set(ownEnding{r.Customer, x.age()})
+	}
+}
+
+func (s *State) dropEnding(lease uint64) {
+	x, _ := s.endings.get(lease)
+	s.endings.delete(&s.digest, lease)
+	s.endingAge.keys.Delete(x.age())
+	s.endingsOf.keys.Delete(ownEnding{x.Customer, x.age()})
 }
 
 // takeIdle ends a lease whose program has been idle for too long, and remembers why.
@@ -41,11 +50,12 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 		// A withdrawn lease can be revoked again.
 		return
 	}
-	if s.endings.len() >= MaxEndings {
-		oldest, _ := s.endingAge.keys.PopMin()
-		s.endings.delete(&s.digest, oldest.what)
+	r := &fsmpb.EndingRecord{Lease: l.ID, Holder: l.Holder[:], EndedMs: s.clock.LeaseMs(), Reason: reason, Customer: s.CountsFor(Scope{Pools: []string{l.Pool}})}
+	if own, full := oldestBetween(s.endingsOf, ownEnding{customer: r.Customer}, ownEnding{customer: r.Customer + "\x00"}, CustomerEndings); full {
+		s.dropEnding(own.age.what)
+	} else if oldest, _ := s.endingAge.keys.Min(); s.endings.len() >= MaxEndings {
+		s.dropEnding(oldest.what)
 	}
-	r := &fsmpb.EndingRecord{Lease: l.ID, Holder: l.Holder[:], EndedMs: s.clock.LeaseMs(), Reason: reason}
 	if cause == causeIdle {
 		r.Idle = l.idleness().seconds
 	}
@@ -97,7 +107,7 @@ func (f *forgetting) inEndings() {
 		if x.Reason != "" {
 			f.at = &spot{lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
-				r.Holder, r.EndedMs = x.Holder, x.EndedMs
+				r.Holder, r.EndedMs, r.Customer = x.Holder, x.EndedMs, x.Customer
 				f.setEnding(r)
 			})
 		}

@@ -63,9 +63,14 @@ type tables struct {
 	// ending holds the pools that have ended but still have leases or tickets.
 	ending  ordered[string, struct{}]
 	poolsOf index[ownedName]
-	// byCustomer, formerPoolsOf and tokensOf list what belongs to a customer.
-	byCustomer, formerPoolsOf index[ownedName]
-	tokensOf                  index[owned]
+	// These list what belongs to a customer.
+	byCustomer, formerPoolsOf      index[ownedName]
+	tokensOf, revokedOf, noticesOf index[owned]
+	endingsOf                      index[ownEnding]
+	// hosted counts the tokens and groups that make a customer a hosted one, and usageRows the rows of each pool.
+	hosted, usageRows ordered[string, uint64]
+	// listedPools lists the tokens without a customer by the pools that they name.
+	listedPools index[owned]
 	// uses is keyed by pool id.
 	uses  ordered[uint64, *poolUse]
 	draws index[drawRow]
@@ -98,8 +103,6 @@ type tables struct {
 	operators ordered[uint64, struct{}]
 	// personTokens maps a person, in lower case, to the token that gives them a role.
 	personTokens ordered[string, uint64]
-	// noticesOf lists the notices by contract.
-	noticesOf index[owned]
 	// outbox lists the waiting deliveries by receiver.
 	outbox index[owned]
 	// unnotified holds the ids of the license requests whose answer still needs a notice.
@@ -152,6 +155,11 @@ func (t *tables) eachDerived(visit func(named)) {
 		keys("byCustomer", &t.byCustomer, ownedName.less),
 		keys("formerPoolsOf", &t.formerPoolsOf, ownedName.less),
 		keys("tokensOf", &t.tokensOf, owned.less),
+		keys("revokedOf", &t.revokedOf, owned.less),
+		keys("endingsOf", &t.endingsOf, ownEnding.less),
+		keys("listedPools", &t.listedPools, owned.less),
+		values("hosted", &t.hosted),
+		values("usageRows", &t.usageRows),
 		keys("draws", &t.draws, drawRow.less),
 		keys("accountTerms", &t.accountTerms, accountTerm.less),
 		keys("dormancyDue", &t.dormancyDue, deadline.less),

@@ -164,7 +164,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Usage:
 		row := usageFromProto(k.Usage)
 		s.usage.set(&s.digest, row.key(), row)
-		s.usageAge.keys.Set(usageAge{row.Hour, row.key()})
+		s.indexUsage(comes, row)
 	case *fsmpb.Record_Meter:
 		row := meterFromProto(k.Meter)
 		s.meters.set(&s.digest, row.key(), row)
@@ -203,7 +203,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Share:
 		s.shares.set(&s.digest, nameKey(k.Share.Contract, k.Share.Site), ShareFromProto(k.Share))
 	case *fsmpb.Record_RevokedToken:
-		s.revoked.set(&s.digest, k.RevokedToken.Id, TokenFromProto(k.RevokedToken))
+		s.setRevoked(TokenFromProto(k.RevokedToken))
 	case *fsmpb.Record_Backup:
 		s.backups.set(&s.digest, k.Backup.Row, &takenBackup{BackupRecord: k.Backup})
 	case *fsmpb.Record_Forgotten:

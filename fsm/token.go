@@ -198,6 +198,11 @@ func (t *tables) indexToken(d direction, x *Token) {
 	}
 	if x.Scope.Customer != "" {
 		updateIndex(t.tokensOf, d, owned{x.Scope.Customer, x.ID})
+		t.countHosted(d, x.Scope)
+	} else {
+		for _, pool := range x.Scope.Pools {
+			updateIndex(t.listedPools, d, owned{pool, x.ID})
+		}
 	}
 	keepIf(d == comes && x.permanent(), t.operators, x.ID, struct{}{})
 	keepIf(d == comes && x.Person != "", t.personTokens, lower(x.Person), x.ID)
@@ -266,7 +271,12 @@ func (s *State) takeTokens(present *View) bool {
 	for _, x := range present.tokens.rows.Values() {
 		s.setToken(edit(x))
 	}
-	replaceRows(&s.digest, s.revoked, present.revoked)
+	for _, x := range s.revoked.rows.Values() {
+		s.forgetRevoked(x.ID)
+	}
+	for _, x := range present.revoked.rows.Values() {
+		s.setRevoked(edit(x))
+	}
 	return true
 }
 

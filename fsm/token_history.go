@@ -18,24 +18,33 @@ func (s *State) dropToken(x *Token) {
 	}
 	kept := edit(x)
 	kept.RevokedMs, kept.Hash = s.clock.WallMs, [sha256.Size]byte{}
-	if customer := x.Scope.Customer; s.heldToShares(customer, x.Scope) {
-		if own := s.revokedOf(customer, 0, CustomerRevoked); len(own) == CustomerRevoked {
-			s.revoked.delete(&s.digest, own[0].ID)
-		}
+	customer := x.Scope.Customer
+	if own, full := oldestOwned(s.revokedOf, customer, CustomerRevoked); full && s.heldToShares(customer, x.Scope) {
+		s.forgetRevoked(own)
+	} else if first, _, _ := s.revoked.rows.Min(); s.revoked.len() >= MaxTokens {
+		s.forgetRevoked(first)
 	}
-	makeRoom(&s.digest, s.revoked, MaxTokens)
-	s.revoked.set(&s.digest, x.ID, kept)
+	s.setRevoked(kept)
+}
+
+func (s *State) setRevoked(x *Token) {
+	if s.revoked.set(&s.digest, x.ID, x); x.Scope.Customer != "" {
+		s.revokedOf.keys.Set(owned{x.Scope.Customer, x.ID})
+	}
+}
+
+func (s *State) forgetRevoked(id uint64) {
+	x, _ := s.revoked.get(id)
+	s.revoked.delete(&s.digest, id)
+	s.revokedOf.keys.Delete(owned{x.Scope.Customer, id})
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id.
 func (v *View) RevokedTokens(after uint64, limit int) []*Token {
-	return v.revokedOf(v.customer, after, limit)
-}
-
-func (t *tables) revokedOf(customer string, after uint64, limit int) []*Token {
-	return upTo(limit, func(yield func(*Token) bool) {
-		t.revoked.rows.Ascend(after+1, func(_ uint64, x *Token) bool { return customer != "" && x.Scope.Customer != customer || yield(x) })
-	})
+	if v.customer != "" {
+		return rowsOwned(v.revoked, v.revokedOf, []string{v.customer}, after, limit)
+	}
+	return rowsAfter(v.revoked, after, limit)
 }
 
 // TokenOf returns the token behind an actor name, even a revoked one. It returns nil if the actor
@@ -81,7 +90,7 @@ func (t *tables) tokenEnd(id uint64) finding {
 	subject := &SentNotice{Kind: TokenExpires, Serial: id}
 	if x, ok := t.tokens.get(id); ok && t.meta.Rules >= RulesOfPrivacy {
 		if from, warns := x.WarnsFrom(); warns && t.clock.WallMs >= from {
-			return t.endAhead(subject, x.ExpiryMs, Notice{Kind: TokenExpires, Address: t.meta.Settings.OperatorAddress, Token: id, TokenName: x.Name})
+			return t.endAhead(subject, x.ExpiryMs, Notice{Kind: TokenExpires, Address: t.meta.Settings.OperatorAddress, Token: id, TokenName: x.Name, Customer: t.CountsFor(x.Scope)})
 		}
 	}
 	return t.endAhead(subject, 0, Notice{})

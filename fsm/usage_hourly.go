@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -74,7 +76,7 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 	key := usageKey(p.Name, product, s.hour())
 	row, ok := s.usage.get(key)
 	if !ok {
-		row = s.newUsage(p.Name, product, before)
+		row = s.newUsage(p, product, before)
 	}
 	if !ok || u.used > row.HighWater {
 		row = edit(row)
@@ -100,12 +102,56 @@ func (t *tables) cacheHighWater(p *Pool, product string, hour int64, highWater u
 
 // newUsage returns a new row for this hour, starting with the given number of seats in use. The
 // caller stores it.
-func (s *State) newUsage(pool, product string, used uint64) *Usage {
+func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
+	if customer := s.sharer(p.Contract); customer != "" {
+		s.forgetOwnUsage(customer)
+	}
 	s.forgetUsage()
-	row := &Usage{Pool: pool, Product: product, Hour: s.hour(), HighWater: used, Open: used}
-	s.usageAge.keys.Set(usageAge{row.Hour, row.key()})
+	row := &Usage{Pool: p.Name, Product: product, Hour: s.hour(), HighWater: used, Open: used}
+	s.indexUsage(comes, row)
 	return row
 }
+
+func (t *tables) indexUsage(d direction, row *Usage) {
+	updateIndex(t.usageAge, d, usageAge{row.Hour, row.key()})
+	tally(t.usageRows, d, row.Pool, 1)
+}
+
+func (s *State) deleteUsage(rows ...*Usage) {
+	for _, row := range rows {
+		s.usage.delete(&s.digest, row.key())
+		s.indexUsage(goes, row)
+	}
+}
+
+// forgetOwnUsage drops the oldest row of a customer's largest pool if she has her whole share (rule M6).
+func (s *State) forgetOwnUsage(customer string) {
+	names := namesIn(s.formerPoolsOf, customer)
+	for _, p := range s.customerPools(customer) {
+		names = append(names, p.Name)
+	}
+	var all, most uint64
+	var largest string
+	for _, name := range names {
+		n, _ := s.usageRows.Get(name)
+		if all += n; n > most {
+			most, largest = n, name
+		}
+	}
+	if all < s.meta.Settings.UsageLimit/customersInUsage {
+		return
+	}
+	oldest := slices.MinFunc(s.firstUsage(largest), func(a, b *Usage) int { return cmp.Compare(a.Hour, b.Hour) })
+	s.forgetHour(oldest)
+	s.deleteUsage(s.lostUsage(largest)...)
+	lost := &Usage{Product: largest, Hour: oldest.Hour}
+	s.usage.set(&s.digest, lost.key(), lost)
+	s.indexUsage(comes, lost)
+}
+
+// lostUsage returns the row, if there is one, whose hour is the last that a pool has lost to its customer's share.
+// Such a row has no Pool, and the pool's name as its Product. It ages like any other.
+func (t *tables) lostUsage(pool string) []*Usage { return t.Usage("", pool, 0, math.MaxInt64, 1) }
 
 func (s *State) noteDenial(p *Pool, product string, code string) {
 	if p.product(product) == nil {
@@ -114,7 +160,7 @@ func (s *State) noteDenial(p *Pool, product string, code string) {
 	key := usageKey(p.Name, product, s.hour())
 	row, ok := s.usage.get(key)
 	if !ok {
-		row = s.newUsage(p.Name, product, s.use(p).part(product).used)
+		row = s.newUsage(p, product, s.use(p).part(product).used)
 	}
 	row = edit(row)
 	row.Denials = row.Denials.plus(Quantities{{code, 1}})
@@ -130,17 +176,15 @@ func (s *State) forgetUsage() {
 		if !ok || oldest.hour > s.hour()-int64(limits.UsageHours) && uint64(s.usage.len()) < limits.UsageLimit { //nolint:gosec // G115: it was held to its bounds when it was read
 			return
 		}
-		s.forgetHour(oldest)
+		row, _ := s.usage.get(oldest.key)
+		if s.forgetHour(row); s.meta.Rules >= RulesOfPrivacy {
+			s.counters.usageFrom = max(s.counters.usageFrom, oldest.hour+1)
+		}
 	}
 }
 
-func (s *State) forgetHour(oldest usageAge) {
-	row, _ := s.usage.get(oldest.key)
-	s.usage.delete(&s.digest, oldest.key)
-	s.usageAge.keys.Delete(oldest)
-	if s.meta.Rules >= RulesOfPrivacy {
-		s.counters.usageFrom = max(s.counters.usageFrom, oldest.hour+1)
-	}
+func (s *State) forgetHour(row *Usage) {
+	s.deleteUsage(row)
 	if p, ok := s.pools.get(row.Pool); ok && row.Hour == s.hour() {
 		s.cacheHighWater(p, row.Product, 0, 0)
 	}
@@ -149,28 +193,21 @@ func (s *State) forgetHour(oldest usageAge) {
 // dropUsage deletes the rows of a pool whose name is free again. Otherwise a customer could push out everybody's hours
 // by making and deleting pools (rule M6).
 func (s *State) dropUsage(pool string) {
-	var rows []usageAge
-	s.usage.rows.Ascend(usageKey(pool, "", 0), func(key string, row *Usage) bool {
-		if row.Pool == pool {
-			rows = append(rows, usageAge{row.Hour, key})
-		}
-		return row.Pool == pool
-	})
-	for _, x := range rows {
-		s.usage.delete(&s.digest, x.key)
-		s.usageAge.keys.Delete(x)
+	s.deleteUsage(s.lostUsage(pool)...)
+	for _, first := range s.firstUsage(pool) {
+		s.deleteUsage(s.Usage(pool, first.Product, 0, math.MaxInt64, math.MaxInt)...)
 	}
 }
 
 // Usage returns up to limit rows of a pool's product for the hours in [from, to). An empty product
 // selects the whole pool.
-func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {
+func (t *tables) Usage(pool, product string, from, to int64, limit int) []*Usage {
 	var rows []*Usage
 	if limit <= 0 || from < 0 {
 		return nil
 	}
 	end := usageKey(pool, product, to)
-	v.usage.rows.Ascend(usageKey(pool, product, from), func(key string, row *Usage) bool {
+	t.usage.rows.Ascend(usageKey(pool, product, from), func(key string, row *Usage) bool {
 		if key >= end {
 			return false
 		}
@@ -183,25 +220,37 @@ func (v *View) Usage(pool, product string, from, to int64, limit int) []*Usage {
 // ProductsWithUsage returns the products that have usage rows in a pool. The empty name stands for
 // the whole pool.
 func (v *View) ProductsWithUsage(pool string) (products []string) {
+	for _, row := range v.firstUsage(pool) {
+		products = append(products, row.Product)
+	}
+	return products
+}
+
+// firstUsage returns the oldest row of each product of a pool.
+func (t *tables) firstUsage(pool string) (rows []*Usage) {
 	for from := usageKey(pool, "", 0); ; {
 		var next *Usage
-		v.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
+		t.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
 			next = row
 			return false
 		})
 		if next == nil || next.Pool != pool {
-			return products
+			return rows
 		}
-		products, from = append(products, next.Product), usageKey(pool, next.Product, math.MaxInt64)
+		rows, from = append(rows, next), usageKey(pool, next.Product, math.MaxInt64)
 	}
 }
 
-// UsageFrom returns the first hour from which the usage rows are complete. Before it, a missing row
+// UsageFrom returns the first hour from which a pool's usage rows are complete. Before it, a missing row
 // may have been dropped.
-func (v *View) UsageFrom() int64 {
+func (v *View) UsageFrom(pool string) int64 {
+	from := v.counters.usageFrom
 	// Older rules don't record dropped rows, but a full table implies them.
-	if oldest, ok := v.usageAge.keys.Min(); ok && v.counters.usageFrom == 0 && uint64(v.usage.len()) >= v.meta.Settings.UsageLimit { //nolint:gosec // G115: a length is not negative
-		return oldest.hour + 1
+	if oldest, ok := v.usageAge.keys.Min(); ok && from == 0 && uint64(v.usage.len()) >= v.meta.Settings.UsageLimit { //nolint:gosec // G115: a length is not negative
+		from = oldest.hour + 1
 	}
-	return v.counters.usageFrom
+	for _, lost := range v.lostUsage(pool) {
+		from = max(from, lost.Hour+1)
+	}
+	return from
 }

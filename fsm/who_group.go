@@ -121,6 +121,7 @@ func (s *State) changeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		s.groups.delete(&s.digest, key)
 		count, _ := s.groupCount(cmd.Customer)
 		count.add(goes, old)
+		s.countHosted(goes, Scope{Customer: cmd.Customer})
 	} else {
 		s.setGroup(&fsmpb.GroupRecord{Name: cmd.Group, Customer: cmd.Customer, Members: next.members(MaxMembers)})
 	}
@@ -180,7 +181,10 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next who) *fsmp
 func (s *State) setGroup(r *fsmpb.GroupRecord) {
 	g := &Group{GroupRecord: r}
 	count, _ := s.groupCount(r.Customer)
-	count.add(goes, s.groups.set(&s.digest, groupKey(r.Customer, r.Name), g))
+	old := s.groups.set(&s.digest, groupKey(r.Customer, r.Name), g)
+	if count.add(goes, old); old == nil {
+		s.countHosted(comes, Scope{Customer: r.Customer})
+	}
 	count.add(comes, g)
 }
 

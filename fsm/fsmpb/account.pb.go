@@ -2732,9 +2732,11 @@ type NoticeRecord struct {
 	SinceMs int64  `protobuf:"varint,23,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	Ticket  uint64 `protobuf:"varint,24,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// If set, only this webhook receives the notice.
-	Webhook       string `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
-	Token         uint64 `protobuf:"varint,26,opt,name=token,proto3" json:"token,omitempty"`
-	TokenName     string `protobuf:"bytes,27,opt,name=token_name,json=tokenName,proto3" json:"token_name,omitempty"`
+	Webhook   string `protobuf:"bytes,25,opt,name=webhook,proto3" json:"webhook,omitempty"`
+	Token     uint64 `protobuf:"varint,26,opt,name=token,proto3" json:"token,omitempty"`
+	TokenName string `protobuf:"bytes,27,opt,name=token_name,json=tokenName,proto3" json:"token_name,omitempty"`
+	// The hosted customer whose share it counts for, if any.
+	Customer      string `protobuf:"bytes,28,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2958,6 +2960,13 @@ func (x *NoticeRecord) GetTokenName() string {
 	return ""
 }
 
+func (x *NoticeRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
 var File_fsm_fsmpb_account_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_account_proto_rawDesc = "" +
@@ -3162,7 +3171,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x19\n" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x16\n" +
-	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xb0\x05\n" +
+	"\x06notice\x18\x04 \x01(\x04R\x06notice\"\xcc\x05\n" +
 	"\fNoticeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1a\n" +
@@ -3194,7 +3203,8 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\awebhook\x18\x19 \x01(\tR\awebhook\x12\x14\n" +
 	"\x05token\x18\x1a \x01(\x04R\x05token\x12\x1d\n" +
 	"\n" +
-	"token_name\x18\x1b \x01(\tR\ttokenName*\x91\x01\n" +
+	"token_name\x18\x1b \x01(\tR\ttokenName\x12\x1a\n" +
+	"\bcustomer\x18\x1c \x01(\tR\bcustomer*\x91\x01\n" +
 	"\vBlockReason\x12\x1c\n" +
 	"\x18BLOCK_REASON_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12BLOCK_REASON_ADMIN\x10\x01\x12\x16\n" +

@@ -61,7 +61,12 @@ func (x *Index) Update(dir string, v *fsm.View, last uint64, yield func() error)
 	if packed := plain[0].first - 1; packed > x.last {
 		x.roster.passOver(packed)
 	}
-	defer func() { x.roster.reached(x.last) }()
+	var owners func(string) string
+	if v != nil {
+		owners = v.OwnerOfName
+	}
+	x.roster.reached(x.last, owners)
+	defer func() { x.roster.reached(x.last, owners) }()
 	var stopped error
 	after := max(x.last, plain[0].first-1)
 	err = Follow(dir, v, after, func(w *fsm.Write) bool {

@@ -16,7 +16,7 @@ import (
 const (
 	// Recent is how long the roster knows who asked for seats.
 	Recent = 31 * 24 * time.Hour
-	// maxRoster bounds the roster. When it is full, the older half goes.
+	// maxRoster bounds the roster. When it is full, the customer with the most askers loses the older half (rule M6).
 	maxRoster = 200_000
 	// maxSighted is how many rows it knows of each asker: more than a page of a person's events takes.
 	maxSighted = 32
@@ -68,9 +68,34 @@ type roster struct {
 	seen map[string]map[Asker]*sighting
 	size int
 	// last is the newest row that was taken in. Rows up to unread were passed over. Up to lost, rows are missing or
-	// their askers were dropped.
+	// their askers were too old. crowded has the same for each customer whose askers made room.
 	last, unread, lost uint64
+	crowded            map[string]uint64
 	prunedMs           int64
+	// owners tells whose a pool is. It may be nil.
+	owners func(pool string) string
+}
+
+func (r *roster) ownerOf(pool string) string {
+	if r.owners == nil {
+		return ""
+	}
+	return r.owners(pool)
+}
+
+func (r *roster) makeRoom() {
+	pools, sizes, largest := map[string][]string{}, map[string]int{}, ""
+	for pool, askers := range r.seen {
+		owner := r.ownerOf(pool)
+		pools[owner] = append(pools[owner], pool)
+		if sizes[owner] += len(askers); sizes[owner] > sizes[largest] {
+			largest = owner
+		}
+	}
+	var times []int64
+	r.each(pools[largest], func(_ Asker, x *sighting) { times = append(times, x.ms) })
+	slices.Sort(times)
+	r.crowded[largest] = max(r.crowded[largest], r.prune(pools[largest], times[len(times)/2]+1))
 }
 
 // sighting has the numbers of an asker's latest rows in ascending order, and the time of the last.
@@ -95,14 +120,11 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.seen == nil {
-		r.seen, r.size = map[string]map[Asker]*sighting{}, 0
+		r.seen, r.crowded, r.size = map[string]map[Asker]*sighting{}, map[string]uint64{}, 0
 	}
 	Askers(w, o, func(a Asker) {
 		if r.size >= maxRoster {
-			var times []int64
-			r.each(nil, func(_ Asker, x *sighting) { times = append(times, x.ms) })
-			slices.Sort(times)
-			r.prune(times[maxRoster/2] + 1)
+			r.makeRoom()
 		}
 		if r.seen[a.Pool] == nil {
 			r.seen[a.Pool] = map[Asker]*sighting{}
@@ -116,7 +138,7 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	})
 	if w.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = w.WallMs
-		r.prune(w.WallMs - Recent.Milliseconds())
+		r.lost = max(r.lost, r.prune(nil, w.WallMs-Recent.Milliseconds()))
 	}
 }
 
@@ -132,16 +154,18 @@ func (r *roster) each(pools []string, visit func(Asker, *sighting)) {
 	}
 }
 
-func (r *roster) prune(beforeMs int64) {
-	r.each(nil, func(a Asker, x *sighting) {
+// prune returns the last row of those that it drops. pools is as for each.
+func (r *roster) prune(pools []string, beforeMs int64) (lost uint64) {
+	r.each(pools, func(a Asker, x *sighting) {
 		if x.ms >= beforeMs {
 			return
 		}
-		r.size, r.lost = r.size-1, max(r.lost, x.rows[len(x.rows)-1])
+		r.size, lost = r.size-1, max(lost, x.rows[len(x.rows)-1])
 		if delete(r.seen[a.Pool], a); len(r.seen[a.Pool]) == 0 {
 			delete(r.seen, a.Pool)
 		}
 	})
+	return lost
 }
 
 // follows notes if rows are missing between one row and the next.
@@ -159,10 +183,10 @@ func (r *roster) passOver(upTo uint64) {
 	r.unread = upTo
 }
 
-func (r *roster) reached(row uint64) {
+func (r *roster) reached(row uint64, owners func(string) string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last = row
+	r.last, r.owners = row, owners
 }
 
 // Erased reports whether a name is what erasing leaves of one (rule R4).
@@ -243,6 +267,9 @@ func (x *Index) Sighted(pools []string, user string) Sighted {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	s := Sighted{after: max(r.unread, r.lost), last: r.last}
+	for _, pool := range pools {
+		s.after = max(s.after, r.crowded[r.ownerOf(pool)])
+	}
 	r.each(pools, func(a Asker, seen *sighting) {
 		if names.Key(a.User) != user {
 			return

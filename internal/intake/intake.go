@@ -6,13 +6,15 @@ import (
 	"errors"
 	"io"
 	"sync"
+
+	"github.com/licet/licet/fsm"
 )
 
 // Limits, in bytes.
 const (
 	// Free is the part of each body that does not count, so that short requests always pass.
 	Free = 16 << 10
-	// Total is for all bodies, and Each for those of one sender.
+	// Total is for all bodies, and Each for those of one sender while the others send none.
 	Total, Each = 128 << 20, 32 << 20
 )
 
@@ -43,7 +45,7 @@ func (b *Budget) add(sender string, n int) bool {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.total+n > Total || b.held[sender]+n > Each {
+	if own := b.held[sender]; n > 0 && own+n > fsm.ShareLeft(Each, Total, b.total-own) {
 		return false
 	}
 	if b.held == nil {

@@ -20,13 +20,15 @@ func TestLimits(t *testing.T) {
 			t.Fatalf("%d bytes of sender %s: %v", size, sender, err)
 		}
 	}
-	for i := range Total / Each {
-		send(strconv.Itoa(i), Free+Each, nil)
+	// Each sender can have a quarter of what the others leave.
+	for i, share := range []int{Each, Each * 3 / 4, Each * 9 / 16} {
+		send(strconv.Itoa(i), Free+share, nil)
 		send(strconv.Itoa(i), Free+1, ErrFull)
 	}
-	send("late", Free+1, ErrFull)
 	send("0", Free, nil)
-	releases[0]()
+	for _, release := range releases {
+		release()
+	}
 	send("late", Free+Each, nil)
 	for _, release := range releases {
 		release()

@@ -41,6 +41,8 @@ const (
 	// maxPoolProducts bounds the products of pools that have series of their own, maxContracts the contracts.
 	maxPoolProducts = 10_000
 	maxContracts    = 200
+	// customerProducts is a hosted customer's share of maxPoolProducts (rule M6).
+	customerProducts = 500
 	// readAtOnce is how many rows of a view are read at a time.
 	readAtOnce = 256
 	// ticketsLookedAt is how far the first ticket without an offer is looked for.
@@ -68,8 +70,10 @@ func (e emitter) seats(v *fsm.View) {
 	pools := all(func(after string) []fsm.PoolStatus { return v.Pools("", after, readAtOnce) }, func(p fsm.PoolStatus) string { return p.Name })
 	e.contracts(v)
 	rest, omitted, named := productSeats{pool: other, product: other}, 0, 0
+	namedOf := map[string]int{}
 	for _, p := range pools {
-		fits := named+len(p.Products) <= maxPoolProducts
+		customer := v.CountsFor(fsm.Scope{Pools: []string{p.Name}})
+		fits := named+len(p.Products) <= maxPoolProducts && (customer == "" || namedOf[customer]+len(p.Products) <= customerProducts)
 		for i := range p.Products {
 			if x := seatsOf(p, i); fits {
 				e.product(x)
@@ -81,6 +85,7 @@ func (e emitter) seats(v *fsm.View) {
 		}
 		if fits {
 			e.pool(v, p)
+			namedOf[customer] += len(p.Products)
 		}
 	}
 	e.gauge("licet_token_end_timestamp_seconds", number(nextTokenEnd(v, time.Now().UnixMilli()))/1000)

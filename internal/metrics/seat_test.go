@@ -35,10 +35,12 @@ func newMachine(t testing.TB) *machine {
 	return m
 }
 
-func (m *machine) contract(id string, seats uint64) {
+func (m *machine) contract(id string, seats uint64) { m.contractOf("Acme", id, seats) }
+
+func (m *machine) contractOf(customer, id string, seats uint64) {
 	m.t.Helper()
 	document, err := (&signed.Contract{
-		ID: id, Revision: 1, Customer: "Acme", Email: "a@acme.example", Start: epoch.AddDate(0, -1, 0), Expiry: epoch.AddDate(1, 0, 0),
+		ID: id, Revision: 1, Customer: customer, Email: "a@acme.example", Start: epoch.AddDate(0, -1, 0), Expiry: epoch.AddDate(1, 0, 0),
 		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats, Overdraft: 2}, "sim": {Model: signed.Floating, Quantity: 5}},
 	}).Sign(key)
 	if err != nil {
@@ -203,6 +205,20 @@ func TestSeriesAreBounded(t *testing.T) {
 		if !strings.Contains(text, want+"\n") {
 			t.Errorf("%s is missing", want)
 		}
+	}
+}
+
+// M6
+func TestShareOfSeries(t *testing.T) {
+	m := newMachine(t)
+	m.contractOf("Bolt", "bolt", 10)
+	m.do(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: &fsmpb.ChangeGroup{Group: "all", Customer: "Acme", Replace: true}}})
+	for i := range customerProducts + 3 {
+		m.do(pool(&fsmpb.Pool{Name: fmt.Sprint("a", i), Contract: "acme", Size: 5, Shared: true}, &fsmpb.PoolProduct{Name: "cad"})...)
+	}
+	m.do(pool(&fsmpb.Pool{Name: "b", Contract: "bolt", Size: 5}, &fsmpb.PoolProduct{Name: "cad"})...)
+	if text := m.text(); !strings.Contains(text, "licet_pool_series_omitted 3\n") || !strings.Contains(text, `licet_pool_active{pool="b"}`) {
+		t.Error(linesOf(text, "licet_pool_series_omitted"))
 	}
 }
 

@@ -3,7 +3,9 @@ package duty
 import (
 	"context"
 	"errors"
+	"maps"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,13 +54,13 @@ type dispatcher struct {
 	mu   sync.Mutex
 	// underWay holds the receivers with a delivery in progress. Each gets one attempt at a time,
 	// which keeps its notices in order.
-	underWay map[string]bool
+	underWay map[string]*fsm.Letter
 }
 
 // DeliverNotices creates and delivers notices until ctx ends. It proposes nothing while there is
 // nothing to report (rule D4).
 func DeliverNotices(ctx context.Context, leader Leader, post Post) {
-	p := &dispatcher{Post: post, leader: leader, underWay: make(map[string]bool), free: make(chan struct{}, 1)}
+	p := &dispatcher{Post: post, leader: leader, underWay: make(map[string]*fsm.Letter), free: make(chan struct{}, 1)}
 	defer p.running.Wait()
 	behind := false
 	for p.rest(ctx) {
@@ -120,19 +122,12 @@ func (p *dispatcher) look(view *fsm.View) *fsmpb.PostNotices {
 func (p *dispatcher) send(ctx context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.underWay) == maxUnderWay {
-		return
-	}
 	// Take the view while holding the lock. An attempt is recorded before its receiver is released,
 	// so an older view could repeat it.
 	view := p.leader.View()
-	// Deliveries in progress still count as due, so ask for that many more.
-	for _, l := range view.Due(p.leader.NowMs(view), maxUnderWay+len(p.underWay)) {
+	for _, l := range view.Due(p.leader.NowMs(view), maxUnderWay, slices.Collect(maps.Values(p.underWay))...) {
 		to := l.Receiver()
-		if p.underWay[to] || len(p.underWay) == maxUnderWay {
-			continue
-		}
-		p.underWay[to] = true
+		p.underWay[to] = l
 		p.running.Go(func() {
 			p.attempt(ctx, view, l)
 			p.mu.Lock()

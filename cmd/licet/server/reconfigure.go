@@ -60,6 +60,7 @@ func taken(current, next config.Config) config.Config {
 	current.Limits.RatePrincipal, current.Limits.RatePrincipalBurst = next.Limits.RatePrincipal, next.Limits.RatePrincipalBurst
 	current.Limits.RateAddress, current.Limits.RateAddressBurst = next.Limits.RateAddress, next.Limits.RateAddressBurst
 	current.Limits.RateUnknown, current.Limits.RateUnknownBurst = next.Limits.RateUnknown, next.Limits.RateUnknownBurst
+	current.Limits.WritesPerSeat = next.Limits.WritesPerSeat
 	current.Cluster.RequireJoinToken, current.Cluster.PreferredSites = next.Cluster.RequireJoinToken, next.Cluster.PreferredSites
 	return current
 }
@@ -69,6 +70,8 @@ func ratesOf(l config.Limits) api.Rates {
 		Principal: api.Rate{PerSecond: l.RatePrincipal, Burst: l.RatePrincipalBurst},
 		Address:   api.Rate{PerSecond: l.RateAddress, Burst: l.RateAddressBurst},
 		Unknown:   api.Rate{PerSecond: l.RateUnknown, Burst: l.RateUnknownBurst},
+
+		WritesPerSeat: l.WritesPerSeat,
 	}
 }
 

@@ -1,0 +1,130 @@
+package api
+
+import (
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// A hosted customer's shares of a node (rule M6).
+const (
+	// leastSeats is how many seats even the smallest customer's writes are reckoned for.
+	leastSeats = 100
+	// renewalsPerWrite is how many renewals she has for each other write. The audit trail folds them.
+	renewalsPerWrite = 100
+	// bytesPerWrite is the length of an outcome that counts as one more write.
+	bytesPerWrite = 1 << 10
+)
+
+// places counts what is under way, in all and for each customer. It is safe for concurrent use.
+type places struct {
+	mu  sync.Mutex
+	all int
+	of  map[string]int
+}
+
+// take counts one more until leave is called, unless there are most already, or a customer has what is left of her
+// share. customer may be empty. own is how many she had.
+func (x *places) take(customer string, share, most int) (own int, taken bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.of == nil {
+		x.of = map[string]int{}
+	}
+	if own = x.of[customer]; x.all >= most || customer != "" && own >= fsm.ShareLeft(share, most, x.all-own) {
+		return own, false
+	}
+	x.all++
+	x.of[customer]++
+	return own, true
+}
+
+func (x *places) leave(customer string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.all--
+	countDown(x.of, customer)
+}
+
+// occupy counts a customer's request until it is answered. Idle connections take half of the limit at most, so
+// requests under way share the other half.
+func (s *service) occupy(c *call) error {
+	conn, _ := c.Context().Value(connKey{}).(*boundConn)
+	if conn == nil {
+		return nil
+	}
+	most := (conn.listener.bounds.Most + 1) / 2
+	own, taken := s.serving.take(c.spender(), (most+3)/4, most)
+	if c.occupies = taken; taken {
+		return nil
+	}
+	s.Meter.Refused(refusedConnection)
+	c.header.Set("Connection", "close")
+	p := problemf(apiv1.CodeOverloaded, "Node %s is serving %d requests of %s, whose share of limits.connections allows no more now; nothing was done.", s.Node.ID(), own, c.spender())
+	p.next, p.retryAfter = "Try again in a second, or through another node.", time.Second
+	return p
+}
+
+// proposeWithin is propose within a customer's budget of writes, which is her share of the audit trail and of the
+// remembered request ids. Only the outcome tells what a write costs, so she pays afterwards.
+func (s *service) proposeWithin(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	l := s.limits.Load()
+	if c.countsFor == "" || c.dryRun || l.WritesPerSeat == 0 {
+		return s.propose(c, command)
+	}
+	daily := float64(l.WritesPerSeat) * float64(max(s.Node.View().Bought(c.countsFor), leastSeats))
+	now, burst := time.Now(), int(min(daily/10, math.MaxInt32))
+	budget := func(key string, daily float64) *rate.Limiter {
+		x := l.writes.of(key)
+		x.SetLimitAt(now, rate.Limit(daily/(24*time.Hour).Seconds()))
+		x.SetBurstAt(now, burst)
+		return x
+	}
+	writes, renewals := budget(c.spender(), daily), budget("renewals of "+c.spender(), daily*renewalsPerWrite)
+	renews, returns := intentOf(body)
+	needs := 1
+	if renews || returns {
+		// Programs keep and return their seats although another of hers has used up the budget.
+		needs = -burst
+	}
+	switch {
+	case writes.TokensAt(now) < float64(needs):
+		return nil, s.tooManyWrites(c, "writes", daily, burst, until(writes, needs, now))
+	case renews && renewals.TokensAt(now) < 1:
+		return nil, s.tooManyWrites(c, "renewals", daily*renewalsPerWrite, burst, until(renewals, 1, now))
+	}
+	o, err := s.propose(c, command)
+	refused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
+	if renews && !refused(o) && !slices.ContainsFunc(o.GetBulk().GetOutcomes(), refused) {
+		writes = renewals
+	}
+	if !o.GetRepeated() && (err == nil || problemOf(err).code == apiv1.CodeOutcomeUnknown) {
+		writes.ReserveN(time.Now(), min(1+o.SizeVT()/bytesPerWrite, burst))
+	}
+	return o, err
+}
+
+// intentOf reports whether a command only keeps leases and tickets alive, or only gives seats back.
+func intentOf(body *fsmpb.Body) (renews, returns bool) {
+	items := body.GetBulk().GetItems()
+	if items == nil {
+		items = []*fsmpb.Body{body}
+	}
+	return !slices.ContainsFunc(items, func(x *fsmpb.Body) bool { return x.GetRenew() == nil && x.GetKeepTicket() == nil }),
+		!slices.ContainsFunc(items, func(x *fsmpb.Body) bool { return x.GetCheckIn() == nil })
+}
+
+func (s *service) tooManyWrites(c *call, what string, daily float64, burst int, wait time.Duration) *problem {
+	s.Meter.Refused(refusedPrincipal)
+	p := problemf(apiv1.CodeRateLimited, "The share of %s on node %s is %.0f %s a day (%d at once), and it is used up.", c.spender(), s.Node.ID(), daily, what, burst)
+	p.next = "Send the same request again later. Let programs wait in a queue instead of asking again and again, renew less often, or ask the vendor to raise limits.writes_per_seat."
+	p.retryAfter = wait
+	return p
+}
