@@ -24,6 +24,12 @@ type badCase struct {
 	code apiv1.Code
 }
 
+// Large bodies are made once for all routes.
+var (
+	tenMB       = strings.Repeat("x", 10<<20)
+	tenMBOfText = `{"document":"` + tenMB + `"}`
+)
+
 // This test generates bad input from the OpenAPI document for every parameter, header and field.
 // New routes are covered automatically.
 func TestBadInput(t *testing.T) {
@@ -235,7 +241,7 @@ func badBodies(op operation, sample request) []badCase {
 	if op.RequestBody == nil {
 		// A route rejects input that it would otherwise ignore.
 		cases := []badCase{}
-		for _, body := range []string{"{}", "x", strings.Repeat("x", 10<<20)} {
+		for _, body := range []string{"{}", "x", tenMB} {
 			r := sample
 			r.body = body
 			cases = append(cases, badCase{"body " + clip(body, 5), r, apiv1.CodeBadRequest})
@@ -314,7 +320,7 @@ func badJSON(sample request, required bool) []badCase {
 		body(fmt.Sprintf("body %.30q", text), text, apiv1.CodeBadRequest)
 	}
 	body("10 MB of spaces", strings.Repeat(" ", 10<<20)+sample.body, apiv1.CodeBodyTooLarge)
-	body("10 MB of text", `{"document":"`+strings.Repeat("x", 10<<20)+`"}`, apiv1.CodeBodyTooLarge)
+	body("10 MB of text", tenMBOfText, apiv1.CodeBodyTooLarge)
 	for _, kinds := range [][]string{
 		{},
 		{""},

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
@@ -20,8 +21,9 @@ type operation struct {
 	method, path string
 }
 
-// operations returns all operations, in the order in which paths are matched.
-func operations() []operation {
+// operations returns all operations, in the order in which paths are matched. Every request of
+// every test needs them, so they are sorted once, and shared.
+var operations = sync.OnceValue(func() []operation {
 	var list []operation
 	for _, path := range spec.Paths.InMatchingOrder() {
 		byMethod := spec.Paths.Value(path).Operations()
@@ -30,7 +32,7 @@ func operations() []operation {
 		}
 	}
 	return list
-}
+})
 
 // open reports whether an operation needs no token.
 func (op operation) open() bool { return op.Security != nil && len(*op.Security) == 0 }

@@ -57,12 +57,11 @@ func findRoute(r request) (*routers.Route, map[string]string) {
 	path, _, _ := strings.Cut(r.path, "?")
 	have := strings.Split(path, "/")
 	for _, op := range operations() {
-		want := strings.Split(op.path, "/")
-		if op.method != r.method || len(want) != len(have) {
+		if op.method != r.method || strings.Count(op.path, "/") != len(have)-1 {
 			continue
 		}
 		params, match := make(map[string]string), true
-		for i, segment := range want {
+		for i, segment := range strings.Split(op.path, "/") {
 			if name, isParam := strings.CutPrefix(segment, "{"); isParam {
 				params[strings.TrimSuffix(name, "}")], _ = url.PathUnescape(have[i])
 				match = match && have[i] != ""
