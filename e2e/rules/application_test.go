@@ -38,7 +38,7 @@ type year struct {
 func newYear(t *testing.T, seats uint64) *year {
 	t.Helper()
 	y := &year{sites: startSites(t, true)}
-	y.operator = y.connect(client.Options{Token: tokenOf("operator")})
+	y.operator = y.connect(client.Options{Token: tokenOf("operator"), HTTPClient: &http.Client{Transport: y.transport}})
 	y.sell(1, seats)
 	made, err := y.operator.CreateInstance(t.Context(), "acme", "portal", apiv1.Quantities{"primary": seats})
 	check(t, err)
@@ -73,7 +73,7 @@ func (y *year) RoundTrip(r *http.Request) (*http.Response, error) {
 	if y.cut.Load() {
 		return nil, &net.OpError{Op: "dial", Err: errors.New("the link is cut")}
 	}
-	return http.DefaultTransport.RoundTrip(r)
+	return y.transport.RoundTrip(r)
 }
 
 func (y *year) must(_ any, err error) {
@@ -258,6 +258,10 @@ func (y *year) removal(open installer, app installed) {
 // A year of the application whose accounts the cluster keeps. It trusts the cluster's key.
 func TestYearOfTheIntranet(t *testing.T) {
 	t.Parallel()
+	virtually(t, yearOfTheIntranet)
+}
+
+func yearOfTheIntranet(t *testing.T) {
 	y := newYear(t, 4)
 	token, err := y.operator.CreateToken(t.Context(), apiv1.TokenCreation{Name: "portal", Role: apiv1.AccessRoleInstance, Instance: 1, ReadOnly: true})
 	check(t, err)
@@ -298,6 +302,10 @@ func TestYearOfTheIntranet(t *testing.T) {
 // A year of the application that keeps its own accounts. It has no token, and trusts its vendor's key.
 func TestYearOfTheDashboard(t *testing.T) {
 	t.Parallel()
+	virtually(t, yearOfTheDashboard)
+}
+
+func yearOfTheDashboard(t *testing.T) {
 	y := newYear(t, 4)
 	y.options.Keys = pemOf(t, vendorKey)
 	open := func(o client.InstallationOptions) (installed, error) {

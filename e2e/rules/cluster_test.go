@@ -5,11 +5,15 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,16 +21,20 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/transport"
 )
 
 const (
 	// patience bounds each wait for a condition.
 	patience = 60 * time.Second
-	// raftTimeout is long enough that a busy machine loses no leader.
-	raftTimeout = 1500 * time.Millisecond
+	// raftTimeout is virtual time, which stands still while anything computes. So a busy machine loses no leader.
+	raftTimeout = 300 * time.Millisecond
+	// desk is where the clients' connections come from.
+	desk = "127.0.0.1:1"
 )
 
 var (
@@ -39,43 +47,63 @@ var actors = []string{"operator", "somebody-else", "app-7", "intruder", "chief"}
 
 func tokenOf(actor string) string { return "the-token-of-" + actor }
 
-// sites is a cluster of three nodes in this process.
+// sites is a cluster of three nodes in this process, with a simulated network and real files.
 type sites struct {
-	t     testing.TB
-	clock *driven
-	list  []*site
+	network *network.Network
+	// transport is how clients reach the nodes.
+	transport *http.Transport
+	t         testing.TB
+	clock     *driven
+	list      []*site
 	// fatalf ends the test, or the script that is played, which then shows where it was.
 	fatalf func(format string, args ...any)
 }
 
 // site is one node, its API, and what it takes to start them again.
 type site struct {
-	options     cluster.Options
-	files       transport.Files
-	inner, http *door
-	node        *cluster.Node
-	server      *http.Server
-	serving     sync.WaitGroup
+	options cluster.Options
+	files   transport.Files
+	network *network.Network
+	node    *cluster.Node
+	server  *http.Server
+	serving sync.WaitGroup
 }
 
-// startSites starts a cluster. It stops with the test. People are told of things only if that is wanted, as what is written for it stands between other rows.
+// virtually runs a test under virtual time, and fails it if a goroutine is left.
+func virtually(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		// Time stops with the test, so what ends at a timeout gets its time here, after all other cleanups.
+		t.Cleanup(func() { pace.Sleep(context.Background(), patience) })
+		test(t)
+	})
+}
+
+// startSites starts a cluster, in a test that runs virtually. It stops with the test. People are told of things only if that is wanted, as what is written for it stands between other rows.
 func startSites(t testing.TB, telling bool) *sites {
 	t.Helper()
-	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf}
+	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf, network: network.New(rand.New(rand.NewPCG(rand.Uint64(), 0)))}
+	s.network.SetFlawless()
+	s.transport = &http.Transport{
+		MaxIdleConnsPerHost: 64,
+		DialContext:         func(ctx context.Context, _, to string) (net.Conn, error) { return s.network.Dial(ctx, desk, to) },
+	}
+	t.Cleanup(s.transport.CloseIdleConnections)
 	dir := t.TempDir()
 	authority, err := transport.NewAuthority("rules", transport.Validity{For: time.Hour})
 	check(t, err)
 	ca := filepath.Join(dir, "ca.pem")
 	check(t, authority.Pair().Write(ca, filepath.Join(dir, "ca-key.pem")))
 	var peers []string
-	for _, id := range []string{"bordeaux", "lyon", "paris"} {
+	for i, id := range []string{"bordeaux", "lyon", "paris"} {
 		pair, err := authority.IssueNode(id, transport.Validity{For: time.Hour}, "127.0.0.1")
 		check(t, err)
 		files := transport.Files{CA: ca, Certificate: filepath.Join(dir, id+".pem"), Key: filepath.Join(dir, id+"-key.pem")}
 		check(t, pair.Write(files.Certificate, files.Key))
-		x := &site{files: files, inner: newDoor(t), http: newDoor(t)}
+		x, address := &site{files: files, network: s.network}, fmt.Sprint("127.0.0.1:", 7101+i)
 		x.options = cluster.Options{
-			ID: id, Site: id, Version: "test", DataDir: filepath.Join(dir, id), Advertise: x.inner.address(), HTTPAdvertise: x.url(), Expect: 3,
+			ID: id, Site: id, Version: "test", DataDir: filepath.Join(dir, id), Advertise: address, HTTPAdvertise: fmt.Sprint("http://127.0.0.1:", 7001+i), Expect: 3,
+			Dial:             func(ctx context.Context, to string) (net.Conn, error) { return s.network.Dial(ctx, address, to) },
 			VendorKeys:       []ed25519.PublicKey{vendorKey.Public().(ed25519.PublicKey)},
 			HeartbeatTimeout: raftTimeout, ElectionTimeout: raftTimeout,
 			// Snapshots all the time, and hardly any log behind them: who starts again goes on from one.
@@ -89,7 +117,7 @@ func startSites(t testing.TB, telling bool) *sites {
 				return fsm.Attempt{Delivered: true}
 			}
 		}
-		s.list, peers = append(s.list, x), append(peers, x.inner.address())
+		s.list, peers = append(s.list, x), append(peers, address)
 	}
 	for _, x := range s.list {
 		x.options.Peers = peers
@@ -115,7 +143,7 @@ func quietLog(name string) hclog.Logger {
 	return hclog.New(&hclog.LoggerOptions{Name: name, Level: level, Output: os.Stderr, IndependentLevels: true})
 }
 
-func (x *site) url() string { return "http://" + x.http.address() }
+func (x *site) url() string { return x.options.HTTPAdvertise }
 
 // start starts all nodes and waits until they serve.
 func (s *sites) start() {
@@ -146,7 +174,7 @@ func (x *site) start() error {
 		return err
 	}
 	o := x.options
-	o.Certificates, o.Port = certificates, transport.NewPort(x.inner.serve(), transport.Options{Certificates: certificates})
+	o.Certificates, o.Port = certificates, transport.NewPort(x.network.Listen(o.Advertise), transport.Options{Certificates: certificates})
 	if x.node, err = cluster.Start(o); err != nil {
 		return err
 	}
@@ -161,8 +189,8 @@ func (x *site) start() error {
 		return err
 	}
 	x.server = api.Server(handler, api.DefaultTimeouts(o.RequestTimeout), nil)
-	door := x.http.serve()
-	x.serving.Go(func() { _ = x.server.Serve(door) })
+	listener := x.network.Listen(strings.TrimPrefix(x.url(), "http://"))
+	x.serving.Go(func() { _ = x.server.Serve(listener) })
 	return nil
 }
 
@@ -258,7 +286,7 @@ func (s *sites) eventually(what string, condition func() error) {
 	s.t.Helper()
 	deadline := time.NewTimer(patience)
 	defer deadline.Stop()
-	tick := time.NewTicker(2 * time.Millisecond)
+	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		err := condition()

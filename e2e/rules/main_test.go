@@ -1,25 +1,36 @@
 package rules_test
 
 import (
-	"flag"
-	"fmt"
+	"errors"
+	"log"
 	"os"
-	"runtime"
-	"strconv"
 	"testing"
+	"time"
+
+	"github.com/licet/licet/internal/report"
 )
 
-// TestMain has more scripts played at a time than there are processors, unless -parallel says how many: most of
-// the time a cluster waits for its disks and for Raft's timers.
 func TestMain(m *testing.M) {
-	flag.Parse()
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if !given {
-		if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+	if err := packOnce(); err != nil {
+		log.Fatal(err)
 	}
-	os.Exit(m.Run())
+	m.Run()
+}
+
+// packOnce packs and unpacks a sheet in real time. All nodes share one packer and one unpacker, which make their
+// channels at the first use, and a channel that was made under virtual time belongs to that test alone.
+func packOnce() error {
+	dir, err := os.MkdirTemp("", "licet-rules-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(dir, os.DirFS("../../internal/report/testdata/released/552d427")); err != nil {
+		return err
+	}
+	date := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
+	s := report.Source{Path: dir, Last: 24, Now: date.Add(49 * time.Hour), Yield: func(int) error { return nil }}
+	kept := report.KeepSheets(s)
+	_, err = s.Answer(report.Question{Kind: "seat-hours", By: "user", Span: report.Span{From: date, To: date.Add(day)}})
+	return errors.Join(kept, err)
 }

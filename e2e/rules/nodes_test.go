@@ -28,7 +28,6 @@ type nodes struct {
 	*sites
 	// random says which node is asked; it is the same each time that the script is played.
 	random *rand.Rand
-	http   *http.Client
 	// paused is how long there was no leader so far, noted the state's clock when it was last looked at.
 	paused time.Duration
 	noted  time.Time
@@ -40,10 +39,8 @@ type nodes struct {
 func newNodes(t testing.TB, script string) target {
 	seed := fnv.New64a()
 	_, _ = seed.Write([]byte(script))
-	transport := &http.Transport{MaxIdleConnsPerHost: 64}
-	t.Cleanup(transport.CloseIdleConnections)
 	n := &nodes{
-		sites: startSites(t, strings.Contains(script, "\ntell\n")), random: rand.New(rand.NewPCG(seed.Sum64(), 0)), http: &http.Client{Transport: transport}, noted: rules.Epoch,
+		sites: startSites(t, strings.Contains(script, "\ntell\n")), random: rand.New(rand.NewPCG(seed.Sum64(), 0)), noted: rules.Epoch,
 	}
 	n.awaitVersions()
 	return n
@@ -67,7 +64,7 @@ func (n *nodes) awaitVersions() {
 // client asks another node each time, and those after it if that one does not answer.
 func (n *nodes) client(ts *testscript.TestScript, token string) *client.Client {
 	first := n.random.IntN(len(n.list))
-	o := client.Options{Token: token, Timeout: patience, Attempt: patience / 4, HTTPClient: &http.Client{Transport: viaProxy{n.http.Transport}}}
+	o := client.Options{Token: token, Timeout: patience, Attempt: patience / 4, HTTPClient: &http.Client{Transport: viaProxy{n.transport}}}
 	for i := range n.list {
 		o.Endpoints = append(o.Endpoints, n.list[(first+i)%len(n.list)].url())
 	}

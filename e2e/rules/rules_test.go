@@ -1,13 +1,11 @@
 package rules_test
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -24,36 +22,40 @@ var scripts = filepath.Join("..", "testdata", "rules")
 func TestRules(t *testing.T) { playAll(t, "state", newMachine) }
 
 // TestRulesOnClusters plays each rule script on three nodes of its own.
-func TestRulesOnClusters(t *testing.T) {
-	t.Cleanup(func() { nothingRuns(t) })
-	playAll(t, "cluster", newNodes)
-}
+func TestRulesOnClusters(t *testing.T) { playAll(t, "cluster", newNodes) }
 
 // playAll plays all scripts. A line that begins with [state] is played only where that is the kind of the target.
 func playAll(t *testing.T, kind string, start func(t testing.TB, script string) target) {
-	texts := scriptTexts(t)
-	testscript.Run(t, testscript.Params{
-		Dir: scripts, Cmds: commands(),
-		Condition: func(name string) (bool, error) {
-			if name != "state" {
-				return false, fmt.Errorf("[%s] would be played nowhere", name)
-			}
-			return name == kind, nil
-		},
-		Setup: func(env *testscript.Env) error {
-			t := env.T().(testing.TB)
-			on := start(t, texts[strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")])
-			env.Values[playerKey{}] = newPlayer(t, on)
-			// Before a cluster stops; after a script that failed there is nothing to add.
-			t.Cleanup(func() {
-				if !t.Failed() {
-					on.verify()
-				}
+	for name, text := range scriptTexts(t) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			virtually(t, func(t *testing.T) {
+				on := start(t, text)
+				testscript.RunT(scriptT{t}, testscript.Params{
+					Files: []string{filepath.Join(scripts, name+".txtar")}, Cmds: commands(),
+					Condition: func(name string) (bool, error) {
+						if name != "state" {
+							return false, fmt.Errorf("[%s] would be played nowhere", name)
+						}
+						return name == kind, nil
+					},
+					Setup: func(env *testscript.Env) error {
+						env.Values[playerKey{}] = newPlayer(t, on)
+						return nil
+					},
+				})
+				on.verify()
 			})
-			return nil
-		},
-	})
+		})
+	}
 }
+
+// scriptT plays a script in the test itself, since virtual time allows no subtests.
+type scriptT struct{ *testing.T }
+
+func (s scriptT) Run(_ string, f func(testscript.T)) { f(s) }
+func (scriptT) Parallel()                            {}
+func (scriptT) Verbose() bool                        { return testing.Verbose() }
 
 // TestEveryWordIsUsed: a word that no script needs goes.
 func TestEveryWordIsUsed(t *testing.T) {
@@ -63,21 +65,6 @@ func TestEveryWordIsUsed(t *testing.T) {
 			t.Errorf("no script says %s", w.usage)
 		}
 	}
-}
-
-// nothingRuns waits until nothing is left of the nodes.
-func nothingRuns(t *testing.T) {
-	s := &sites{t: t, fatalf: t.Errorf}
-	left := regexp.MustCompile(`github\.com/(licet/licet/(api|cluster|trail|transport)|hashicorp/raft)\b`)
-	s.eventually("no node runs", func() error {
-		all := make([]byte, 16<<20)
-		for text := range bytes.SplitSeq(all[:runtime.Stack(all, true)], []byte("\n\n")) {
-			if left.Match(text) {
-				return fmt.Errorf("a goroutine is left:\n%s", text)
-			}
-		}
-		return nil
-	})
 }
 
 // stateOnly says how many lines of which script are marked [state], so that none is left out on clusters by accident.

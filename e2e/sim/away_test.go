@@ -64,9 +64,9 @@ func TestWritesGoOnWhenNodesAreRestarted(t *testing.T) {
 	}{
 		{"stopped", func(_ *world, s *site) { s.stop() }, func(_ *world, s *site) { s.start() }},
 		{"cut off", func(w *world, s *site) {
-			w.network.setCut(true, between([]*site{s}, w.members(), true, true)...)
+			w.network.SetCut(true, between([]*site{s}, w.members(), true, true)...)
 		}, func(w *world, s *site) {
-			w.network.setCut(false, between([]*site{s}, w.members(), true, true)...)
+			w.network.SetCut(false, between([]*site{s}, w.members(), true, true)...)
 		}},
 	} {
 		t.Run(way.name, func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestCatchesUpOverASlowLink(t *testing.T) {
 			}
 		}
 		last := leader.node().Status().View.Index()
-		w.network.setNarrow(away.id, 10e6/8)
+		w.network.SetNarrow(away.id, 10e6/8)
 		away.start()
 		w.ready(t, away, 30*time.Second)
 		if has := away.node().Status().View.Index(); has < last {

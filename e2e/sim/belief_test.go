@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -41,7 +42,7 @@ func (x *belief) committedBy(index uint64) time.Time {
 	last := x.since
 	for at, sent := range x.renewals {
 		if at <= index {
-			last = later(last, sent)
+			last = network.Later(last, sent)
 		}
 	}
 	return last
@@ -246,7 +247,7 @@ func (b *beliefs) entry(v *fsm.View, outcomes []*fsmpb.Outcome) {
 	for _, o := range outcomes {
 		if l := o.GetLease().GetLease(); l != nil && !o.Repeated {
 			b.committed[l.Id] = max(b.committed[l.Id], now+int64(l.Ttl)*1000)
-			b.promised[l.Id] = later(b.promised[l.Id], time.Now().Add(time.Duration(l.Ttl)*time.Second))
+			b.promised[l.Id] = network.Later(b.promised[l.Id], time.Now().Add(time.Duration(l.Ttl)*time.Second))
 		}
 	}
 	b.check(seatsBought)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/nearest"
@@ -301,7 +302,7 @@ func (h *believer) serve(s *site, n *cluster.Node, id string, body *fsmpb.Body, 
 
 // reaches reports whether a request or an answer gets from one site to another.
 func (h *believer) reaches(from, to *site) bool {
-	return !h.beliefs.isMute(h.home) && (h.habit == roams || h.world.network.passes(link{from.id, to.id}))
+	return !h.beliefs.isMute(h.home) && (h.habit == roams || h.world.network.Passes(network.Link{From: from.id, To: to.id}))
 }
 
 // move turns to another node, or back to its own.

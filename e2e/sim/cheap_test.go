@@ -23,11 +23,7 @@ var itself = fsm.Principal{Kind: fsm.ByProcess, ID: "test", Role: fsm.Root}
 const quick = 80 * time.Millisecond
 
 // flawless keeps the network from losing packets, for stories that measure time.
-func flawless(s *site, _ int) {
-	s.world.network.mu.Lock()
-	defer s.world.network.mu.Unlock()
-	s.world.network.flawless = true
-}
+func flawless(s *site, _ int) { s.world.network.SetFlawless() }
 
 // takeSeat returns the renewal of a new lease of a minute.
 func takeSeat(t *testing.T, c *client) *fsmpb.Body {
@@ -179,17 +175,12 @@ func TestReturnOvertakesRenewal(t *testing.T) {
 func TestIdleClusterRests(t *testing.T) {
 	const span = 10 * time.Second
 	inWorld(t, flawless, func(t *testing.T, w *world, c *client) {
-		packets := func() int {
-			w.network.mu.Lock()
-			defer w.network.mu.Unlock()
-			return w.network.packets
-		}
 		w.wait(span)
-		before := packets()
+		before := w.network.Packets()
 		w.wait(span)
 		// Raft waits 0.15 heartbeat timeouts between two heartbeats, in the mean, and each has an answer.
 		heartbeats := 2 * len(w.followers()) * int(span/(w.load.heartbeat*15/100))
-		if sent := packets() - before; sent > heartbeats*3/2 {
+		if sent := w.network.Packets() - before; sent > heartbeats*3/2 {
 			t.Errorf("%d packets in %s, of which %d are for heartbeats", sent, span, heartbeats)
 		}
 		began := time.Now()
@@ -204,14 +195,14 @@ func TestReadsPassASlowVoter(t *testing.T) {
 	inWorld(t, flawless, func(t *testing.T, w *world, _ *client) {
 		leader := w.leader()
 		for _, silent := range w.followers() {
-			w.network.setSlow(silent.id, w.load.heartbeat/3)
+			w.network.SetSlow(silent.id, w.load.heartbeat/3)
 			for range 3 {
 				began := time.Now()
 				if _, _, err := leader.node().Read(t.Context(), cluster.Read{}); err != nil || time.Since(began) > quick {
 					t.Errorf("while %s is slow, a read took %s: %v", silent.id, time.Since(began), err)
 				}
 			}
-			w.network.setSlow(silent.id, 0)
+			w.network.SetSlow(silent.id, 0)
 			w.wait(time.Second)
 		}
 	})
@@ -223,7 +214,7 @@ func TestFarLeaderKeepsLeading(t *testing.T) {
 		leader := w.leader()
 		term := leader.node().Status().Term
 		for i := range 10 {
-			w.network.setSlow(leader.id, time.Duration(i+1)*w.load.heartbeat/40)
+			w.network.SetSlow(leader.id, time.Duration(i+1)*w.load.heartbeat/40)
 			w.wait(time.Second)
 		}
 		w.wait(20 * time.Second)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -38,13 +39,13 @@ func (o *outage) inject(f fault, s *site) {
 // unsettle puts ordinary days off until a node is surely back.
 func (o *outage) unsettle() {
 	b := o.beliefs
-	b.change(func() { b.ordinary = later(b.ordinary, time.Now().Add(2*leaseTime+calmAfter)) })
+	b.change(func() { b.ordinary = network.Later(b.ordinary, time.Now().Add(2*leaseTime+calmAfter)) })
 }
 
 // excuse allows a site's node, or all for nil, to fail its holders until a time.
 func (o *outage) excuse(s *site, until time.Time) {
 	b := o.beliefs
-	b.change(func() { b.excused[s] = later(b.excused[s], until) })
+	b.change(func() { b.excused[s] = network.Later(b.excused[s], until) })
 }
 
 // troubleNode restarts the victim. Its holders keep their seats unless it stays away.
@@ -101,8 +102,8 @@ func (o *outage) troubleLine(f fault, s *site) {
 // sever cuts a site off from others until heal is called.
 func (o *outage) sever(s *site, others ...*site) (heal func()) {
 	links := between([]*site{s}, others, true, true)
-	o.network.setCut(true, links...)
-	return func() { o.network.setCut(false, links...) }
+	o.network.SetCut(true, links...)
+	return func() { o.network.SetCut(false, links...) }
 }
 
 // cutAtAnEnd has the site's programs fall silent until the cluster frees a seat of theirs. The site
@@ -154,13 +155,13 @@ func (o *outage) comeAndGo(f fault, s *site) {
 	rng := o.draws("line")
 	for end := time.Now().Add(f.lasts); time.Now().Before(end) && !o.over(); {
 		links := between([]*site{s}, o.members(), true, true)
-		o.network.setCut(true, links...)
+		o.network.SetCut(true, links...)
 		o.wait(time.Duration(rng.Int64N(int64(2 * leaseTime))))
 		back := between([]*site{s}, o.members(), true, rng.IntN(3) > 0)
-		o.network.setCut(false, back...)
+		o.network.SetCut(false, back...)
 		o.wait(time.Duration(rng.Int64N(int64(100*time.Millisecond))) << rng.IntN(7))
 	}
-	o.network.setCut(false, between([]*site{s}, o.members(), true, true)...)
+	o.network.SetCut(false, between([]*site{s}, o.members(), true, true)...)
 }
 
 // loseMajority has all other nodes be down.

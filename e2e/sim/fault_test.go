@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -37,7 +38,7 @@ var inject = map[string]func(*world, fault, *site){
 	"cut-pair":    (*world).cutPair,
 	"split":       (*world).split,
 	"flap":        (*world).flap,
-	"reset":       func(w *world, _ fault, s *site) { w.network.reset(s.id, "") },
+	"reset":       func(w *world, _ fault, s *site) { w.network.Reset(s.id, "") },
 	"slow-net":    (*world).slowNet,
 	"narrow":      (*world).narrow,
 	"kill":        (*world).crash,
@@ -130,17 +131,17 @@ func (w *world) chosen(f fault) *site {
 func (w *world) wait(d time.Duration) { _ = sleep(w.ctx, d) }
 
 // between are the links between two sets of sites; in and out as seen from the first.
-func between(some, others []*site, in, out bool) (list []link) {
+func between(some, others []*site, in, out bool) (list []network.Link) {
 	for _, a := range some {
 		for _, b := range others {
 			if a == b {
 				continue
 			}
 			if in {
-				list = append(list, link{b.id, a.id})
+				list = append(list, network.Link{From: b.id, To: a.id})
 			}
 			if out {
-				list = append(list, link{a.id, b.id})
+				list = append(list, network.Link{From: a.id, To: b.id})
 			}
 		}
 	}
@@ -149,17 +150,17 @@ func between(some, others []*site, in, out bool) (list []link) {
 
 func (w *world) cutOff(f fault, s *site) {
 	links := between([]*site{s}, w.members(), f.kind != "cut-out", f.kind != "cut-in")
-	w.network.setCut(true, links...)
+	w.network.SetCut(true, links...)
 	w.wait(f.lasts)
-	w.network.setCut(false, links...)
+	w.network.SetCut(false, links...)
 }
 
 func (w *world) cutPair(f fault, s *site) {
 	list := w.members()
 	links := between([]*site{s}, []*site{list[f.other%len(list)]}, true, f.by < 0.7)
-	w.network.setCut(true, links...)
+	w.network.SetCut(true, links...)
 	w.wait(f.lasts)
-	w.network.setCut(false, links...)
+	w.network.SetCut(false, links...)
 }
 
 // split parts the sites into two.
@@ -168,25 +169,25 @@ func (w *world) split(f fault, _ *site) {
 	at := 1 + f.other%max(1, len(list)-1)
 	list = append(slices.Clone(list[f.pick%len(list):]), list[:f.pick%len(list)]...)
 	links := between(list[:at], list[at:], true, true)
-	w.network.setCut(true, links...)
+	w.network.SetCut(true, links...)
 	w.wait(f.lasts)
-	w.network.setCut(false, links...)
+	w.network.SetCut(false, links...)
 }
 
 func (w *world) flap(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
 	for range 5 {
-		w.network.setCut(true, links...)
+		w.network.SetCut(true, links...)
 		w.wait(f.lasts / 10)
-		w.network.setCut(false, links...)
+		w.network.SetCut(false, links...)
 		w.wait(f.lasts / 10)
 	}
 }
 
 func (w *world) slowNet(f fault, s *site) {
-	w.network.setSlow(s.id, time.Duration(f.by*float64(200*time.Millisecond)))
+	w.network.SetSlow(s.id, time.Duration(f.by*float64(200*time.Millisecond)))
 	w.wait(f.lasts)
-	w.network.setSlow(s.id, 0)
+	w.network.SetSlow(s.id, 0)
 }
 
 func (w *world) crash(f fault, s *site) {
@@ -241,7 +242,7 @@ func (w *world) narrow(f fault, s *site) {
 			break
 		}
 	}
-	w.network.setNarrow(s.id, narrowRate)
+	w.network.SetNarrow(s.id, narrowRate)
 	s.start()
 }
 
@@ -249,13 +250,13 @@ func (w *world) narrow(f fault, s *site) {
 // keep entries that no majority had.
 func (w *world) forget(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
-	w.network.setCut(true, links...)
+	w.network.SetCut(true, links...)
 	person := &fsmpb.ForgetPerson{Marks: fsm.Marks([]string{"somebody"})}
 	if o, err := newClient(w, fmt.Sprint("forget", f.number)).write(&fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: person}}); err == nil && o.Refusal != nil {
 		w.violate("nobody is forgotten: %s", o.Refusal.Code)
 	}
 	w.wait(f.lasts)
-	w.network.setCut(false, links...)
+	w.network.SetCut(false, links...)
 }
 
 func (w *world) slowDisk(f fault, s *site) {
@@ -278,11 +279,11 @@ func (w *world) stallCut(f fault, s *site) {
 	links := between([]*site{s}, w.members(), true, true)
 	s.disk.set(f.lasts, false, false)
 	w.wait(200 * time.Millisecond)
-	w.network.setCut(true, links...)
+	w.network.SetCut(true, links...)
 	w.wait(f.lasts)
 	s.disk.set(0, false, false)
 	w.wait(f.lasts / 8)
-	w.network.setCut(false, links...)
+	w.network.SetCut(false, links...)
 }
 
 // stepClock moves a wall clock: by less than is noticed, or by hours. It is set right at last.

@@ -54,9 +54,9 @@ func (w *world) cutShort(f fault, s *site) {
 		w.transfer(f, s)
 	case 1, 2:
 		links := between([]*site{s}, w.members(), true, true)
-		w.network.setCut(true, links...)
+		w.network.SetCut(true, links...)
 		w.wait(f.lasts)
-		w.network.setCut(false, links...)
+		w.network.SetCut(false, links...)
 	case 3:
 		w.crash(fault{kind: "power", lasts: f.lasts / 4}, s)
 	case 4:

@@ -83,9 +83,9 @@ func (s *site) options(p *process) cluster.Options {
 	return cluster.Options{
 		ID: s.id, Site: s.id, Version: "sim", DataDir: s.dir, Advertise: s.id, HTTPAdvertise: "http://" + s.id,
 		Expect: w.nodes, Peers: w.founders, FoundAfter: cluster.DefaultFoundAfter,
-		Port:         transport.NewPort(w.network.listen(s.id), transport.Options{Certificates: s.certificates}),
+		Port:         transport.NewPort(w.network.Listen(s.id), transport.Options{Certificates: s.certificates}),
 		Certificates: s.certificates,
-		Dial:         func(ctx context.Context, to string) (net.Conn, error) { return w.network.dial(ctx, s.id, to) },
+		Dial:         func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, s.id, to) },
 		OpenStore: func() (cluster.Store, error) {
 			p.store = s.disk.open(w.witness.look)
 			return p.store, s.followLogFile()
@@ -219,7 +219,7 @@ func (s *site) stop() {
 		return
 	}
 	err := p.node.Stop(context.Background())
-	s.world.network.lose(s.id, true)
+	s.world.network.Lose(s.id, true)
 	s.world.note("%s has stopped: %v", s.id, err)
 	p.store.closed.wait()
 }
@@ -236,7 +236,7 @@ func (s *site) crash(power bool) {
 	}
 	// First the files: losing its network and its disk wakes the node.
 	kept, err := readFiles(s.dir)
-	s.world.network.lose(s.id, !power)
+	s.world.network.Lose(s.id, !power)
 	s.disk.crash(p.store)
 	if err == nil && power {
 		s.loseUnsynced(kept)

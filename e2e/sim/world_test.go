@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/transport"
 )
@@ -41,7 +42,7 @@ type world struct {
 	// founders are the addresses of the first nodes, by which all find the cluster.
 	founders  []string
 	authority *transport.Authority
-	network   *network
+	network   *network.Network
 	witness   *witness
 	chronicle *chronicle
 	// beliefs is nil unless the load is "cuts".
@@ -77,7 +78,7 @@ type world struct {
 func newWorld(seed uint64, l load, dir string, journal io.Writer) (*world, error) {
 	w := &world{seed: seed, load: l, dir: dir, journal: journal, began: time.Now(), counts: map[string]int{}, repairs: make(chan struct{}, 1)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
-	w.network = newNetwork(w.draws("network"))
+	w.network = network.New(w.draws("network"))
 	w.witness = newWitness(w)
 	w.chronicle = newChronicle(w)
 	w.nodes = 3
@@ -186,3 +187,17 @@ func contract() (string, error) {
 
 // users is what all instances share.
 const users = 12
+
+func sleep(ctx context.Context, d time.Duration) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// pause has virtual time pass, whatever ends meanwhile.
+func pause(d time.Duration) { _ = sleep(context.Background(), d) }

@@ -1,4 +1,5 @@
-package sim
+// Package network connects the nodes of a test in memory, under the virtual time of testing/synctest.
+package network
 
 import (
 	"context"
@@ -10,16 +11,19 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/licet/licet/internal/pace"
 )
 
-// network carries connections between hosts like TCP: bytes arrive whole, once and in order, or not at all. Writing never waits,
+// Network carries connections between hosts like TCP: bytes arrive whole, once and in order, or not at all. Writing never waits,
 // as a goroutine that holds a mutex meanwhile would stop virtual time; what is under way is not bounded.
-type network struct {
+// It is safe for concurrent use.
+type Network struct {
 	mu        sync.Mutex
 	rng       *rand.Rand
 	listeners map[string]*listener
 	// cut are the directions in which nothing arrives.
-	cut map[link]bool
+	cut map[Link]bool
 	// slow is how much longer everything takes from and to a host.
 	slow map[string]time.Duration
 	// narrow is how many bytes a second each connection from and to a host takes; all at once where there is no number.
@@ -31,27 +35,28 @@ type network struct {
 	packets  int
 }
 
-// link is a direction between two hosts.
-type link struct{ from, to string }
+// Link is a direction between two hosts.
+type Link struct{ From, To string }
 
-func newNetwork(rng *rand.Rand) *network {
-	return &network{rng: rng, listeners: map[string]*listener{}, cut: map[link]bool{}, slow: map[string]time.Duration{}, narrow: map[string]int{}}
+// New returns a network whose delays come from rng.
+func New(rng *rand.Rand) *Network {
+	return &Network{rng: rng, listeners: map[string]*listener{}, cut: map[Link]bool{}, slow: map[string]time.Duration{}, narrow: map[string]int{}}
 }
 
 // resend is how long at most a host takes to send again what was lost.
 const resend = 300 * time.Millisecond
 
 // delay is how long something takes that is sent now. The network is locked.
-func (n *network) delay(l link) time.Duration {
+func (n *Network) delay(l Link) time.Duration {
 	d := 200*time.Microsecond + time.Duration(n.rng.Int64N(int64(2*time.Millisecond)))
 	if n.rng.IntN(200) == 0 && !n.flawless {
 		d += time.Duration(n.rng.Int64N(int64(resend))) // it was lost, and is sent again
 	}
-	return d + n.slow[l.from] + n.slow[l.to]
+	return d + n.slow[l.From] + n.slow[l.To]
 }
 
-// setCut cuts or heals directions. What was sent meanwhile arrives after healing.
-func (n *network) setCut(cut bool, links ...link) {
+// SetCut cuts or heals directions. What was sent meanwhile arrives after healing.
+func (n *Network) SetCut(cut bool, links ...Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, l := range links {
@@ -66,36 +71,52 @@ func (n *network) setCut(cut bool, links ...link) {
 			}
 			at := time.Now().Add(time.Duration(n.rng.Int64N(int64(resend))))
 			for i := range c.packets {
-				c.packets[i].at = later(c.packets[i].at, at)
+				c.packets[i].at = Later(c.packets[i].at, at)
 			}
 			c.rouse()
 		}
 	}
 }
 
-func later(a, b time.Time) time.Time {
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
 	return b
 }
 
-func (n *network) setSlow(host string, by time.Duration) {
+// SetFlawless keeps the network from losing packets.
+func (n *Network) SetFlawless() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.flawless = true
+}
+
+// Packets returns how many packets were sent.
+func (n *Network) Packets() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.packets
+}
+
+// SetSlow has everything from and to a host take so much longer.
+func (n *Network) SetSlow(host string, by time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.slow[host] = by
 }
 
-// setNarrow has each connection from and to a host take so many bytes a second; 0: all at once.
-func (n *network) setNarrow(host string, rate int) {
+// SetNarrow has each connection from and to a host take so many bytes a second; 0: all at once.
+func (n *Network) SetNarrow(host string, rate int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.narrow[host] = rate
 }
 
 // sending is how long it takes to send so many bytes, on one connection. The network is locked.
-func (n *network) sending(l link, bytes int) (d time.Duration) {
-	for _, host := range []string{l.from, l.to} {
+func (n *Network) sending(l Link, bytes int) (d time.Duration) {
+	for _, host := range []string{l.From, l.To} {
 		if rate := n.narrow[host]; rate > 0 {
 			d = max(d, time.Duration(bytes)*time.Second/time.Duration(rate))
 		}
@@ -103,40 +124,40 @@ func (n *network) sending(l link, bytes int) (d time.Duration) {
 	return d
 }
 
-// open reports whether two hosts reach each other as they should.
-func (n *network) open(a, b string) bool {
+// Open reports whether two hosts reach each other as they should.
+func (n *Network) Open(a, b string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.cut[link{a, b}] && !n.cut[link{b, a}] && n.slow[a]+n.slow[b] == 0 && n.narrow[a]+n.narrow[b] == 0
+	return !n.cut[Link{a, b}] && !n.cut[Link{b, a}] && n.slow[a]+n.slow[b] == 0 && n.narrow[a]+n.narrow[b] == 0
 }
 
-// passes reports whether anything arrives in a direction.
-func (n *network) passes(l link) bool {
+// Passes reports whether anything arrives in a direction.
+func (n *Network) Passes(l Link) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return !n.cut[l]
 }
 
-// reset ends the connections that a host has with others, or with one of them, as firewalls do that forget.
-func (n *network) reset(host, other string) {
+// Reset ends the connections that a host has with others, or with one of them, as firewalls do that forget.
+func (n *Network) Reset(host, other string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.conns {
-		if l := c.in; l.to == host && (other == "" || l.from == other) || l.from == host && (other == "" || l.to == other) {
+		if l := c.in; l.To == host && (other == "" || l.From == other) || l.From == host && (other == "" || l.To == other) {
 			c.fail(syscall.ECONNRESET)
 		}
 	}
 	n.forget()
 }
 
-// lose has a host's connections and listener vanish with it. Others are told at once if its kernel is still there; otherwise
+// Lose has a host's connections and listener vanish with it. Others are told at once if its kernel is still there; otherwise
 // they hear nothing until it is back.
-func (n *network) lose(host string, told bool) {
+func (n *Network) Lose(host string, told bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.listeners, host)
 	for _, c := range n.conns {
-		if c.in.to == host {
+		if c.in.To == host {
 			c.fail(net.ErrClosed)
 			c.other.orphan = true
 			if told {
@@ -148,7 +169,7 @@ func (n *network) lose(host string, told bool) {
 }
 
 // forget drops the ends that have failed. The network is locked.
-func (n *network) forget() {
+func (n *Network) forget() {
 	kept := n.conns[:0]
 	for _, c := range n.conns {
 		if c.err == nil {
@@ -159,12 +180,12 @@ func (n *network) forget() {
 	n.conns = kept
 }
 
-// listen opens a host's one port. Those who still have connections with an earlier process there learn that it is gone.
-func (n *network) listen(host string) net.Listener {
+// Listen opens a host's one port. Those who still have connections with an earlier process there learn that it is gone.
+func (n *Network) Listen(host string) net.Listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.conns {
-		if c.in.from == host && c.orphan {
+		if c.in.From == host && c.orphan {
 			c.push(packet{end: syscall.ECONNRESET})
 		}
 	}
@@ -173,15 +194,15 @@ func (n *network) listen(host string) net.Listener {
 	return l
 }
 
-// dial connects a host to another one. Where nothing arrives it tries again until ctx ends.
-func (n *network) dial(ctx context.Context, from, to string) (net.Conn, error) {
-	there, back := link{from, to}, link{to, from}
+// Dial connects a host to another one. Where nothing arrives it tries again until ctx ends.
+func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
+	there, back := Link{from, to}, Link{to, from}
 	for {
 		n.mu.Lock()
 		wait := n.delay(there) + n.delay(back)
 		n.mu.Unlock()
-		if err := sleep(ctx, wait); err != nil {
-			return nil, err
+		if !pace.Sleep(ctx, wait) {
+			return nil, ctx.Err()
 		}
 		n.mu.Lock()
 		l, cut := n.listeners[to], n.cut[there] || n.cut[back]
@@ -191,32 +212,18 @@ func (n *network) dial(ctx context.Context, from, to string) (net.Conn, error) {
 			return conn, err
 		}
 		n.mu.Unlock()
-		if err := sleep(ctx, time.Second); err != nil {
-			return nil, err
+		if !pace.Sleep(ctx, time.Second) {
+			return nil, ctx.Err()
 		}
 	}
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// pause has virtual time pass, whatever ends meanwhile.
-func pause(d time.Duration) { _ = sleep(context.Background(), d) }
-
 // connect makes a connection's two ends. The network is locked.
-func (n *network) connect(l link, at *listener) (net.Conn, error) {
+func (n *Network) connect(l Link, at *listener) (net.Conn, error) {
 	if at == nil || at.closed {
-		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: address(l.to), Err: syscall.ECONNREFUSED}
+		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: address(l.To), Err: syscall.ECONNREFUSED}
 	}
-	mine, theirs := newConn(n, link{l.to, l.from}), newConn(n, l)
+	mine, theirs := newConn(n, Link{l.To, l.From}), newConn(n, l)
 	mine.other, theirs.other = theirs, mine
 	select {
 	case at.waiting <- theirs:
@@ -234,7 +241,7 @@ func (address) Network() string  { return "sim" }
 func (a address) String() string { return string(a) }
 
 type listener struct {
-	network *network
+	network *Network
 	host    string
 	waiting chan net.Conn
 	done    chan struct{}
@@ -264,9 +271,9 @@ func (l *listener) Close() error {
 
 // conn is an end of a connection. Its network's lock guards it.
 type conn struct {
-	network *network
+	network *Network
 	// in is the direction in which packets come to this end.
-	in      link
+	in      Link
 	other   *conn
 	packets []packet
 	// first is room for a packet, as there is one at a time as a rule.
@@ -284,7 +291,7 @@ type conn struct {
 	failed chan struct{}
 }
 
-func newConn(n *network, in link) *conn {
+func newConn(n *Network, in Link) *conn {
 	c := &conn{network: n, in: in, wake: time.NewTimer(0), failed: make(chan struct{})}
 	c.wake.Stop()
 	return c
@@ -326,10 +333,10 @@ func (c *conn) fail(err error) {
 
 // push sends a packet to this end.
 func (c *conn) push(p packet) {
-	c.sent = later(c.sent, time.Now()).Add(c.network.sending(c.in, len(p.data)))
+	c.sent = Later(c.sent, time.Now()).Add(c.network.sending(c.in, len(p.data)))
 	p.at = c.sent.Add(c.network.delay(c.in))
 	if last := len(c.packets) - 1; last >= 0 {
-		p.at = later(p.at, c.packets[last].at)
+		p.at = Later(p.at, c.packets[last].at)
 	}
 	c.packets = append(c.packets, p)
 	if len(c.packets) == 1 {
@@ -409,8 +416,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-func (c *conn) LocalAddr() net.Addr  { return address(c.in.to) }
-func (c *conn) RemoteAddr() net.Addr { return address(c.in.from) }
+func (c *conn) LocalAddr() net.Addr  { return address(c.in.To) }
+func (c *conn) RemoteAddr() net.Addr { return address(c.in.From) }
 
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.network.mu.Lock()
