@@ -17,8 +17,7 @@ type Meter interface {
 	// Served records a finished request. route is the method and path pattern, or empty if no route
 	// matched. status is 0 if no response was sent.
 	Served(route string, status int, took time.Duration)
-	// Refused counts a request, wait or connection that exceeded a limit. kind is one of
-	// RefusalKinds.
+	// Refused counts a request, wait or connection that exceeded a limit. kind names the limit.
 	Refused(kind string)
 	// Text returns all metrics in the Prometheus text format (version 0.0.4).
 	Text() ([]byte, error)

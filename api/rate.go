@@ -53,11 +53,6 @@ const (
 	refusedConnections = "connections_of_address"
 )
 
-// RefusalKinds returns every kind that can be passed to Meter.Refused.
-func RefusalKinds() []string {
-	return []string{refusedPrincipal, refusedAddress, refusedUnknown, refusedWait, refusedConnection, refusedConnections}
-}
-
 // limits holds the token buckets for one set of Rates. It is replaced when the Rates change.
 type limits struct {
 	Rates

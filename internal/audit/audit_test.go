@@ -116,7 +116,7 @@ func names(t testing.TB, dir string) []string {
 // sound checks a directory in which nothing is to be found.
 func sound(t testing.TB, dir string, first, last uint64) *audit.Report {
 	t.Helper()
-	r, err := audit.Check(dir)
+	r, err := audit.Check(dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +218,7 @@ func TestTotalIsBounded(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	r, err := audit.Check(o.Dir)
+	r, err := audit.Check(o.Dir, nil)
 	if err != nil || r.First < 100 {
 		t.Fatalf("%+v %v", r, err)
 	}
@@ -244,7 +244,7 @@ func TestTornTail(t *testing.T) {
 			if err := os.WriteFile(path, append(slices.Clone(text[:len(text)-tail]), filler...), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if r, err := audit.Check(o.Dir); err != nil || filler == "" && tail > 1 && tail < 300 && (r.Unfinished != 21 || len(r.Damage) > 0) {
+			if r, err := audit.Check(o.Dir, nil); err != nil || filler == "" && tail > 1 && tail < 300 && (r.Unfinished != 21 || len(r.Damage) > 0) {
 				t.Errorf("before, %d bytes cut: %+v %v", tail, r, err)
 			}
 			w, repairs, err := audit.Open(o)
@@ -309,7 +309,7 @@ func TestGap(t *testing.T) {
 	if gap := write(t, o, h.writes(5)); gap != nil {
 		t.Errorf("a second gap %+v", gap)
 	}
-	r, err := audit.Check(o.Dir)
+	r, err := audit.Check(o.Dir, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 7 || r.Gaps[0].To != oldest-1 {
 		t.Fatalf("%+v %v", r, err)
 	}

@@ -75,7 +75,7 @@ func until(t testing.TB, what string, is func() bool) {
 // copyOf checks a copy in which nothing is to be found.
 func copyOf(t testing.TB, path string, first, last uint64) {
 	t.Helper()
-	r, err := audit.Check(path)
+	r, err := audit.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) > 0 || r.First != first || r.Last != last || r.Rows != last-first+1 {
 		t.Fatalf("%s: %+v %v", path, r, err)
 	}
@@ -183,7 +183,7 @@ func TestCopyTellsOfLostRows(t *testing.T) {
 	}
 	c = startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
 	until(t, "70 rows", func() bool { return c.Copied().Sent == 70 })
-	r, err := audit.Check(path)
+	r, err := audit.Check(path, nil)
 	if err != nil || len(r.Damage) > 0 || len(r.Gaps) != 1 || r.Gaps[0].From != 11 || r.Last != 70 {
 		t.Fatalf("%+v %v", r, err)
 	}

@@ -60,7 +60,7 @@ func trailOf(t testing.TB) string {
 func TestCopyIsWhole(t *testing.T) {
 	dir := trailOf(t)
 	for _, header := range []bool{true, false} {
-		r, err := audit.Check(save(t, copied(t, dir, 7, 24, header)))
+		r, err := audit.Check(save(t, copied(t, dir, 7, 24, header)), nil)
 		if err != nil || len(r.Damage) > 0 || r.First != 8 || r.Last != 24 || r.Rows != 17 {
 			t.Errorf("header %v: %+v %v", header, r, err)
 		}
@@ -128,7 +128,7 @@ func TestDamageOfCopies(t *testing.T) {
 			if after, _ := os.ReadFile(path); bytes.Equal(before, after) {
 				t.Fatal("nothing was changed")
 			}
-			r, err := audit.Check(path)
+			r, err := audit.Check(path, nil)
 			if err != nil || len(r.Damage) == 0 || !strings.Contains(r.Damage[0].Text, tt.want) {
 				t.Errorf("%+v %v", r, err)
 			}
@@ -141,7 +141,7 @@ func TestDamageOfCopies(t *testing.T) {
 	}
 	// A copy that ends in the middle of a row.
 	text := copied(t, dir, 10, 30, true)
-	if r, err := audit.Check(save(t, text[:len(text)-9])); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
+	if r, err := audit.Check(save(t, text[:len(text)-9]), nil); err != nil || len(r.Damage) > 0 || r.Unfinished != 30 || r.Last != 29 {
 		t.Errorf("%+v %v", r, err)
 	}
 }
@@ -225,7 +225,7 @@ func TestCopyIsOneLineARow(t *testing.T) {
 			t.Errorf("a handle: %s", l)
 		}
 	}
-	if r, err := audit.Check(save(t, text)); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
+	if r, err := audit.Check(save(t, text), nil); err != nil || len(r.Damage) > 0 || r.Rows != 2 {
 		t.Errorf("%+v %v", r, err)
 	}
 }

@@ -51,7 +51,7 @@ func TestErase(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, "cut")); err != nil {
 			t.Fatal(err)
 		}
-		if r, err := audit.Check(dir); err != nil || len(r.Damage) == 0 {
+		if r, err := audit.Check(dir, nil); err != nil || len(r.Damage) == 0 {
 			t.Errorf("rows are gone without a checkpoint: %+v, %v", r, err)
 		}
 	}

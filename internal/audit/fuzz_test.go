@@ -90,7 +90,7 @@ func FuzzFile(f *testing.F) {
 		if err := os.WriteFile(filepath.Join(o.Dir, fileName(1)), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Check(o.Dir); err != nil {
+		if _, err := Check(o.Dir, nil); err != nil {
 			return // a newer build's, or too long
 		}
 		w, _, err := Open(o)
@@ -101,7 +101,7 @@ func FuzzFile(f *testing.F) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		r, err := Check(o.Dir)
+		r, err := Check(o.Dir, nil)
 		if err != nil || len(r.Damage) > 0 || r.Unfinished != 0 {
 			t.Fatalf("after the repair: %+v, %v", r, err)
 		}

@@ -103,7 +103,7 @@ func checkAgainst(dir string, a *Anchors) (*Report, error) {
 		a = new(Anchors)
 	}
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		r, err := check(dir, a.Keys)
+		r, err := Check(dir, a.Keys)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +113,7 @@ func checkAgainst(dir string, a *Anchors) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := check(dir, a.Keys)
+	r, err := Check(dir, a.Keys)
 	if err != nil {
 		return nil, err
 	}

@@ -82,10 +82,8 @@ type Report struct {
 func (r *Report) Copied() bool { return r.copied }
 
 // Check follows the chain over the files of one directory, also of a node that runs, or over one file of copied rows.
-func Check(dir string) (*Report, error) { return check(dir, nil) }
-
-// check also verifies the seals of erased rows, if there are keys.
-func check(dir string, keys []ed25519.PublicKey) (*Report, error) {
+// With keys, it also verifies the seals of erased rows.
+func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	list, damaged, err := files(dir)
 	if err != nil {
 		return nil, err

@@ -77,7 +77,7 @@ func TestDamageIsNamed(t *testing.T) {
 			write(t, o, newHistory(t).writes(30))
 			path := filepath.Join(o.Dir, names(t, o.Dir)[tt.file])
 			edit(t, path, tt.change)
-			r, err := audit.Check(o.Dir)
+			r, err := audit.Check(o.Dir, nil)
 			if err != nil || len(r.Damage) != len(tt.want) {
 				t.Fatalf("%+v %v", r, err)
 			}
@@ -97,7 +97,7 @@ func TestFilesTakenAway(t *testing.T) {
 		if err := os.Remove(filepath.Join(o.Dir, names(t, o.Dir)[file])); err != nil {
 			t.Fatal(err)
 		}
-		r, err := audit.Check(o.Dir)
+		r, err := audit.Check(o.Dir, nil)
 		if err != nil || len(r.Damage) != 1 || !strings.Contains(r.Damage[0].Text, want) {
 			t.Errorf("without file %d: %+v %v", file, r, err)
 		}

@@ -41,8 +41,6 @@ const (
 	chunk = 256 << 10
 	// maxFrame bounds what a damaged length can make a reader allocate.
 	maxFrame = 1 << 20
-	// ContentType is the media type of a backup.
-	ContentType = "application/vnd.licet.backup"
 )
 
 // Errors of Read. They are wrapped with what was found.

@@ -16,9 +16,6 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// ContentType is that of Text.
-const ContentType = "text/plain; version=0.0.4; charset=utf-8"
-
 // Metrics are those of one node. Safe for concurrent use.
 type Metrics struct {
 	Requests

@@ -95,7 +95,7 @@ func TestApplyWaitsForRowsThatWouldBeForgotten(t *testing.T) {
 		if err := k.files.Close(); err != nil {
 			t.Fatal(err)
 		}
-		r, err := audit.Check(k.dir)
+		r, err := audit.Check(k.dir, nil)
 		if err != nil || len(r.Gaps) > 0 || len(r.Damage) > 0 || r.First != 1 || r.Last != 23 {
 			t.Errorf("%+v %v", r, err)
 		}
@@ -258,7 +258,7 @@ func TestStopWritesWhatIsLeft(t *testing.T) {
 		if err := k.Close(); !errors.Is(err, broken) || !errors.Is(*failed, broken) {
 			t.Errorf("stopped with %v, the node was told %v", err, *failed)
 		}
-		if r, err := audit.Check(k.dir); err != nil || r.Last != 5 || len(r.Damage) > 0 {
+		if r, err := audit.Check(k.dir, nil); err != nil || r.Last != 5 || len(r.Damage) > 0 {
 			t.Errorf("%+v %v", r, err)
 		}
 	}
