@@ -137,12 +137,18 @@ func (s *site) open() (*cluster.Node, error) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	port, err := transport.Listen(s.t.Context(), s.listen, transport.Options{Certificates: certificates, Rejected: s.rejected})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	port := openPort(s.t, s.listen, transport.Options{Certificates: certificates, Rejected: s.rejected})
 	s.options.Port, s.options.Certificates = port, certificates
 	return cluster.Start(s.options)
+}
+
+func openPort(t testing.TB, address string, options transport.Options) *transport.Port {
+	t.Helper()
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return transport.NewPort(listener, options)
 }
 
 func (s *site) stop() {

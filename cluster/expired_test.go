@@ -47,10 +47,7 @@ func TestExpiredCertificateIsToldOnBothEnds(t *testing.T) {
 		}
 		return nil
 	})
-	port, err := transport.Listen(t.Context(), expired.listen, transport.Options{Certificates: certificates})
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := openPort(t, expired.listen, transport.Options{Certificates: certificates})
 	expired.options.Port, expired.options.Certificates = port, certificates
 	valid.rejected = cluster.NewRefusals(valid.options.Log.Named("port")).Add
 	valid.start()

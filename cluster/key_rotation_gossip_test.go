@@ -312,10 +312,7 @@ func TestOlderBuildHoldsUpRotation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port, err := transport.Listen(t.Context(), old.listen, transport.Options{Certificates: certificates})
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := openPort(t, old.listen, transport.Options{Certificates: certificates})
 	server := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
 	clusterpb.RegisterNodeServer(server, clusterpb.UnimplementedNodeServer{})
 	go func() { _ = server.Serve(port.RPC()) }()

@@ -29,10 +29,7 @@ func impersonate(t *testing.T, s, to *site) impostor {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port, err := transport.Listen(t.Context(), "127.0.0.1:0", transport.Options{Certificates: certificates})
-	if err != nil {
-		t.Fatal(err)
-	}
+	port := openPort(t, "127.0.0.1:0", transport.Options{Certificates: certificates})
 	trans := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: transport.NewRaftLayer[raft.ServerAddress](port, transport.RaftOptions{}), MaxPool: 1, Timeout: 10 * time.Second,
 		Logger: testLog("impostor"), MsgpackUseNewTimeFormat: true,

@@ -176,10 +176,7 @@ func TestRaftOfAnotherClusterIsNotHeard(t *testing.T) {
 		t.Fatal(err)
 	}
 	for hello, heard := range map[string]bool{"": true, "0.0": true, "0.0." + to.node.Belongs(): true, "0.0.01ARZ3NDEKTSV4RRFFQ69G5FAV": false} {
-		port, err := transport.Listen(t.Context(), "127.0.0.1:0", transport.Options{Certificates: certificates})
-		if err != nil {
-			t.Fatal(err)
-		}
+		port := openPort(t, "127.0.0.1:0", transport.Options{Certificates: certificates})
 		greet := func(address string) (string, string) { return address, hello }
 		trans := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: transport.NewRaftLayer[raft.ServerAddress](port, transport.RaftOptions{Greet: greet}), Timeout: 10 * time.Second, Logger: testLog("other"),

@@ -277,8 +277,9 @@ func Changed(from, to Config) (reloaded, fixed []string) {
 	return reloaded, fixed
 }
 
-// clientEnvironment belongs to the command line's client side, not to a node's configuration.
-var clientEnvironment = []string{
+// ClientEnvironment are the variables that begin with LICET_ and yet are no keys: the client reads them, and [Load]
+// passes them by.
+var ClientEnvironment = []string{
 	"LICET_TOKEN", "LICET_TOKEN_FILE", "LICET_ENDPOINTS", "LICET_OUTPUT", "LICET_TIMEOUT", "LICET_CA",
 	"LICET_CLIENT_CERT", "LICET_CLIENT_KEY", "LICET_HANDLE", "LICET_KEY_PASSWORD", "LICET_CONNECTION", "LICET_SEAT",
 	"LICET_SEAT_NAME", "LICET_HELD",
@@ -286,7 +287,3 @@ var clientEnvironment = []string{
 
 // jobPrefixes begin the variables that tell a job of its seats. `licet run` sets them, like LICET_SEAT.
 var jobPrefixes = []string{"LICET_VALUE_", "LICET_SEAT_VALUE_", "LICET_OF_"}
-
-// ClientEnvironment returns the variables that begin with LICET_ and yet are no keys: the client reads them, [Load]
-// passes them by. The slice is the caller's.
-func ClientEnvironment() []string { return append([]string(nil), clientEnvironment...) }

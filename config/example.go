@@ -7,29 +7,6 @@ import (
 	"strings"
 )
 
-// Key describes one key, for documentation.
-type Key struct {
-	Name        string // section.key
-	Environment string // the variable that overrides it
-	Default     string // as one would write it; empty for mandatory keys and empty defaults
-	Derived     string // what an empty value stands for, if it is derived
-	Allowed     string // bounds and unit
-	Doc         string
-	Mandatory   bool
-	List        bool
-	Reload      bool // a running node takes a new value at SIGHUP
-}
-
-// Keys describes all keys, in the order of [Example]. The slice is the caller's.
-func Keys() []Key {
-	all := make([]Key, 0, len(keys))
-	for i := range keys {
-		k := &keys[i]
-		all = append(all, Key{k.name, k.env(), k.def, k.derived, k.allowed, k.doc, k.mandatory, k.list, k.reload})
-	}
-	return all
-}
-
 const exampleHead = `# Configuration of a licet node. Every key stands here with its default; mandatory keys and the two lists of
 # addresses, which have none, with an example.
 #
@@ -137,33 +114,3 @@ func (k *key) yaml(texts []string) string {
 	}
 	return written[0]
 }
-
-// Reference returns the keys as Markdown, one table for each section.
-func Reference() string {
-	var b strings.Builder
-	for _, s := range sections {
-		fmt.Fprintf(&b, "## `%s`\n\n%s\n\n| key | meaning | default | allowed |\n| --- | --- | --- | --- |\n", s.name, s.doc)
-		for i := range keys {
-			if k := &keys[i]; k.section() == s.name {
-				fmt.Fprintf(&b, "| `%s`<br>`%s` | %s | %s | %s |\n", k.name, k.env(), escape(k.doc+k.reloaded()), k.inTable(), escape(k.allowed))
-			}
-		}
-		b.WriteString("\n")
-	}
-	return strings.TrimSuffix(b.String(), "\n")
-}
-
-func (k *key) inTable() string {
-	switch {
-	case k.mandatory:
-		return "none: mandatory"
-	case k.derived != "":
-		return escape(k.derived)
-	case k.def == "":
-		return "empty"
-	}
-	return "`" + k.def + "`"
-}
-
-// escape keeps <...> from being taken for HTML.
-func escape(text string) string { return strings.NewReplacer("<", "&lt;", "|", `\|`).Replace(text) }

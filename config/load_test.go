@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -129,7 +130,7 @@ func TestLoadValues(t *testing.T) {
 			name: "not contradictory", file: valid + "limits: {queue: 1}\nraft: {trailing_logs: 1}\n",
 			change: func(c *Config) { c.Limits.Queue, c.Raft.TrailingLogs = 1, 1 },
 		},
-		{name: "client's variables", file: valid, environ: append(ClientEnvironment(), "LICET_TOKEN=s3cret")},
+		{name: "client's variables", file: valid, environ: append(slices.Clone(ClientEnvironment), "LICET_TOKEN=s3cret")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -17,7 +17,7 @@ func (l *loader) environment(environ []string) {
 	for _, entry := range sorted {
 		variable, value, _ := strings.Cut(entry, "=")
 		ofJob := slices.ContainsFunc(jobPrefixes, func(prefix string) bool { return strings.HasPrefix(variable, prefix) })
-		if !strings.HasPrefix(variable, envPrefix) || slices.Contains(clientEnvironment, variable) || ofJob {
+		if !strings.HasPrefix(variable, envPrefix) || slices.Contains(ClientEnvironment, variable) || ofJob {
 			continue
 		}
 		from := origin{source: "environment " + plain(variable)}

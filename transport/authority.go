@@ -139,11 +139,6 @@ func (a *Authority) IssueNode(id string, validity Validity, hosts ...string) (Pa
 	return a.Issue(Identity{Role: RoleNode, Name: id}, validity, hosts...)
 }
 
-// IssueClient issues a certificate of the client name. See Issue.
-func (a *Authority) IssueClient(name string, validity Validity) (Pair, error) {
-	return a.Issue(Identity{Role: RoleClient, Name: name}, validity)
-}
-
 // Issue issues a certificate that carries the identity, with a new ECDSA P-256
 // key: a node's for use as server and as client, a client's for use as client.
 // Nodes verify no hosts (names or IP addresses, without port) of each other;

@@ -181,3 +181,8 @@ func wantFiles(t *testing.T, directory string, want ...string) {
 		t.Errorf("directory holds %q, want %q", got, want)
 	}
 }
+
+// IssueClient issues a certificate of the client name. See Issue.
+func (a *Authority) IssueClient(name string, validity Validity) (Pair, error) {
+	return a.Issue(Identity{Role: RoleClient, Name: name}, validity)
+}

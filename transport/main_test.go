@@ -118,8 +118,9 @@ func openPort(t *testing.T, certificates *Certificates, edit func(*Options)) (*P
 	if edit != nil {
 		edit(&options)
 	}
-	port, err := Listen(t.Context(), "127.0.0.1:0", options)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
+	port := NewPort(listener, options)
 	closeAtEnd(t, port)
 	return port, rejections
 }

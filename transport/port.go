@@ -46,17 +46,6 @@ type Port struct {
 	failure error
 }
 
-// Listen opens a TCP port at address, host:port, and serves it until Close. The
-// context bounds only the opening. The error is the operating system's.
-func Listen(ctx context.Context, address string, options Options) (*Port, error) {
-	var config net.ListenConfig
-	listener, err := config.Listen(ctx, "tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("open node port: %w", err)
-	}
-	return NewPort(listener, options), nil
-}
-
 // NewPort serves a listener that is already open, which it takes over, until Close.
 func NewPort(listener net.Listener, options Options) *Port {
 	if options.HandshakeTimeout <= 0 {

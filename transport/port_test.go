@@ -461,12 +461,3 @@ func isTimeout(err error) bool {
 	var timeout net.Error
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
-
-func TestListenNamesTheAddress(t *testing.T) {
-	authority := newAuthority(t)
-	port, _ := openPort(t, nodeCertificates(t, authority, "paris"), nil)
-	_, err := Listen(t.Context(), port.Addr().String(), Options{})
-	if err == nil || !strings.Contains(err.Error(), port.Addr().String()) {
-		t.Errorf("got %v", err)
-	}
-}

@@ -16,7 +16,7 @@ import (
 // A node starts in a shell that is set up for the command line, or below `licet run`.
 func TestNodesAcceptTheVariablesOfTheHelp(t *testing.T) {
 	named := regexp.MustCompile(`LICET_\w+`).FindAllString(run(t, nil, "help", "environment").Out, -1)
-	for _, name := range append(config.ClientEnvironment(), "LICET_VALUE_NAME") {
+	for _, name := range append(slices.Clone(config.ClientEnvironment), "LICET_VALUE_NAME") {
 		if !slices.Contains(named, name) {
 			t.Errorf("the help lacks %s", name)
 		}

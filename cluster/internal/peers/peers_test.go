@@ -3,6 +3,7 @@ package peers
 import (
 	"bytes"
 	"context"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -52,10 +53,11 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 		}
 		return certificates
 	}
-	port, err := transport.Listen(t.Context(), "127.0.0.1:0", transport.Options{Certificates: load("lyon", "east")})
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	port := transport.NewPort(listener, transport.Options{Certificates: load("lyon", "east")})
 	defer port.Close()
 	liar := &claims{}
 	server := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))

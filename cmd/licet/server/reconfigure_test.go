@@ -1,6 +1,9 @@
 package server
 
 import (
+	"cmp"
+	"maps"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -28,20 +31,24 @@ func TestTakenOver(t *testing.T) {
 		}
 		return c
 	}
-	for _, k := range config.Keys() {
-		value, known := otherValues[k.Name]
-		if known != k.Reload {
-			t.Errorf("%s: it is said to be taken over: %v; it has another value here: %v", k.Name, k.Reload, known)
+	var said []string
+	section := ""
+	for _, m := range regexp.MustCompile(`(?m)^(\w+):$|SIGHUP\.\n  (\w+):`).FindAllStringSubmatch(config.Example(), -1) {
+		if section = cmp.Or(m[1], section); m[2] != "" {
+			said = append(said, section+"."+m[2])
 		}
-		if !known {
-			continue
-		}
-		next := load(k.Name + "=" + value)
+	}
+	slices.Sort(said)
+	if tried := slices.Sorted(maps.Keys(otherValues)); !slices.Equal(said, tried) {
+		t.Errorf("%v are said to be taken over, and %v have another value here", said, tried)
+	}
+	for key, value := range otherValues {
+		next := load(key + "=" + value)
 		if reloaded, _ := config.Changed(load(), next); len(reloaded) != 1 {
-			t.Errorf("%s=%s changes %v", k.Name, value, reloaded)
+			t.Errorf("%s=%s changes %v", key, value, reloaded)
 		}
 		if reloaded, fixed := config.Changed(taken(load(), next), next); len(reloaded)+len(fixed) > 0 {
-			t.Errorf("%s: after a reload, %v and %v are still to be taken over", k.Name, reloaded, fixed)
+			t.Errorf("%s: after a reload, %v and %v are still to be taken over", key, reloaded, fixed)
 		}
 	}
 	next := load("raft.trailing_logs=99", "log.level=warn")
