@@ -285,7 +285,8 @@ func (v *View) Due(nowMs int64, limit int, underWay ...*Letter) []*Letter {
 		for _, x := range list {
 			if x.Address == l.Address && x.Webhook == l.Webhook {
 				return false
-			} else if x.sharer() == l.sharer() {
+			}
+			if x.sharer() == l.sharer() {
 				own++
 			}
 		}
