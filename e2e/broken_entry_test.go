@@ -39,7 +39,18 @@ func buggy(t *testing.T) *edition {
 	if err := errors.Join(err, os.WriteFile(overlay, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-tags", "hashicorpmetrics", "-overlay", overlay, "-o", out, "../cmd/licet")
+	// The state machine and all that imports it are compiled anew, which is much faster without optimising.
+	const fsm = "github.com/licet/licet/fsm"
+	const format = `{{$p := .ImportPath}}{{range .Deps}}{{if eq . "` + fsm + `"}} {{$p}}{{end}}{{end}}`
+	importers, err := exec.CommandContext(t.Context(), "go", "list", "-tags", "hashicorpmetrics", "-deps", "-f", format, "../cmd/licet").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"build", "-tags", "hashicorpmetrics", "-overlay", overlay, "-o", out}
+	for name := range strings.FieldsSeq(fsm + string(importers)) {
+		args = append(args, "-gcflags="+name+"=-N -l -dwarf=false")
+	}
+	build := exec.CommandContext(t.Context(), "go", append(args, "../cmd/licet")...)
 	if said, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
@@ -48,8 +59,9 @@ func buggy(t *testing.T) *edition {
 
 // TestBrokenEntry follows docs/recovery.md after an entry has ended the nodes: first an
 // administrator's command, then one that the leader would write again by itself.
-func TestBrokenEntry(t *testing.T) {
-	t.Parallel()
+func TestBrokenEntry(t *testing.T) { early(t, breakEntries) }
+
+func breakEntries(t *testing.T) {
 	bugs := buggy(t)
 	c := seatsClusterOf(t, setup{edition: bugs})
 	c.fails(0, "checkout", "desk", "cad", "--user", "ann", "--client", "ws-1")

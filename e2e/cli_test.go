@@ -234,8 +234,9 @@ var badCalls = map[string][]badCall{
 
 // TestBadCalls: every verb refuses wrong input with the documented exit code, one
 // line that says why and nothing on its output, and changes nothing.
-func TestBadCalls(t *testing.T) {
-	t.Parallel()
+func TestBadCalls(t *testing.T) { early(t, makeBadCalls) }
+
+func makeBadCalls(t *testing.T) {
 	c := startCluster(t, setup{})
 	c.putContract("load", 30)
 	a, err := c.http.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3})
@@ -296,7 +297,7 @@ func TestBadCalls(t *testing.T) {
 func verbsOf(t *testing.T) []string {
 	t.Helper()
 	listed := func(path ...string) []string {
-		_, list, ok := strings.Cut(mustRun(t, append([]string{"help"}, path...)...), "Commands:\n")
+		_, list, ok := strings.Cut(helpOf(t, strings.Join(path, " ")), "Commands:\n")
 		if !ok {
 			return nil
 		}

@@ -236,6 +236,9 @@ func mustRunBy(t testing.TB, program string, args ...string) string {
 	return out
 }
 
+// briefGC spares a command the collection of garbage that it would make just before it ends. Tests run thousands.
+const briefGC = "GOGC=400"
+
 // runLicet runs the binary to its end.
 func runLicet(t testing.TB, env []string, args ...string) (code int, out, errs string) {
 	t.Helper()
@@ -249,7 +252,7 @@ func runBy(t testing.TB, program string, env []string, args ...string) (code int
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	p, err := start("licet "+strings.Join(args, " "), cmd, env...)
+	p, err := start("licet "+strings.Join(args, " "), cmd, append([]string{briefGC}, env...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

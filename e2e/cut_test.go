@@ -17,8 +17,9 @@ import (
 
 // S1 to S4: Lyon is cut off for ten lease times, and its node is killed meanwhile. A program there
 // goes on, is told once, and keeps its lease. Nobody else gets its seat.
-func TestRunRidesOutACut(t *testing.T) {
-	t.Parallel()
+func TestRunRidesOutACut(t *testing.T) { early(t, rideOutACut) }
+
+func rideOutACut(t *testing.T) {
 	c := startCluster(t, setup{prepare: func(n *Node) { n.setLine(line.Up) }})
 	lyon, paris := c.Node("lyon"), c.Node("paris")
 	c.write("office.contract", c.sign(contractYAML("office", 1, 1)+regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))+

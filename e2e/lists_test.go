@@ -143,10 +143,10 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 		return a.Value.Members.Users
 	}
 	withAccounts := func() (people []string) {
-		for _, line := range strings.Split(strings.TrimSpace(c.on(n, "account", "export", "1")), "\n")[1:] {
-			name, _, _ := strings.Cut(line, ",")
-			people = append(people, name)
-			must(c.http.DeleteAccount(ctx, 1, name))
+		for a, err := range c.http.AllAccounts(ctx, 1) {
+			must(a, err)
+			people = append(people, a.Name)
+			must(c.http.DeleteAccount(ctx, 1, a.Name))
 		}
 		return people
 	}

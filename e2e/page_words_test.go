@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -13,7 +14,6 @@ import (
 // flags that stand there.
 func TestPagesNameCommandsThatExist(t *testing.T) {
 	t.Parallel()
-	k := &knownCommands{t: t, help: map[string]string{}}
 	named := 0
 	for _, name := range pages(t) {
 		text, err := os.ReadFile(name)
@@ -36,7 +36,7 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 			}
 		}
 		for _, command := range commands {
-			k.check(name, command)
+			checkCommand(t, name, command)
 		}
 		named += len(commands)
 	}
@@ -48,7 +48,6 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 // TestSourcesNameCommandsThatExist: so do those that errors, notices and help tell people to use.
 func TestSourcesNameCommandsThatExist(t *testing.T) {
 	t.Parallel()
-	k := &knownCommands{t: t, help: map[string]string{}}
 	named := 0
 	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
 		switch {
@@ -61,7 +60,7 @@ func TestSourcesNameCommandsThatExist(t *testing.T) {
 		}
 		text, err := os.ReadFile(name)
 		for _, m := range regexp.MustCompile("`licet ([a-z][^`\"]*)").FindAllStringSubmatch(string(text), -1) {
-			k.check(name, m[1])
+			checkCommand(t, name, m[1])
 			named++
 		}
 		return err
@@ -71,35 +70,38 @@ func TestSourcesNameCommandsThatExist(t *testing.T) {
 	}
 }
 
-// knownCommands are what the program says of its commands.
-type knownCommands struct {
-	t    *testing.T
-	help map[string]string
-}
+// helps are what the program says of its commands. Three tests read nearly all of them, and each costs a process.
+var helps = struct {
+	sync.Mutex
+	of map[string]string
+}{of: map[string]string{}}
 
-func (k *knownCommands) of(command string) string {
-	if k.help[command] == "" {
-		_, out, errs := runLicet(k.t, nil, append(strings.Fields(command), "--help")...)
-		k.help[command] = out + errs
+func helpOf(t *testing.T, command string) string {
+	t.Helper()
+	helps.Lock()
+	defer helps.Unlock()
+	if helps.of[command] == "" {
+		_, out, errs := runLicet(t, nil, append(strings.Fields(command), "--help")...)
+		helps.of[command] = out + errs
 	}
-	return k.help[command]
+	return helps.of[command]
 }
 
-// check follows a command down to the words that are no commands, and looks for its flags.
-func (k *knownCommands) check(page, text string) {
-	k.t.Helper()
+// checkCommand follows a command down to the words that are no commands, and looks for its flags.
+func checkCommand(t *testing.T, page, text string) {
+	t.Helper()
 	text = strings.NewReplacer("[", " ", "]", " ", `\|`, " ", ",", " ").Replace(text)
 	words := strings.Fields(text)
 	command := words[0]
 	for _, word := range words[1:] {
-		if !strings.Contains(k.of(command), "Usage: licet "+command+" COMMAND") || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(word) {
+		if !strings.Contains(helpOf(t, command), "Usage: licet "+command+" COMMAND") || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(word) {
 			break
 		}
 		command += " " + word
 	}
-	help := k.of(command)
+	help := helpOf(t, command)
 	if !strings.Contains(help, "Usage: licet "+command) {
-		k.t.Errorf("%s: `licet %s`: its help is\n%s", strings.TrimPrefix(page, "../"), text, help)
+		t.Errorf("%s: `licet %s`: its help is\n%s", strings.TrimPrefix(page, "../"), text, help)
 		return
 	}
 	for _, word := range words {
@@ -108,8 +110,8 @@ func (k *knownCommands) check(page, text string) {
 		}
 		flag, _, _ := strings.Cut(word, "=")
 		// `licet --help` has the flags of all commands.
-		if strings.HasPrefix(flag, "--") && !regexp.MustCompile(regexp.QuoteMeta(flag)+`[ ,\n]`).MatchString(help+k.of("")) {
-			k.t.Errorf("%s: `licet %s`: there is no %s:\n%s", strings.TrimPrefix(page, "../"), text, flag, help)
+		if strings.HasPrefix(flag, "--") && !regexp.MustCompile(regexp.QuoteMeta(flag)+`[ ,\n]`).MatchString(help+helpOf(t, "")) {
+			t.Errorf("%s: `licet %s`: there is no %s:\n%s", strings.TrimPrefix(page, "../"), text, flag, help)
 		}
 	}
 }

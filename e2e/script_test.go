@@ -132,7 +132,7 @@ func (s *script) run(ts *testscript.TestScript, args []string) int {
 	if args[0] != "licet" {
 		ts.Fatalf("%q is no command to run; licet is", args[0])
 	}
-	err := ts.Exec("env", slices.Concat(with, []string{program}, args[1:])...)
+	err := ts.Exec("env", slices.Concat(with, []string{briefGC, program}, args[1:])...)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		return exit.ExitCode()

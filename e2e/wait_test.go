@@ -2,16 +2,21 @@ package e2e
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/internal/pace"
 )
 
 const (
 	// patience is how long a test waits for what must happen at last. It is no
 	// measure of speed: the machine may be slow and busy.
 	patience = 90 * time.Second
-	// pollEvery is the pause between two looks.
-	pollEvery = 20 * time.Millisecond
+	// pollEvery is the pause between two looks. It grows to a tenth of the wait so far, and to longestPause at most:
+	// looks cost processor time, above all those that start a program.
+	pollEvery    = 20 * time.Millisecond
+	longestPause = 200 * time.Millisecond
 )
 
 // eventually looks again and again until check has no complaint.
@@ -24,23 +29,29 @@ func eventually(t testing.TB, what string, check func() error) {
 
 // poll returns the last complaint once the time is up.
 func poll(within time.Duration, check func() error) error {
-	return pollEach(pollEvery, within, check)
+	begun := time.Now()
+	return pollAfter(func() time.Duration { return min(max(pollEvery, time.Since(begun)/10), longestPause) }, within, check)
 }
 
 func pollEach(every, within time.Duration, check func() error) error {
+	return pollAfter(func() time.Duration { return every }, within, check)
+}
+
+func pollAfter(pause func() time.Duration, within time.Duration, check func() error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
-	tick := time.NewTicker(every)
-	defer tick.Stop()
 	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if err := check(); err == nil || !pace.Sleep(ctx, pause()) {
 			return err
 		}
 	}
+}
+
+// early is t.Parallel for a test that takes long and needs one processor at most. It begins at once, beside the tests
+// that run one after the other, instead of waiting for its turn and ending long after all others.
+func early(t *testing.T, test func(*testing.T)) {
+	var ended sync.WaitGroup
+	ended.Go(func() { t.Run("early", test) })
+	t.Parallel()
+	ended.Wait()
 }
