@@ -24,6 +24,10 @@ RUNFOR    ?= 1m
 TIMEOUT   ?= 20m
 # How many tests of a package run at a time. Those of clusters wait more than they compute.
 PARALLEL  ?= 6
+# The same for the tests of the built program, whose clusters wait five seconds before they serve.
+CLUSTERS  ?= 8
+# How many packages are tested at a time: one more than two processors, since one package mostly waits.
+JOBS      ?= 3
 FUZZTIME  ?= 5s
 BENCHTIME ?= 3s
 BENCH     ?= .
@@ -35,11 +39,12 @@ BENCHFLAGS ?=
 DEVFLAGS  ?=
 SIZEFLAGS ?=
 
-# Tests of whole clusters run last and alone: they take longest, say least about where a
-# fault is, and busy neighbours could make their clusters elect new leaders.
+# Tests of the built program run last and alone: they take longest, say least about where a fault is, and busy
+# neighbours could make their clusters elect new leaders. Under virtual time, no neighbour can.
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
-E2E      = $(filter %/e2e %/e2e/rules %/e2e/sim,$(PACKAGES))
-UNIT     = $(filter-out $(E2E),$(PACKAGES))
+VIRTUAL  = $(filter %/e2e/rules %/e2e/sim,$(PACKAGES))
+UNIT     = $(filter-out %/e2e $(VIRTUAL),$(PACKAGES))
+TEST     = go test -p $(JOBS) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
@@ -60,15 +65,16 @@ build: ## build ./licet, one static file
 	@CGO_ENABLED=0 go build $(BUILDFLAGS) -o licet ./cmd/licet
 
 test: ## test everything; needs Go, and on Linux also perl and ps
-	go test -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(UNIT)
-	go test -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(E2E)
+	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(VIRTUAL) $(UNIT)
+	$(TEST) -parallel $(CLUSTERS) $(TESTFLAGS) ./e2e
 
 unit: ## test everything but e2e, and play the rule scripts on one state machine
-	go test -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(UNIT)
+	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(UNIT)
 	go test -run '^TestRules$$' $(TESTFLAGS) ./e2e/rules
 
 e2e: ## test the built program, and the rule scripts on clusters
-	go test -p 1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) $(E2E)
+	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(VIRTUAL)
+	$(TEST) -parallel $(CLUSTERS) $(TESTFLAGS) ./e2e
 
 faults: $(BIN)/faults.test ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
 	cd e2e && unshare --net --mount ../.bin/faults.test -test.run '^TestFault' -test.timeout $(TIMEOUT) -runs 100 -run-for $(RUNFOR) $(foreach flag,$(FAULTFLAGS),'$(flag)')
