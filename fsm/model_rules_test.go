@@ -23,6 +23,7 @@ var mixedRules = []struct {
 	{"P1, U1: a request is refused only for want of seats", (*mixedStep).refusal},
 	{"Q1: nobody takes a seat that an earlier ticket could use", (*mixedStep).passing},
 	{"Q2, K3: no ticket waits for what its request would get", (*mixedStep).waiting},
+	{"U2: a ticket says how many units it waits for", (*mixedStep).ticketUnits},
 	{"K9: a checkout ends the lease that it replaces, unless it is refused", (*mixedStep).replaced},
 	{"P9: free seats can be had", (*mixedStep).free},
 	{"W1: a login and its address share a seat", (*mixedStep).people},
@@ -431,6 +432,22 @@ func (x *mixedStep) waiting() string {
 				return fmt.Sprint("ticket ", t.ID)
 			}
 		}
+	}
+	return ""
+}
+
+func (x *mixedStep) ticketUnits() string {
+	t := x.outcome.GetTicket()
+	if t == nil || t.Gone || t.Ticket.Offered {
+		return ""
+	}
+	p, _ := x.now.pools.get(t.Ticket.Ask.Pool)
+	var costs []uint64
+	for _, id := range p.Contracts() {
+		costs = append(costs, t.Ticket.Ask.Count*x.contract(id).Doc.Terms[t.Ticket.Ask.Product].Cost)
+	}
+	if !slices.Contains(costs, t.Units) {
+		return fmt.Sprintf("it says %d, and its contracts ask %v", t.Units, costs)
 	}
 	return ""
 }
