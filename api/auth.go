@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/names"
 )
 
@@ -84,7 +85,7 @@ func (s *service) identify(c *call) (fsm.Principal, error) {
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
 		return fsm.Principal{}, unauthorized(challengeNone, "The Authorization header holds no bearer token.")
 	}
-	if id, secret, ok := fsm.ParseToken(token); ok {
+	if id, secret, ok := connection.ParseToken(token); ok {
 		return s.byToken(c, id, secret)
 	}
 	if strings.Contains(token, signed.LicenseKeyKind) {
@@ -157,7 +158,7 @@ func (s *service) givenRole(c *call, p fsm.Principal) *fsm.Token {
 // certificate.
 func (c *call) unguessable() bool {
 	_, token, _ := strings.Cut(c.Header.Get("Authorization"), " ")
-	_, _, ok := fsm.ParseToken(token)
+	_, _, ok := connection.ParseToken(token)
 	return ok || token == "" && clientCertificate(c.Request) != nil
 }
 

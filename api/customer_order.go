@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/names"
 )
 
@@ -219,7 +220,7 @@ func (o *order) made(command *fsmpb.CreateToken) (out *apiv1.Token, err error) {
 			}
 			if sha256.Sum256(secret) == x.Hash {
 				out = new(o.tokenOf(x))
-				out.Token = o.call.visibleHandle(fsm.TokenText(x.ID, secret))
+				out.Token = o.call.visibleHandle(connection.TokenText(x.ID, secret))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/notify"
 )
 
 func (s *service) listNotices(c *call) (*answer, error) {
@@ -23,7 +24,7 @@ func (s *service) listNotices(c *call) (*answer, error) {
 }
 
 func noticeOf(x *fsm.Notice) apiv1.Notice {
-	text := x.Text()
+	text := notify.Word(x)
 	return apiv1.Notice{
 		ID: x.ID, Time: time.UnixMilli(x.WallMs).UTC(), Kind: string(x.Kind), Subject: text.Subject, Detail: text.Detail, Next: text.Next,
 		Contract: x.Contract, Address: x.Address, Webhook: x.Webhook,

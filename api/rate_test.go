@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/connection"
 )
 
 // rated sends a request without validating it, because the operations don't list status 429.
@@ -184,7 +185,7 @@ func TestGuessingIsSlow(t *testing.T) {
 		t.Errorf("Retry-After tells a right token, %d, from a wrong one, %d", right, wrong)
 	}
 	refusedAs(t, guess(there, ""))
-	unseen := fsm.TokenText(f.node.View().LastToken()+1, make([]byte, 32))
+	unseen := connection.TokenText(f.node.View().LastToken()+1, make([]byte, 32))
 	refusedAs(t, guess(there, unseen))
 	if f.node.reads() != reads {
 		t.Error("the node caught up with the cluster for a guess")

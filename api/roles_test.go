@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/connection"
 )
 
 // updateDocs makes TestRolesDocument rewrite the table instead of comparing it.
@@ -224,7 +225,7 @@ func TestEveryRouteWithoutARight(t *testing.T) {
 		expired := f.token(`"name":"expired","role":"operator","expires":"2026-06-01T13:00:00Z"`).Token
 		f.do(request{method: "DELETE", path: fmt.Sprint("/v1/tokens/", revoked.ID)}).want(200)
 		f.node.setNow(epoch.Add(2 * time.Hour))
-		id, secret, ok := fsm.ParseToken(good)
+		id, secret, ok := connection.ParseToken(good)
 		if !ok {
 			t.Fatalf("%q is no token", good)
 		}
@@ -234,8 +235,8 @@ func TestEveryRouteWithoutARight(t *testing.T) {
 		anonymous.anonymous = true
 		for name, r := range map[string]request{
 			"none": anonymous, "revoked": bearer(sample, revoked.Token), "expired": bearer(sample, expired),
-			"another cluster's": bearer(sample, fsm.TokenText(id, other)), "another number": bearer(sample, fsm.TokenText(id-1, secret)),
-			"a number to come": bearer(sample, fsm.TokenText(id+5, secret)), "a number far away": bearer(sample, fsm.TokenText(1<<60, secret)),
+			"another cluster's": bearer(sample, connection.TokenText(id, other)), "another number": bearer(sample, connection.TokenText(id-1, secret)),
+			"a number to come": bearer(sample, connection.TokenText(id+5, secret)), "a number far away": bearer(sample, connection.TokenText(1<<60, secret)),
 			"a bit": bearer(sample, good[:len(good)-1]+"g"), "cut": bearer(sample, good[:len(good)-8]), "in capitals": bearer(sample, strings.ToUpper(good)),
 			"a token of no issuer": bearer(sample, "eyJhbGciOiJub25lIn0.e30."), "dots": bearer(sample, ".."),
 			"the secret alone": bearer(sample, good[strings.LastIndex(good, "_")+1:]), "the hash": bearer(sample, hex.EncodeToString(secret)),

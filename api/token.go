@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/names"
 )
 
@@ -165,7 +166,7 @@ func (s *service) makeToken(c *call, command *fsmpb.CreateToken) (*answer, error
 		return ok(token), nil
 	}
 	if token.Person == "" {
-		token.Token = fsm.TokenText(token.ID, secret)
+		token.Token = connection.TokenText(token.ID, secret)
 	}
 	c.header.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
 	return &answer{http.StatusCreated, token}, nil

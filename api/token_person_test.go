@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/connection"
 )
 
 // signedIn returns the issuer's token for a person whose groups give a role.
@@ -39,7 +40,7 @@ func TestRoleForACompanyAccount(t *testing.T) {
 	as(ann, all["getSettings"]).want(403)
 	as(ann, all["checkout"]).want(201)
 	as(f.signedIn("zoe@acme.example", fsm.OfClient, fsm.Scope{Pools: []string{"tokens"}}), leases).want(403)
-	as(fsm.TokenText(2, make([]byte, 32)), leases).want(401)
+	as(connection.TokenText(2, make([]byte, 32)), leases).want(401)
 
 	f.do(request{method: "DELETE", path: "/v1/tokens/2"}).want(200)
 	as(ann, leases).want(403)

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/connection"
 )
 
 // A token's secret appears only in the response to its creation and to retries of that request. A
@@ -29,7 +30,7 @@ func TestTokenIsShownOnce(t *testing.T) {
 	}
 	made := into[apiv1.Token](f.do(create).want(201))
 	again := into[apiv1.Token](f.do(create).want(201))
-	if _, _, ok := fsm.ParseToken(made.Token); !ok || made.Token != again.Token {
+	if _, _, ok := connection.ParseToken(made.Token); !ok || made.Token != again.Token {
 		t.Errorf("%q, and again %q", made.Token, again.Token)
 	}
 	for _, path := range []string{"/v1/tokens", "/v1/tokens/2", "/v1/audit", "/v1/tokens/self"} {
@@ -93,7 +94,7 @@ func TestTokenThatWasJustMade(t *testing.T) {
 		f.do(bearer(request{method: "GET", path: "/v1/settings"}, x.Token)).want(200)
 	}
 	reads := f.node.reads()
-	f.do(bearer(request{method: "GET", path: "/v1/settings"}, fsm.TokenText(1000, make([]byte, 32)))).refused(apiv1.CodeUnauthorized)
+	f.do(bearer(request{method: "GET", path: "/v1/settings"}, connection.TokenText(1000, make([]byte, 32)))).refused(apiv1.CodeUnauthorized)
 	if f.node.reads() != reads {
 		t.Error("anybody can have the node ask the leader")
 	}
@@ -109,7 +110,7 @@ func TestTokenAtANodeThatIsBehind(t *testing.T) {
 		last := f.token(`"name":"last","role":"auditor"`).ID
 		f.node.fail = errors.New("no leader")
 		for id, want := range map[uint64]apiv1.Code{last: apiv1.CodeUnauthorized, last + 1: apiv1.CodeNotReady, last + 1000: apiv1.CodeNotReady} {
-			f.do(bearer(sample, fsm.TokenText(id, make([]byte, 32)))).refused(want)
+			f.do(bearer(sample, connection.TokenText(id, make([]byte, 32)))).refused(want)
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/connection"
 )
 
 // byOperator is the principal of the token in a node's configuration.
@@ -220,7 +221,7 @@ func TestTokenSecrets(t *testing.T) {
 	var first []byte
 	for _, s := range list {
 		secret, err := s.node.TokenSecret("operator", "one")
-		if err != nil || len(secret) != fsm.TokenSecret {
+		if err != nil || len(secret) != connection.TokenSecret {
 			t.Fatalf("%d bytes, %v", len(secret), err)
 		}
 		if first == nil {

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"fmt"
 	"math"
 	"time"
 
@@ -121,13 +120,4 @@ func (t *tables) poolShrinks(name string) finding {
 		}
 	}
 	return t.endAhead(subject, 0, Notice{})
-}
-
-func (n *Notice) shrinkText() NoticeText {
-	return NoticeText{
-		fmt.Sprintf("Pool %s shrinks in %s", n.Pool, inDays(n.Days)),
-		fmt.Sprintf("Contract %s ends on %s. Pool %s then has %d of %s instead of %d, and programs beyond that lose their seats.",
-			n.Contract, moment(n.EndMs), n.Pool, n.Allocation, n.Product, n.Size),
-		"Ask the vendor to renew the contract, or have another one added to the pool.",
-	}
 }

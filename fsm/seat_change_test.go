@@ -96,7 +96,7 @@ func TestSeatChangesAreBounded(t *testing.T) {
 
 // A7: the notice about a request for a product names the product.
 func TestNoticeNamesTheRequestedProduct(t *testing.T) {
-	for rules, want := range map[uint32]string{RulesOfPrivacy: "request 1 for contract acme", Rules: "request 1 for product f of contract acme"} {
+	for rules, want := range map[uint32]string{RulesOfPrivacy: "", Rules: "f"} {
 		r := smallReplica(t)
 		m := edit(r.s.meta)
 		m.Rules = rules
@@ -104,7 +104,7 @@ func TestNoticeNamesTheRequestedProduct(t *testing.T) {
 		r.must(&fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: &fsmpb.OpenLicenseRequest{Contract: "acme", Product: "f", Seats: 1}}})
 		r.must(&fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: &fsmpb.CloseLicenseRequest{Id: 1}}})
 		r.must(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: &fsmpb.PostNotices{Requests: []uint64{1}}}})
-		if got := fmt.Sprint(r.s.View().Notices(0, 1)[0].requestText()); !strings.Contains(got, want) {
+		if got := r.s.View().Notices(0, 1)[0].Product; got != want {
 			t.Errorf("rules %d: %s", rules, got)
 		}
 	}

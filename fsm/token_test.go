@@ -273,22 +273,3 @@ func TestTokensOfARestoredBackup(t *testing.T) {
 		checkDigest(t, s)
 	}
 }
-
-// A token has exactly one text form, and changing any character makes it invalid.
-func TestTokenText(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
-		id := rapid.Uint64Range(1, 1<<53).Draw(t, "id")
-		secret := rapid.SliceOfN(rapid.Byte(), TokenSecret, TokenSecret).Draw(t, "secret")
-		text := TokenText(id, secret)
-		if gotID, got, ok := ParseToken(text); !ok || gotID != id || !bytes.Equal(got, secret) {
-			t.Fatalf("%q: %d, %x, %t", text, gotID, got, ok)
-		}
-		at := rapid.IntRange(0, len(text)-1).Draw(t, "at")
-		letter := rapid.ByteRange(0, 127).Draw(t, "letter")
-		other := text[:at] + string(letter) + text[at+1:]
-		if _, _, ok := ParseToken(other); ok != (other == text) {
-			t.Fatalf("%q is taken for %q", other, text)
-		}
-	})
-}

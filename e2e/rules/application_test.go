@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/examples/dashboard"
 	"github.com/licet/licet/examples/intranet"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/notify"
 )
 
 const day = 24 * time.Hour
@@ -131,7 +132,7 @@ func (y *year) mailed(subject string) {
 	y.eventually("one notice says "+subject, func() error {
 		var all string
 		for _, n := range y.leader().node.View().Notices(0, 100) {
-			all += n.Text().Subject + "\n"
+			all += notify.Word(n).Subject + "\n"
 		}
 		if strings.Count(all, subject) != 1 {
 			return errors.New(all)

@@ -18,7 +18,7 @@ const slackPath = "/services/T"
 // text and ignore the notice's own fields. Teams needs a card, and Mattermost refuses the field
 // type that comes with it, so only Teams gets one.
 func withChatFields(notice []byte, l *fsm.Letter) ([]byte, error) {
-	words := l.Notice.Text()
+	words := Word(l.Notice)
 	// Next quotes nobody, and has commands that people copy.
 	subject, detail := inert(words.Subject), inert(words.Detail)
 	text := subject + "\n" + detail

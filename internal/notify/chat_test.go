@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/notify"
 )
 
 // chatMessage is what the three chats read of a request.
@@ -96,7 +97,7 @@ func TestChatsShowTextAsText(t *testing.T) {
 			if chat != "Teams" {
 				text = html.UnescapeString(text)
 			}
-			words := l.Notice.Text()
+			words := notify.Word(l.Notice)
 			if seen := strings.TrimSpace(strings.ReplaceAll(text, "\u200b", "")); seen != words.Subject+"\n"+words.Detail+"\n"+words.Next {
 				t.Errorf("%s shows %q", chat, seen)
 			}
@@ -113,8 +114,8 @@ func TestNextStepQuotesNobody(t *testing.T) {
 				reflect.ValueOf(&n).Elem().FieldByIndex(field.Index).SetString("typed")
 			}
 		}
-		if n.Kind = kind; strings.Contains(n.Text().Next, "typed") {
-			t.Errorf("%s: %s", kind, n.Text().Next)
+		if n.Kind = kind; strings.Contains(notify.Word(&n).Next, "typed") {
+			t.Errorf("%s: %s", kind, notify.Word(&n).Next)
 		}
 	}
 }

@@ -151,7 +151,7 @@ func (m *Mail) write(l *fsm.Letter, agent string) (*mail.Msg, error) {
 	if err := errors.Join(letter.From(m.From), letter.To(mailbox(l.Address))); err != nil {
 		return nil, err
 	}
-	id, text := deliveryID(l), l.Notice.Text()
+	id, text := deliveryID(l), Word(l.Notice)
 	_, domain, _ := strings.Cut(m.From, "@")
 	letter.SetMessageIDWithValue(id + "@" + strings.TrimSuffix(domain, ">"))
 	// Who has an old one sent again gets it as of then: filters distrust mail of last week.

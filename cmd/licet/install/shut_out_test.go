@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/transport"
@@ -117,7 +116,7 @@ func (s *site) derive(id uint64, request string) string {
 	check(s.t, err)
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte("operator\x00" + request))
-	return fsm.TokenText(id, mac.Sum(nil))
+	return connection.TokenText(id, mac.Sum(nil))
 }
 
 // secretsAt returns which secrets of a stolen copy work at a node.

@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/text"
 	"github.com/licet/licet/transport"
@@ -152,7 +151,7 @@ func refreshConnection(c config.Config) error {
 	info, absent := os.Stat(path)
 	was, _ := connection.Read(path) // without endpoints, it is left alone
 	now, err := OwnConnection(c)
-	if _, _, hasRole := fsm.ParseToken(was.Token); err != nil || absent != nil || info.Mode().Perm() != command.SecretMode || hasRole || was.Token == "" ||
+	if _, _, hasRole := connection.ParseToken(was.Token); err != nil || absent != nil || info.Mode().Perm() != command.SecretMode || hasRole || was.Token == "" ||
 		!slices.Equal(was.Endpoints, now.Endpoints) {
 		return err
 	}

@@ -1,7 +1,6 @@
-package fsm
+package connection
 
 import (
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"hash/crc32"
@@ -13,11 +12,7 @@ import (
 // enough: nobody can try 2^256 values.
 const TokenSecret = 32
 
-const (
-	tokenPrefix   = "licet_"
-	secretLetters = 2 * TokenSecret
-	checkLetters  = 8
-)
+const tokenPrefix = "licet_"
 
 // TokenText formats a token as licet_ID_SECRET. SECRET is the secret in hex, followed by a CRC-32
 // of all the text before it. The prefix and checksum let secret scanners recognise real tokens.
@@ -29,25 +24,12 @@ func TokenText(id uint64, secret []byte) string {
 // ParseToken parses a token's text, and returns false if it is malformed. It accepts only the exact
 // form that TokenText returns.
 func ParseToken(text string) (id uint64, secret []byte, ok bool) {
-	rest, ok := strings.CutPrefix(text, tokenPrefix)
-	if !ok {
+	number, letters, _ := strings.Cut(strings.TrimPrefix(text, tokenPrefix), "_")
+	// Whatever is malformed comes out differently when it is formatted again.
+	id, _ = strconv.ParseUint(number, 10, 64)
+	secret, _ = hex.DecodeString(letters)
+	if id == 0 || len(secret) != TokenSecret+crc32.Size || TokenText(id, secret[:TokenSecret]) != text {
 		return 0, nil, false
 	}
-	number, rest, ok := strings.Cut(rest, "_")
-	if !ok || len(rest) != secretLetters+checkLetters || number == "" || number[0] < '1' || number[0] > '9' {
-		return 0, nil, false
-	}
-	id, err := strconv.ParseUint(number, 10, 64)
-	if err != nil || strings.ContainsAny(rest, "ABCDEF") {
-		return 0, nil, false
-	}
-	decoded := make([]byte, TokenSecret+checkLetters/2)
-	if _, err := hex.Decode(decoded, []byte(rest)); err != nil {
-		return 0, nil, false
-	}
-	secret = decoded[:TokenSecret]
-	if crc32.ChecksumIEEE([]byte(text[:len(text)-checkLetters])) != binary.BigEndian.Uint32(decoded[TokenSecret:]) {
-		return 0, nil, false
-	}
-	return id, secret, true
+	return id, secret[:TokenSecret], true
 }

@@ -1,0 +1,37 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/fsm"
+)
+
+// A6: notices are whole sentences, and only those for operators mention commands.
+func TestWording(t *testing.T) {
+	for _, kind := range fsm.NoticeKinds() {
+		for _, n := range []fsm.Notice{{}, {Active: 2, Blocked: 1, State: fsm.RequestAnswered}, {Answer: "Too many"}} {
+			n.Kind, n.Contract, n.Instance, n.Area, n.Pool, n.Product, n.Node, n.TokenName = kind, "c", "i", "a", "p", "x", "n", "t"
+			words := Word(&n)
+			if strings.Contains(fmt.Sprint(words), "licet") != (kind == fsm.NodeLost || kind == fsm.TokenExpires || kind == fsm.CertificateExpires) {
+				t.Errorf("%s: %s", kind, words)
+			}
+			for _, x := range []string{words.Detail, words.Next} {
+				if !strings.HasSuffix(x, ".") || strings.Contains(x, "%!") || strings.Contains(x, "  ") {
+					t.Errorf("%s reads %q", kind, x)
+				}
+			}
+		}
+	}
+}
+
+// A7: the notice about a request names its product or area, if it has one.
+func TestWordingOfRequests(t *testing.T) {
+	for want, n := range map[string]fsm.Notice{"for": {}, "for product f of": {Product: "f"}, "for area a of": {Area: "a"}} {
+		n.Kind, n.Request, n.Contract = fsm.RequestDone, 1, "acme"
+		if got := Word(&n).Detail; !strings.Contains(got, "request 1 "+want+" contract acme") {
+			t.Errorf("%s: %s", want, got)
+		}
+	}
+}
