@@ -68,7 +68,7 @@ func (r *syncRun) rename() (places []uint32) {
 				next = merged(x.account, other)
 			}
 			r.s.removeAccount(r.i, other)
-			r.left = withArea(r.left, other.Area)
+			addOnce(&r.left, other.Area)
 		}
 		next.Name, next.ChangedMs, next.fixedID = r.list[x.place].Name, r.s.clock.WallMs, x.account.DirectoryID()
 		r.s.putAccount(r.i, nil, next)

@@ -16,9 +16,6 @@ func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
 	if err := CheckAccountName("name", a.Name); err != nil {
 		return damaged(fmt.Errorf("account of instance %d: %w", a.Serial, err))
 	}
-	if _, twice := s.accounts.get(a.key()); twice {
-		return damaged(fmt.Errorf("account %s of instance %d appears twice", a.Name, a.Serial))
-	}
 	if s.idFixed(a) {
 		return damaged(fmt.Errorf("account %s of instance %d has the id of another", a.Name, a.Serial))
 	}
@@ -42,46 +39,31 @@ func (s *State) loadStage(r *fsmpb.StageRecord) error {
 	if err := errors.Join(signed.CheckName("staging", x.Staging), checkPart(x.Part), checkListed(x.Accounts)); err != nil {
 		return damaged(fmt.Errorf("staging of instance %d: %w", x.Serial, err))
 	}
-	if _, twice := s.stages.get(x.key()); twice {
-		return damaged(fmt.Errorf("part %d of staging %s appears twice", x.Part, x.Staging))
-	}
 	s.putStage(x)
 	return nil
 }
 
 func (s *State) loadRequest(p *fsmpb.LicenseRequestRecord) error {
 	r := LicenseRequestFromProto(p)
-	_, twice := s.requests.get(r.ID)
-	if _, ok := s.contracts.get(r.Contract); !ok || twice {
-		return damaged(fmt.Errorf("license request %d of contract %q: the contract is there: %t, the request: %t", r.ID, r.Contract, ok, twice))
+	if _, ok := s.contracts.get(r.Contract); !ok {
+		return damaged(fmt.Errorf("license request %d of an unknown contract %q", r.ID, r.Contract))
 	}
 	s.putRequest(r)
 	return nil
 }
 
 func (s *State) loadResponsible(p *fsmpb.ResponsibleRecord) error {
-	_, twice := s.responsibles.get(p.Contract)
-	if _, ok := s.contracts.get(p.Contract); !ok || twice {
-		return damaged(fmt.Errorf("responsible address of contract %q: the contract is there: %t, the address: %t", p.Contract, ok, twice))
+	if _, ok := s.contracts.get(p.Contract); !ok {
+		return damaged(fmt.Errorf("responsible address of an unknown contract %q", p.Contract))
 	}
 	s.responsibles.set(&s.digest, p.Contract, &Responsible{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs})
 	return nil
 }
 
 func (s *State) loadEpisode(p *fsmpb.EpisodeRecord) error {
-	key := instanceKey(p.Serial, p.Area)
-	_, twice := s.episodes.get(key)
-	if i, refusal := s.instance(p.Serial); refusal != nil || twice || !i.Allocation.has(p.Area) {
+	if i, refusal := s.instance(p.Serial); refusal != nil || !i.Allocation.has(p.Area) {
 		return damaged(fmt.Errorf("episode in area %q of instance %d, which can't have it", p.Area, p.Serial))
 	}
-	s.episodes.set(&s.digest, key, &Episode{Serial: p.Serial, Area: p.Area, SinceMs: p.SinceMs, Notice: p.Notice})
-	return nil
-}
-
-func (s *State) loadNotice(p *fsmpb.NoticeRecord) error {
-	if _, twice := s.notices.get(p.Id); twice {
-		return damaged(fmt.Errorf("notice %d appears twice", p.Id))
-	}
-	s.setNotice(NoticeFromProto(p))
+	s.episodes.set(&s.digest, instanceKey(p.Serial, p.Area), &Episode{Serial: p.Serial, Area: p.Area, SinceMs: p.SinceMs, Notice: p.Notice})
 	return nil
 }

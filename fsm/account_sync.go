@@ -152,7 +152,7 @@ func (r *syncRun) missingNames() []string {
 func (r *syncRun) all() {
 	for _, a := range r.missing {
 		r.s.changeAccount(r.i, a, a.Area, blockedByDirectory)
-		r.left = withArea(r.left, a.Area)
+		addOnce(&r.left, a.Area)
 	}
 	for place := range r.list {
 		r.classify(place)
@@ -186,16 +186,7 @@ func (r *syncRun) existing(place int) (*Account, bool) {
 	return r.s.accounts.get(accountKey(r.i.Serial, r.list[place].Name))
 }
 
-func (r *syncRun) wants(area string) { r.short = withArea(r.short, area) }
-
-// withArea appends area unless the list has it already. The list stays short: it only holds
-// allocated areas.
-func withArea(list []string, area string) []string {
-	if slices.Contains(list, area) {
-		return list
-	}
-	return append(list, area)
-}
+func (r *syncRun) wants(area string) { addOnce(&r.short, area) }
 
 // classify handles a list entry at once if it needs no seat. Otherwise it adds the entry to
 // waiting, moving or fresh.
@@ -250,7 +241,7 @@ func (r *syncRun) move() {
 			continue
 		}
 		r.s.changeAccount(r.i, a, area, notBlocked)
-		r.left = withArea(r.left, a.Area)
+		addOnce(&r.left, a.Area)
 		r.result(place, syncMoved)
 	}
 }

@@ -325,7 +325,11 @@ func TestSnapshotForgedAccounts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			forged := append(slices.Clone(rows), messageFrame(t, record))
 			err := restoreFails(t, forge(t, clone(header), forged...), "forged")
-			if at := fmt.Sprintf("record %d of %d", len(forged), len(forged)); !strings.Contains(err.Error(), at) {
+			at := fmt.Sprintf("record %d of %d", len(forged), len(forged))
+			if strings.HasSuffix(name, " twice") {
+				at = "a record appears twice"
+			}
+			if !strings.Contains(err.Error(), at) {
 				t.Errorf("it is not the row itself that is refused: %v", err)
 			}
 		})

@@ -40,7 +40,7 @@ func benchView(b *testing.B, n int) *View {
 			b.Fatal(err)
 		}
 		s.contracts.set(&s.digest, contract.Doc.ID, contract)
-		s.indexContract(contract)
+		s.indexContract(comes, contract)
 	}
 	for i := range n {
 		x := &Instance{

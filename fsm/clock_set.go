@@ -33,15 +33,10 @@ func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 
 // endingBetween returns up to limit contracts that end or start their next revision in (fromMs,
 // toMs].
-func (t *tables) endingBetween(fromMs, toMs int64, limit int) (ids []string) {
+func (t *tables) endingBetween(fromMs, toMs int64, limit int) []string {
 	between := func(ms int64) bool { return fromMs < ms && ms <= toMs }
-	t.contracts.rows.Scan(func(id string, c *Contract) bool {
-		if between(c.endsMs()) || c.Next != nil && between(c.Next.startMs()) {
-			ids = append(ids, id)
-		}
-		return len(ids) < limit
-	})
-	return ids
+	turning := rowsWhere(t.contracts, func(c *Contract) bool { return between(c.endsMs()) || c.Next != nil && between(c.Next.startMs()) })
+	return mapped(upTo(limit, turning), (*Contract).Key)
 }
 
 // EndsContract reports whether a jump of the wall clock would end a contract or start its next

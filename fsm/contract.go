@@ -311,9 +311,9 @@ func (s *State) setNext(old, next *Contract) {
 // setContract stores a contract and updates the indexes.
 func (s *State) setContract(c *Contract) {
 	if old := s.contracts.set(&s.digest, c.Key(), c); old != nil {
-		s.unindexContract(old)
+		s.indexContract(goes, old)
 	}
-	s.indexContract(c)
+	s.indexContract(comes, c)
 }
 
 // replaceContract puts next into force in place of old, which is nil for a new contract. next is a
@@ -337,7 +337,7 @@ func (s *State) replaceContract(old, next *Contract) {
 		if !next.Doc.Expiry.Equal(old.Doc.Expiry) || next.Doc.GraceDays != old.Doc.GraceDays {
 			next.Terms++
 		}
-		s.unindexContract(old)
+		s.indexContract(goes, old)
 	}
 	next.Ended = s.clock.WallMs >= next.endsMs()
 	if old != nil && old.ended(s.clock) && !next.Ended {
@@ -380,22 +380,19 @@ func documentFault(err error) string {
 	}
 }
 
-func (t *tables) indexContract(c *Contract) {
-	t.byCustomer.keys.Set(ownedName{c.Doc.Customer, c.Key()})
-	for _, d := range c.deadlines() {
-		t.due.keys.Set(d)
-	}
-}
-
-func (t *tables) unindexContract(c *Contract) {
-	t.byCustomer.keys.Delete(ownedName{c.Doc.Customer, c.Key()})
-	for _, d := range c.deadlines() {
-		t.due.keys.Delete(d)
+func (t *tables) indexContract(d direction, c *Contract) {
+	updateIndex(t.byCustomer, d, ownedName{c.Doc.Customer, c.Key()})
+	for _, at := range c.deadlines() {
+		updateIndex(t.due, d, at)
 	}
 }
 
 func (s *State) contractResult(c *Contract) *fsmpb.Outcome_Contract {
 	return &fsmpb.Outcome_Contract{Contract: s.contractStatus(c).Proto()}
+}
+
+func (c *Contract) refuseEnded() *fsmpb.Refusal {
+	return refuse(ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
 }
 
 // openContract finds a contract that has not ended.
@@ -405,7 +402,7 @@ func (s *State) openContract(id string) (*Contract, *fsmpb.Refusal) {
 	case !ok:
 		return nil, refuse(ContractNotFound, "contract", id)
 	case c.ended(s.clock):
-		return nil, refuse(ContractEnded, "contract", id, "end", c.Ends().Format(time.RFC3339))
+		return nil, c.refuseEnded()
 	}
 	return c, nil
 }

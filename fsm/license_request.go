@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"errors"
+	"math"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -123,15 +124,13 @@ func (s *State) askable(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Refusal {
 // requestsOf returns the open and closed requests of a contract in id order. Both lists are
 // bounded.
 func (t *tables) requestsOf(contract string) (open, closed []*LicenseRequest) {
-	ownedBy(t.byRequest, contract, 0, func(id uint64) bool {
-		r, _ := t.requests.get(id)
+	for _, r := range rowsOwned(t.requests, t.byRequest, []string{contract}, 0, math.MaxInt) {
 		if r.State == RequestOpen {
 			open = append(open, r)
 		} else {
 			closed = append(closed, r)
 		}
-		return true
-	})
+	}
 	return open, closed
 }
 

@@ -23,6 +23,13 @@ func addUp[T any](items []T, number func(T) uint64) (sum uint64) {
 	return sum
 }
 
+// addOnce appends an item to a short list, unless the list has it already.
+func addOnce[T comparable](list *[]T, x T) {
+	if !slices.Contains(*list, x) {
+		*list = append(*list, x)
+	}
+}
+
 // sortedSet sorts a list in place, and drops what appears twice.
 func sortedSet[T cmp.Ordered](list []T) []T {
 	slices.Sort(list)

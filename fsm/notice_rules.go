@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"encoding/binary"
-	"fmt"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -51,13 +50,9 @@ func (x *SentNotice) key() string {
 	return string(binary.BigEndian.AppendUint64([]byte(string(x.Kind)+"\x00"+x.Name+"\x00"), x.Serial)) + x.Area
 }
 
-func (s *State) loadSentNotice(r *fsmpb.ToldRecord) error {
+func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
 	x := &SentNotice{Kind: NoticeKind(r.Kind), Name: r.Name, Serial: r.Serial, Area: r.Area, SentMs: r.ToldMs, EndMs: r.EndMs, Step: r.Step}
-	if _, twice := s.sentNotices.get(x.key()); twice {
-		return damaged(fmt.Errorf("what was told of %s %q appears twice", x.Kind, x.Name+x.Area))
-	}
 	s.sentNotices.set(&s.digest, x.key(), x)
-	return nil
 }
 
 // finding is the result of checking whether a subject needs a notice.

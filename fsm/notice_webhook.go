@@ -122,9 +122,8 @@ func (s *State) noteWebhook(name string, cmd *fsmpb.NoteDelivery) {
 
 func (s *State) loadWebhook(r *fsmpb.WebhookRecord) error {
 	w := WebhookFromProto(r)
-	_, twice := s.webhooks.get(w.Name)
-	if err := errors.Join(signed.CheckName("name", w.Name), checkURL(w.URL)); err != nil || twice {
-		return damaged(fmt.Errorf("webhook %.80q: it appears twice: %t, %w", w.Name, twice, err))
+	if err := errors.Join(signed.CheckName("name", w.Name), checkURL(w.URL)); err != nil {
+		return damaged(fmt.Errorf("webhook %.80q: %w", w.Name, err))
 	}
 	s.webhooks.set(&s.digest, w.Name, w)
 	return nil

@@ -105,13 +105,13 @@ func (s *State) putOwnPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // swapContract replaces a contract's row without any effect on its pools. Either may be nil.
 func (s *State) swapContract(old, next *Contract) {
 	if old != nil {
-		s.unindexContract(old)
+		s.indexContract(goes, old)
 	}
 	if key := cmp.Or(next, old).Key(); next == nil {
 		s.contracts.delete(&s.digest, key)
 	} else {
 		s.contracts.set(&s.digest, key, next)
-		s.indexContract(next)
+		s.indexContract(comes, next)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -206,7 +205,7 @@ func (s *State) supplyRefusal(c *Contract, old, next *Pool) *fsmpb.Refusal {
 	case old != nil && old.Contract != next.Contract:
 		return cmp.Or(s.moveRefusal(c, old, next), s.poolShare(old, next))
 	case old == nil && c.ended(s.clock):
-		return refuse(ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
+		return c.refuseEnded()
 	}
 	return cmp.Or(s.promiseRefusal(c, old, next), s.poolShare(old, next))
 }

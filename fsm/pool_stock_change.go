@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -70,7 +69,7 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 		case !ok:
 			return refuse(ContractNotFound, "contract", key)
 		case c.ended(s.clock) && (old == nil || !old.drawsOn(key)):
-			return refuse(ContractEnded, "contract", key, "end", c.Ends().Format(time.RFC3339))
+			return c.refuseEnded()
 		}
 	}
 	return nil

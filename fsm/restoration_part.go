@@ -6,8 +6,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -120,42 +120,18 @@ func (s *State) Cut(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteR
 		s.forget(w)
 	}
 	s.dropRestoration()
-	out := &cutter{stage: stage, sum: sha256.New()}
-	deflate, err := flate.NewWriter(out, flate.BestSpeed)
-	if err != nil {
-		return nil, err
-	}
+	var packed bytes.Buffer
+	deflate, _ := flate.NewWriter(&packed, flate.BestSpeed) // It only refuses an unknown level.
 	if err := errors.Join(s.View().Snapshot(deflate), deflate.Close()); err != nil {
 		return nil, err
 	}
-	if err := out.flush(1); err != nil {
-		return nil, err
+	for part := range slices.Chunk(packed.Bytes(), MaxRestorationPart) {
+		complete.Parts++
+		if err := stage(&fsmpb.StageRestoration{Part: complete.Parts, Data: part}); err != nil {
+			return nil, err
+		}
 	}
-	complete.Parts, complete.Sha256 = out.parts, out.sum.Sum(nil)
+	sum := sha256.Sum256(packed.Bytes())
+	complete.Sha256 = sum[:]
 	return complete, nil
-}
-
-// cutter is a writer that splits its input into restoration parts.
-type cutter struct {
-	stage   func(*fsmpb.StageRestoration) error
-	sum     hash.Hash
-	parts   uint32
-	pending []byte
-}
-
-func (c *cutter) Write(b []byte) (int, error) {
-	c.pending = append(c.pending, b...)
-	return len(b), c.flush(MaxRestorationPart)
-}
-
-// flush stages parts while at least the given number of bytes is pending.
-func (c *cutter) flush(least int) (err error) {
-	for err == nil && len(c.pending) >= least {
-		n := min(len(c.pending), MaxRestorationPart)
-		c.parts++
-		c.sum.Write(c.pending[:n])
-		err = c.stage(&fsmpb.StageRestoration{Part: c.parts, Data: c.pending[:n:n]})
-		c.pending = c.pending[n:]
-	}
-	return err
 }

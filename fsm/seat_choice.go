@@ -73,7 +73,7 @@ func inOrder(a, b *Pool) int {
 func (t *tables) allows(c *fsmpb.Choice, p *Pool) bool {
 	vendor := VendorOf(p.Contract)
 	ofVendor := func(id string) bool {
-		owner, known := t.vendorOfKey(id)
+		owner, known := t.VendorOfKey(id)
 		return known && owner == vendor
 	}
 	return !p.Deleting && (len(c.Pools) == 0 || t.covers(c.Pools, p.Pool)) &&
@@ -186,7 +186,7 @@ func (s *State) choose(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*
 		if a.beats(best) {
 			best = a
 		}
-		if name := s.vendorName(VendorOf(p.Contract)); a.merit > personBarred && !slices.Contains(vendors, name) {
+		if name := s.VendorName(VendorOf(p.Contract)); a.merit > personBarred && !slices.Contains(vendors, name) {
 			vendors = append(vendors, name)
 		}
 	}
@@ -201,7 +201,7 @@ func (s *State) choose(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*
 func (t *tables) noPool(ask *fsmpb.Checkout) *fsmpb.Refusal {
 	switch c := ask.Choice; {
 	case c.Vendor != nil:
-		return refuse(NoPool, "product", ask.Product, "vendor", t.vendorName(*c.Vendor))
+		return refuse(NoPool, "product", ask.Product, "vendor", t.VendorName(*c.Vendor))
 	case len(c.VendorKeys) > 0:
 		return refuse(NoPool, "product", ask.Product, "vendor_keys", strings.Join(c.VendorKeys, ", "))
 	}

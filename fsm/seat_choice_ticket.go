@@ -70,7 +70,7 @@ func (s *State) waitAnywhere(t *Ticket, c *fsmpb.Choice) *Ticket {
 	among := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
 		// One key is enough to remember that the program needs a proof.
-		if owner, known := s.vendorOfKey(id); known && owner == vendor {
+		if owner, known := s.VendorOfKey(id); known && owner == vendor {
 			among.VendorKeys = []string{id}
 		}
 	}

@@ -149,7 +149,7 @@ func (r *request) checkPool() (refusal *fsmpb.Refusal) {
 func (r *request) checkContract() *fsmpb.Refusal {
 	c := r.contract
 	if c.ended(r.t.clock) {
-		return refuse(ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
+		return c.refuseEnded()
 	}
 	if r.t.clock.Wall().Before(c.Doc.Start) {
 		return refuse(ContractPending, "contract", c.Key(), "start", c.Doc.Start.Format(time.RFC3339))

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -39,7 +38,7 @@ func (t *tables) bearsSessions(p *Pool, held seats, h occupant) bool {
 func (t *tables) releaseRefusal(p *Pool, x *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOf(p, x.held.charge) {
 		if c.ended(t.clock) && !t.runs(holderOfSeats(x)) {
-			return refuse(ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
+			return c.refuseEnded()
 		}
 		if refusal := (&request{t: t, ask: ask, contract: c}).checkRelease(); refusal != nil {
 			return refusal

@@ -363,9 +363,7 @@ func (s *State) letGo(l *Lease) {
 func (s *State) returnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refusal) {
 	token, err := signed.VerifyBorrow(cmd.Token, s.meta.SigningKeys)
 	if err != nil {
-		refusal := refuse(TokenInvalid, "reason", documentFault(err))
-		refusal.Hint = err.Error()
-		return nil, refusal
+		return nil, refuseDocument(TokenInvalid, err)
 	}
 	l, refusal := s.lease(token.Lease)
 	if refusal == nil {

@@ -105,11 +105,6 @@ func (s *State) convert(r *request, x *Holding) *Holding {
 	return next
 }
 
-// Project returns an open project of a pool; false if it is not open.
-func (v *View) Project(pool, project string) (*Holding, bool) {
-	return v.holdings.get(projectKey(pool, project))
-}
-
 // Projects returns up to limit open projects of a pool whose names come after the given one.
 func (v *View) Projects(pool, after string, limit int) []*Holding {
 	ofPool := func(x *Holding) bool { return x.Pool == pool && x.Project != "" }

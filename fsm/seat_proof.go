@@ -65,7 +65,7 @@ func (t *tables) provesFor(c *Contract, ask *fsmpb.Checkout) bool {
 // knownKeys returns those of some vendor keys that the cluster knows, at most MaxVendorKeys.
 func (t *tables) knownKeys(ids []string) (list []string) {
 	for _, id := range ids {
-		if _, known := t.vendorOfKey(id); known && len(list) < MaxVendorKeys {
+		if _, known := t.VendorOfKey(id); known && len(list) < MaxVendorKeys {
 			addOnce(&list, strings.Clone(id))
 		}
 	}

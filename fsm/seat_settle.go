@@ -30,12 +30,6 @@ type holdingMark struct {
 	ask  *fsmpb.Checkout
 }
 
-func addOnce[T comparable](list *[]T, x T) {
-	if !slices.Contains(*list, x) {
-		*list = append(*list, x)
-	}
-}
-
 // marking reports whether a change can matter to any ticket.
 func (s *State) marking() bool { return s.tickets.len() > 0 && s.follows(queuesAreServedLast) }
 

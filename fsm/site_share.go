@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -83,11 +84,9 @@ func (t *tables) Shares(contract string) []*Share {
 // seats above an allocation or pool size. Otherwise a site could fill a pool, shrink it, and open
 // another.
 func (t *tables) Taken(x *Share) (areas, products Quantities) {
-	ownedBy(t.byContract, x.Contract, 0, func(serial uint64) bool {
-		i, _ := t.instances.get(serial)
+	for _, i := range rowsOwned(t.instances, t.byContract, []string{x.Contract}, 0, math.MaxInt) {
 		areas = areas.plus(t.takenByInstance(x, i))
-		return true
-	})
+	}
 	for _, p := range t.contractPools(x.Contract) {
 		products = products.plus(t.takenByPool(x, p))
 	}

@@ -109,11 +109,8 @@ func (a ownedName) less(b ownedName) bool {
 
 // namesIn returns an owner's names, sorted.
 func namesIn(x index[ownedName], owner string) (list []string) {
-	x.keys.Ascend(ownedName{owner, ""}, func(k ownedName) bool {
-		if k.owner == owner {
-			list = append(list, k.name)
-		}
-		return k.owner == owner
-	})
+	for k := range keysWhile(x, ownedName{owner, ""}, func(k ownedName) bool { return k.owner == owner }) {
+		list = append(list, k.name)
+	}
 	return list
 }

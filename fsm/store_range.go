@@ -18,6 +18,11 @@ func rowsWhile[K cmp.Ordered, R row](t table[K, R], from K, inside func(R) bool)
 	return func(yield func(R) bool) { t.rows.Ascend(from, func(_ K, r R) bool { return inside(r) && yield(r) }) }
 }
 
+// rowsWhere yields the rows of a whole table that pass a test.
+func rowsWhere[K cmp.Ordered, R row](t table[K, R], passes func(R) bool) iter.Seq[R] {
+	return func(yield func(R) bool) { t.rows.Scan(func(_ K, r R) bool { return !passes(r) || yield(r) }) }
+}
+
 // rowsBy yields the rows that an index leads to from one key on. rowOf returns a key's row, and whether the key is
 // still inside the range.
 func rowsBy[T any, K cmp.Ordered, R row](t table[K, R], x index[T], from T, rowOf func(T) (K, bool)) iter.Seq[R] {

@@ -46,25 +46,26 @@ func (v *View) Snapshot(w io.Writer) error {
 	out := bufio.NewWriterSize(w, 64<<10)
 	_, _ = out.Write(binary.BigEndian.AppendUint32([]byte(snapshotMagic), SnapshotVersion))
 	digest := v.Digest()
-	stored, records := v.stored(), uint64(2) // meta and counters
-	for _, table := range stored {
-		records += uint64(table.len()) //nolint:gosec // G115: a count or a length is not negative
-	}
 	header := &fsmpb.SnapshotHeader{
-		Index: v.index, Term: v.term, WallMs: v.clock.WallMs, PauseMs: v.clock.PauseMs, Digest: digest[:], Records: records,
+		Index: v.index, Term: v.term, WallMs: v.clock.WallMs, PauseMs: v.clock.PauseMs, Digest: digest[:], Records: v.records(),
 	}
 	var e encoder
 	kind, counters := v.counters.message()
 	writeFrame(out, appendSized(nil, header, header.SizeVT()))
 	writeFrame(out, e.record(v.meta))
 	writeFrame(out, appendRecord(nil, kind, counters))
-	for _, table := range stored {
+	for _, table := range v.stored() {
 		table.scan(func(r row) bool { return writeFrame(out, e.record(r)) })
 	}
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
 	}
 	return nil
+}
+
+// records counts the records of a snapshot: one for the meta row, one for the counters, and one for each other row.
+func (t *tables) records() uint64 {
+	return 2 + addUp(t.stored(), func(table stored) uint64 { return uint64(table.len()) }) //nolint:gosec // G115: a count is not negative
 }
 
 // writeFrame reports whether the writer is still without an error.
@@ -103,6 +104,9 @@ func Restore(r io.Reader) (*State, error) {
 	s.digest.loading = nil
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it goes on after %d records", ErrSnapshotDamaged, header.Records)
+	}
+	if header.Records > s.records() {
+		return nil, fmt.Errorf("%w: a record appears twice among its %d", ErrSnapshotDamaged, header.Records)
 	}
 	if err := s.finishLoading(header.Digest); err != nil {
 		return nil, err
@@ -183,7 +187,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Episode:
 		return s.loadEpisode(k.Episode)
 	case *fsmpb.Record_Notice:
-		return s.loadNotice(k.Notice)
+		s.setNotice(NoticeFromProto(k.Notice))
 	case *fsmpb.Record_Token:
 		return s.loadToken(k.Token)
 	case *fsmpb.Record_Webhook:
@@ -191,7 +195,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Delivery:
 		return s.loadDelivery(k.Delivery)
 	case *fsmpb.Record_Told:
-		return s.loadSentNotice(k.Told)
+		s.loadSentNotice(k.Told)
 	case *fsmpb.Record_RestorationPart:
 		s.setRestorationPart(k.RestorationPart)
 	case *fsmpb.Record_Sighting:
@@ -253,9 +257,6 @@ func (s *State) loadInstance(r *fsmpb.InstanceRecord) error {
 	}
 	// Share the contract's string to save memory.
 	i.Contract = c.Key()
-	if _, ok := s.instances.get(i.Serial); ok {
-		return damaged(fmt.Errorf("instance %d appears twice", i.Serial))
-	}
 	s.instances.set(&s.digest, i.Serial, i)
 	s.indexInstance(i)
 	return nil
@@ -295,8 +296,8 @@ func (s *State) loadLease(r *fsmpb.LeaseRecord) error {
 	if err != nil {
 		return err
 	}
-	if _, ok := s.leases.get(r.Id); ok || len(r.Holder) != HolderSize {
-		return damaged(fmt.Errorf("lease %d appears twice, or its holder has %d bytes", r.Id, len(r.Holder)))
+	if len(r.Holder) != HolderSize {
+		return damaged(fmt.Errorf("the holder of lease %d has %d bytes", r.Id, len(r.Holder)))
 	}
 	if r.Count == 0 && r.Project == "" {
 		return damaged(fmt.Errorf("lease %d has neither seats nor a project", r.Id))
@@ -321,9 +322,6 @@ func (s *State) loadHolding(r *fsmpb.ProjectRecord) error {
 		return err
 	}
 	x := holdingFromProto(r)
-	if _, ok := s.holdings.get(x.row()); ok {
-		return damaged(fmt.Errorf("project %q of pool %s appears twice", x.Project, x.Pool))
-	}
 	s.setHolding(x)
 	s.shiftUse(p, x.Product, x.held.taken())
 	return nil
@@ -333,9 +331,6 @@ func (s *State) loadTicket(r *fsmpb.TicketRecord) error {
 	p, err := s.poolOf("ticket", r.Id, r.GetAsk().GetPool())
 	if err != nil {
 		return err
-	}
-	if _, ok := s.tickets.get(r.Id); ok {
-		return damaged(fmt.Errorf("ticket %d appears twice", r.Id))
 	}
 	for i, id := range r.OtherPools {
 		if _, ok := s.uses.Get(id); !ok || r.Offered || id == p.ID || i > 0 && id <= r.OtherPools[i-1] {

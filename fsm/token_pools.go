@@ -79,13 +79,11 @@ func (v *View) PoolsListed(pools []string) []string {
 }
 
 // HasClient reports whether a client's token that has not expired may use a pool, which need not exist yet.
-func (v *View) HasClient(p *fsmpb.Pool) (has bool) {
+func (v *View) HasClient(p *fsmpb.Pool) bool {
 	customer := v.CustomerOf(p.GetContract())
-	v.tokens.rows.Scan(func(_ uint64, x *Token) bool {
-		has = cmp.Or(x.Scope.Customer, customer) == customer && !x.Expired(v.clock.WallMs) && v.covers(x.Scope.Pools, p)
-		return !has
-	})
-	return has
+	return firstOf(rowsWhere(v.tokens, func(x *Token) bool {
+		return cmp.Or(x.Scope.Customer, customer) == customer && !x.Expired(v.clock.WallMs) && v.covers(x.Scope.Pools, p)
+	})) != nil
 }
 
 // knownPools returns the list that a token stores, and refuses pools and vendors that don't exist. The first
@@ -111,7 +109,7 @@ func (t *tables) knownPools(pools []string) ([]string, *fsmpb.Refusal) {
 
 // ShownPools returns a token's list of pools with the first vendor's present name, if that fits into a wildcard.
 func (v *View) ShownPools(pools []string) []string {
-	shown := v.vendorName("") + allOfVendor
+	shown := v.VendorName("") + allOfVendor
 	if i := slices.Index(pools, FirstVendor+allOfVendor); i >= 0 && len(shown) <= signed.MaxName {
 		return slices.Sorted(slices.Values(slices.Concat(pools[:i], []string{shown}, pools[i+1:])))
 	}

@@ -220,15 +220,9 @@ func (s *State) forgetMonths(beside *Meter) {
 }
 
 // monthsBefore returns the rows of a product or area before a month, oldest first.
-func (t *tables) monthsBefore(of *Meter, month int64) (rows []*Meter) {
+func (t *tables) monthsBefore(of *Meter, month int64) []*Meter {
 	end := of.keyOf(month)
-	t.meters.rows.Ascend(of.keyOf(0), func(key string, row *Meter) bool {
-		if key < end {
-			rows = append(rows, row)
-		}
-		return key < end
-	})
-	return rows
+	return slices.Collect(rowsWhile(t.meters, of.keyOf(0), func(row *Meter) bool { return row.key() < end }))
 }
 
 // takeMeters merges the present meters into a restored backup, because the use since the backup
@@ -313,12 +307,9 @@ func (v *View) Metered(c *Contract, month int64, until time.Time) (rows []*Meter
 // last is the use after the month's last change.
 func (t *tables) monthOf(c *Contract, of *Meter, month int64) (row *Meter, last uint64) {
 	last, end := t.inUse(of), of.keyOf(lastMonth)
-	t.meters.rows.Ascend(of.keyOf(month+1), func(key string, next *Meter) bool {
-		if key < end {
-			last = next.Open
-		}
-		return false
-	})
+	if next := firstOf(rowsWhile(t.meters, of.keyOf(month+1), func(row *Meter) bool { return row.key() < end })); next != nil {
+		last = next.Open
+	}
 	if stored, ok := t.meters.get(of.keyOf(month)); ok {
 		return edit(stored), last
 	}

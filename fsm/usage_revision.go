@@ -20,14 +20,11 @@ func (m *Meter) grantedBy(c *Contract) bool {
 func (t *tables) meteredLines(c *Contract) []*Meter {
 	lines := grantedLines(c)
 	for from := nameKey(c.Key(), ""); ; {
-		var of *Meter
-		t.meters.rows.Ascend(from, func(_ string, row *Meter) bool {
-			of = &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
-			return false
-		})
-		if of == nil || of.Contract != c.Key() {
+		row := firstOf(rowsWhile(t.meters, from, func(row *Meter) bool { return row.Contract == c.Key() }))
+		if row == nil {
 			return lines
 		}
+		of := &Meter{Contract: row.Contract, Product: row.Product, Area: row.Area}
 		if from = of.keyOf(lastMonth); !of.grantedBy(c) {
 			lines = append(lines, of)
 		}

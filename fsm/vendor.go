@@ -42,9 +42,6 @@ func (s *State) loadVendor(r *fsmpb.VendorRecord) error {
 	if err != nil {
 		return damaged(fmt.Errorf("vendor %q: %w", r.Name, err))
 	}
-	if _, twice := s.vendors.get(r.Id); twice {
-		return damaged(fmt.Errorf("vendor %q appears twice", r.Name))
-	}
 	s.setVendor(&vendorRow{id: r.Id, name: r.Name, keys: keys, admittedMs: r.AdmittedMs, removedMs: r.RemovedMs})
 	return nil
 }
@@ -127,8 +124,8 @@ func (s *State) setKeys(vendor string, keys vendorKeys) {
 	s.setVendor(x)
 }
 
-// vendorOfKey returns the id of the vendor that has the key with the given id, in force or revoked.
-func (t *tables) vendorOfKey(id string) (vendor string, ok bool) {
+// VendorOfKey returns the id of the vendor that has the key with the given id, in force or revoked.
+func (t *tables) VendorOfKey(id string) (vendor string, ok bool) {
 	if vendor, ok := t.keyOwners.Get(id); ok {
 		return vendor, true
 	}
@@ -137,7 +134,7 @@ func (t *tables) vendorOfKey(id string) (vendor string, ok bool) {
 
 // vendorOfDocument returns the vendor whose key a document names, without checking the signature.
 func (t *tables) vendorOfDocument(document string) (vendor string, ok bool) {
-	return t.vendorOfKey(signed.SignerOf(document))
+	return t.VendorOfKey(signed.SignerOf(document))
 }
 
 // signerRevoked reports whether the key that signed a contract is revoked.
@@ -146,7 +143,7 @@ func (t *tables) signerRevoked(c *Contract) bool { return t.keysOf(c.Vendor).rev
 // takenKey refuses a key that another vendor has, or had. It doesn't name that vendor, because the
 // caller may be a competitor.
 func (t *tables) takenKey(vendor, id string) *fsmpb.Refusal {
-	if owner, ok := t.vendorOfKey(id); ok && owner != vendor {
+	if owner, ok := t.VendorOfKey(id); ok && owner != vendor {
 		return refuse(VendorKeyTaken, "key", id)
 	}
 	return nil
@@ -288,9 +285,6 @@ func (v *View) Vendors(p Principal) (list []VendorInfo) {
 // cluster has one vendor at most, and nothing needs to mention it.
 func (v *View) KnowsVendorNames() bool { return v.vendors.len() > 0 }
 
-// VendorOfKey returns the id of the vendor that has the key with the given id, in force or revoked.
-func (v *View) VendorOfKey(id string) (vendor string, ok bool) { return v.vendorOfKey(id) }
-
 // VendorNamed returns the id of the vendor with the given name, which may be OwnVendor. If there is
 // none, it returns the name and false.
 func (v *View) VendorNamed(name string) (id string, ok bool) {
@@ -301,9 +295,7 @@ func (v *View) VendorNamed(name string) (id string, ok bool) {
 }
 
 // VendorName returns the name of the vendor with the given id.
-func (v *View) VendorName(id string) string { return v.vendorName(id) }
-
-func (t *tables) vendorName(id string) string {
+func (t *tables) VendorName(id string) string {
 	if x, ok := t.vendor(id); ok {
 		return x.name
 	}

@@ -86,7 +86,7 @@ func (s *State) dropContract(c *Contract) {
 	for _, kind := range []NoticeKind{ContractExpires, GraceBegun, ContractOver} {
 		s.sentNotices.delete(&s.digest, (&SentNotice{Kind: kind, Name: c.Key()}).key())
 	}
-	s.unindexContract(c)
+	s.indexContract(goes, c)
 	s.contracts.delete(&s.digest, c.Key())
 }
 

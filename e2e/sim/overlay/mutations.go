@@ -116,10 +116,10 @@ var mutations = []mutation{
 		{"fsm/store_snapshot.go", "s.clock = Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}", "s.clock = Clock{WallMs: header.WallMs}"},
 	}},
 	{name: "a snapshot lacks the tickets", edits: []edit{
-		{"fsm/store_snapshot.go", "\tstored, records := v.stored(),", "\tlacking := v.tables\n\trows(&lacking.tickets).clear()\n\tstored, records := lacking.stored(),"},
+		{"fsm/store_snapshot.go", "\tdigest := v.Digest()\n", "\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\trows(&v.tickets).clear()\n"},
 	}},
 	{name: "a snapshot lacks what was answered", edits: []edit{
-		{"fsm/store_snapshot.go", "\tstored, records := v.stored(),", "\tlacking := v.tables\n\trows(&lacking.writes).clear()\n\tstored, records := lacking.stored(),"},
+		{"fsm/store_snapshot.go", "\tdigest := v.Digest()\n", "\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\trows(&v.writes).clear()\n"},
 	}},
 	// Seats that ride out a cut: first the anchor's half, then the cluster's.
 	{name: "an anchor extends beyond the bound", edits: []edit{
