@@ -288,6 +288,36 @@ var mutations = []mutation{
 	{name: "one key proves what another has signed", edits: []edit{
 		{"fsm/seat_proof.go", "return c.Signer == key ||", "return c != nil ||"},
 	}, test: "./fsm TestTogether.*"},
+	{name: "a seat moves at its old cost", edits: []edit{
+		{"fsm/seat_move.go", "held.count = g.weight(ask)\n", "held.count, g[0].cost = h.held.count, h.held.charge.GetCost()\n"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a seat moves without its release", edits: []edit{
+		{"fsm/seat_move.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a session joins a seat whatever its release", edits: []edit{
+		{"fsm/seat_joining.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a limit overlooks a dearer contract", edits: []edit{
+		{"fsm/seat_fit.go", "!who.unlimited && t.asker(", "p == nil && t.asker("},
+	}, test: "./fsm TestTogether.*"},
+	{name: "overdraft comes before the units of another cost", edits: []edit{
+		{"fsm/seat_fit.go", "weighs && t.ranksBefore(g, best, who.ask):", "weighs && p == nil:"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a ticket lacks its units", edits: []edit{
+		{"fsm/seat_ticket.go", "status.Units = t.unitsOf(p, x)\n", "status.Units = 0\n"},
+	}, test: "./fsm TestMixedSettings"},
+	{name: "a checkout serves no queue", edits: []edit{
+		{"fsm/seat_settle.go", "if len(s.stirred)+len(s.redefined)+len(s.joinable) > 0 {", "if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{}\n\t}\n\tif len(s.stirred)+len(s.redefined)+len(s.joinable) > 0 {"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a ticket waits beside its user's lingering seat", edits: []edit{
+		{"fsm/seat_settle.go", "return s.offerLingering(b.of)", "return false"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a shared pool's ticket holds back promised seats", edits: []edit{
+		{"fsm/seat_claim.go", "if c.pool == p.ID || c.promised {", "if p != nil {"},
+	}, test: "./fsm TestTogether.*"},
+	{name: "a ticket holds back contracts that it can't use", edits: []edit{
+		{"fsm/seat_queue.go", "if !exact || len(b.of.MoreContracts) == 0 {", "if !exact || b.of != nil {"},
+	}, test: "./fsm TestTogether.*"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{"cluster/internal/raftnet/heartbeat.go", "(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.heartbeat)", "(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)"},
