@@ -24,10 +24,6 @@ RUNFOR    ?= 1m
 TIMEOUT   ?= 20m
 # How many tests of a package run at a time. Those of clusters wait more than they compute.
 PARALLEL  ?= 6
-# The same for the tests of the built program, whose clusters wait five seconds before they serve.
-CLUSTERS  ?= 8
-# How many packages are tested at a time: one more than two processors, since one package mostly waits.
-JOBS      ?= 3
 FUZZTIME  ?= 5s
 BENCHTIME ?= 3s
 BENCH     ?= .
@@ -44,7 +40,7 @@ SIZEFLAGS ?=
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
 VIRTUAL  = $(filter %/e2e/rules %/e2e/sim,$(PACKAGES))
 UNIT     = $(filter-out %/e2e $(VIRTUAL),$(PACKAGES))
-TEST     = go test -p $(JOBS) -timeout $(TIMEOUT)
+TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
@@ -65,16 +61,16 @@ build: ## build ./licet, one static file
 	@CGO_ENABLED=0 go build $(BUILDFLAGS) -o licet ./cmd/licet
 
 test: ## test everything; needs Go, and on Linux also perl and ps
-	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(VIRTUAL) $(UNIT)
-	$(TEST) -parallel $(CLUSTERS) $(TESTFLAGS) ./e2e
+	$(TEST) $(TESTFLAGS) $(VIRTUAL) $(UNIT)
+	$(TEST) $(TESTFLAGS) ./e2e
 
 unit: ## test everything but e2e, and play the rule scripts on one state machine
-	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(UNIT)
+	$(TEST) $(TESTFLAGS) $(UNIT)
 	go test -run '^TestRules$$' $(TESTFLAGS) ./e2e/rules
 
 e2e: ## test the built program, and the rule scripts on clusters
-	$(TEST) -parallel $(PARALLEL) $(TESTFLAGS) $(VIRTUAL)
-	$(TEST) -parallel $(CLUSTERS) $(TESTFLAGS) ./e2e
+	$(TEST) $(TESTFLAGS) $(VIRTUAL)
+	$(TEST) $(TESTFLAGS) ./e2e
 
 faults: $(BIN)/faults.test ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
 	cd e2e && unshare --net --mount ../.bin/faults.test -test.run '^TestFault' -test.timeout $(TIMEOUT) -runs 100 -run-for $(RUNFOR) $(foreach flag,$(FAULTFLAGS),'$(flag)')
