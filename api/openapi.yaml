@@ -7004,7 +7004,7 @@ components:
     ProofVersion:
       name: Licet-Proof-Version
       in: header
-      description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+      description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
     Seen:
       name: Licet-Seen
@@ -9343,7 +9343,7 @@ components:
           description: The vendor's values for the product (rule C8); only in the answer to the checkout or claim.
         proof: {type: string, description: What leads from the vendor to the token; absent if the contract is for any cluster., x-go-type-skip-optional-pointer: true}
         validity: {$ref: "#/components/schemas/Validity"}
-        signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token.", x-go-type-skip-optional-pointer: true}
+        signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token; only with `Licet-Proof-Version: 2`.", x-go-type-skip-optional-pointer: true}
       example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
     Validity:
       type: object

@@ -115,8 +115,8 @@ func (s *service) proveUntil(c *call, v *fsm.View, contract, request string, con
 	return strings.Join(append(origin, proof), " "), err
 }
 
-// readsNewProofs reports whether the caller can read a proof with a chain of statements and a grant.
-// The client of b008f8e refuses both.
+// readsNewProofs reports whether the caller wants the documents that came after the first proofs: a chain of
+// statements, and a borrow's grant and validity. The client of b008f8e refuses the first two.
 func (c *call) readsNewProofs() bool { return c.proofVersion >= 2 }
 
 // readProofHeaders reads what the caller says about proofs. Documents come with a proof unasked, so
@@ -165,7 +165,7 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 	if lease.Token, err = s.Node.SignBorrow(c.ctx, b); err != nil {
 		return err
 	}
-	if validity := v.Validity(record); validity != nil {
+	if validity := v.Validity(record); validity != nil && c.readsNewProofs() {
 		validity.SHA256 = signed.Sum([]byte(lease.Token))
 		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
 			return err

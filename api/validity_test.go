@@ -30,7 +30,7 @@ func TestTrialBecomesAPurchase(t *testing.T) {
 		g.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document + "\n" + binding}).want(200)
 	}
 	sell(1, -1, 10, 9)
-	g.pool(`{"name":"try","contract":"try","size":4,"products":{"cad":{"max_checkout_days":400}}}`)
+	g.pool(`{"name":"try","contract":"try","size":5,"products":{"cad":{"max_checkout_days":400}}}`)
 	running := lease(g.take("try", "cad", "ann", "").want(201))
 	if v := running.Validity; v == nil || !v.Trial || !v.Ends.Equal(day(9)) {
 		t.Errorf("the checkout tells %+v", v)
@@ -49,7 +49,10 @@ func TestTrialBecomesAPurchase(t *testing.T) {
 	}
 	tells := func(trial bool, days int) apiv1.Lease {
 		t.Helper()
-		l := lease(g.take("try", "cad", "bob", `,"borrow_days":3650`).want(201))
+		l := lease(g.do(request{
+			method: "POST", path: "/v1/checkouts", header: http.Header{"Licet-Proof-Version": {"2"}},
+			body: `{"pool":"try","product":"cad","user":"bob@acme.example","client":"ws-bob","borrow_days":3650}`,
+		}).want(201))
 		borrowed, err := offline(l)
 		renewed, err2 := online.Resume(t.Context(), cadIn("try"), running)
 		if err := errors.Join(err, err2); err != nil || !l.Ends.Equal(day(days)) {
@@ -72,8 +75,8 @@ func TestTrialBecomesAPurchase(t *testing.T) {
 	if _, err := offline(first); !errors.Is(err, signed.ErrMalformed) {
 		t.Errorf("with another borrow's validity: %v", err)
 	}
-	first.SignedValidity = ""
-	if seat, err := offline(first); err != nil || seat.Trial() || !seat.ContractEnds().IsZero() || seat.Close() != nil {
-		t.Errorf("from an earlier release: %v", err)
+	plain := lease(g.take("try", "cad", "bob", `,"borrow_days":3650`).want(201))
+	if seat, err := offline(plain); err != nil || seat.Trial() || !seat.ContractEnds().IsZero() || seat.Close() != nil {
+		t.Errorf("without a validity, as from an earlier release: %v", err)
 	}
 }

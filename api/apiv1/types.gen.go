@@ -2351,7 +2351,7 @@ type Lease struct {
 	// SeatNumbers Which of the company's own seats it has (rule V5).
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 
-	// SignedValidity The `validity` of a borrow as a signed document, to keep with the token.
+	// SignedValidity The `validity` of a borrow as a signed document, to keep with the token; only with `Licet-Proof-Version: 2`.
 	SignedValidity string    `json:"signed_validity,omitempty"`
 	Since          time.Time `json:"since"`
 
@@ -5525,7 +5525,7 @@ type CheckoutParams struct {
 	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
@@ -5804,7 +5804,7 @@ type GetContractUsageParams struct {
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
@@ -6260,7 +6260,7 @@ type GetInstanceKeyParams struct {
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
@@ -6287,7 +6287,7 @@ type GetPermitParams struct {
 	// MinIndex The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetTimeoutMs How long you wait, in milliseconds. It never extends the node's own limit.
@@ -6470,7 +6470,7 @@ type RenewLeaseParams struct {
 	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
@@ -6779,7 +6779,7 @@ type ConvertProjectParams struct {
 	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.
@@ -7076,7 +7076,7 @@ type ClaimOfferParams struct {
 	// LicetProve `true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster.
 	LicetProve *Prove `json:"Licet-Prove,omitempty"`
 
-	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+	// LicetProofVersion With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
 	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
 
 	// LicetSeen The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and writes that down.

@@ -50,7 +50,7 @@ parameters:
   ProofVersion:
     name: Licet-Proof-Version
     in: header
-    description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow's grant.
+    description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
   Seen:
     name: Licet-Seen

@@ -178,7 +178,7 @@ schemas:
       values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values for the product (rule C8); only in the answer to the checkout or claim."}
       proof: {type: string, description: "What leads from the vendor to the token; absent if the contract is for any cluster."}
       validity: Validity
-      signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token."}
+      signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token; only with `Licet-Proof-Version: 2`."}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
 
   Validity:
