@@ -278,10 +278,12 @@ func (x *witness) recount(p fsm.PoolStatus) {
 			x.world.count("entries with an idle warning")
 		}
 	}
-	held += uint64(len(x.view.Projects(p.Name, "", 1000)))
+	projects := x.view.Projects(p.Name, "", 1000)
+	held += uint64(len(projects))
 	for _, t := range x.view.Tickets(p.Name, 0, 1000) {
 		// H3: nobody waits for a team project that is open.
-		if _, open := x.view.Project(p.Name, t.Ticket.Ask.Project); open && !t.Ticket.Offered && t.Ticket.EndsMs > x.view.Clock().LeaseMs() {
+		open := slices.ContainsFunc(projects, func(h *fsm.Holding) bool { return h.Project == t.Ticket.Ask.Project })
+		if open && !t.Ticket.Offered && t.Ticket.EndsMs > x.view.Clock().LeaseMs() {
 			x.world.violate("ticket %d waits for project %s, which is open", t.Ticket.Id, t.Ticket.Ask.Project)
 		}
 		if t.Ticket.Offered && !t.Ticket.Joins {

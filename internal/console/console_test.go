@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/report"
 )
 
@@ -87,7 +86,7 @@ func TestUnknownOutcomeKeepsTheRequestID(t *testing.T) {
 
 func TestHalfABackupIsAborted(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{"/v1/backup": func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", backup.ContentType)
+		w.Header().Set("Content-Type", "application/vnd.licet.backup")
 		fmt.Fprint(w, "half")
 		panic(http.ErrAbortHandler)
 	}})
