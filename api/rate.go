@@ -65,8 +65,11 @@ type limits struct {
 
 func newLimits(r Rates) *limits {
 	return &limits{
-		r, budgets[string]{rate: r.Principal}, budgets[netip.Prefix]{rate: r.Address}, budgets[netip.Prefix]{rate: r.Unknown},
-		budgets[string]{rate: Rate{1, math.MaxInt32}},
+		Rates:      r,
+		principals: budgets[string]{rate: r.Principal},
+		addresses:  budgets[netip.Prefix]{rate: r.Address},
+		unknown:    budgets[netip.Prefix]{rate: r.Unknown},
+		writes:     budgets[string]{rate: Rate{1, math.MaxInt32}},
 	}
 }
 

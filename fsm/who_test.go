@@ -23,10 +23,9 @@ func TestGroupsAreBounded(t *testing.T) {
 	s := New()
 	change := func(cmd *fsmpb.ChangeGroup, refused string) {
 		t.Helper()
-		o := new(fsmpb.Outcome)
-		o.Result, o.Refusal = s.changeGroup(cmd)
-		if (o.Refusal == nil) != (refused == "") || o.Refusal != nil && !strings.Contains(Detail(o.Refusal), refused) {
-			t.Fatalf("%s: %v, want %q", cmd.Group, o.Refusal, refused)
+		_, refusal := s.changeGroup(cmd)
+		if (refusal == nil) != (refused == "") || refusal != nil && !strings.Contains(Detail(refusal), refused) {
+			t.Fatalf("%s: %v, want %q", cmd.Group, refusal, refused)
 		}
 	}
 	set := func(name string, m *fsmpb.Members) *fsmpb.ChangeGroup {

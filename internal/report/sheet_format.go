@@ -104,7 +104,7 @@ func (x *sheet) write(path string) error {
 		*g = appendNumbers(appendText(appendText(*g, of.pool), p.products), one(of.kind == seatTime), one(p.denied), uint64(len(pages)), uint64(len(p.packed)))
 		pages = append(pages, p.packed...)
 	}
-	for _, g := range groups {
+	for _, g := range &groups {
 		index = appendText(index, g)
 	}
 	head := binary.BigEndian.AppendUint64(nil, uint64(len(index))<<32|uint64(crc32.ChecksumIEEE(index)))
