@@ -391,15 +391,7 @@ func (v *View) Requests() int { return v.answers.Len() }
 
 // WritesAfter returns up to limit audit rows, starting after row seq.
 func (v *View) WritesAfter(seq uint64, limit int) []*Write {
-	if limit <= 0 || seq >= v.counters.lastWrite {
-		return nil
-	}
-	list := make([]*Write, 0, min(uint64(limit), v.counters.lastWrite-seq, uint64(v.writes.len()))) //nolint:gosec // G115: a count or a length is not negative
-	v.writes.rows.Ascend(seq+1, func(_ uint64, w *Write) bool {
-		list = append(list, w)
-		return len(list) < limit
-	})
-	return list
+	return rowsAfter(v.writes, min(seq, v.counters.lastWrite), limit)
 }
 
 // OldestWrite returns the number of the oldest audit row in the view. If there is none, it returns

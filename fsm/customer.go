@@ -92,30 +92,23 @@ func (t *tables) customerPools(customer string) (list []*Pool) {
 	return list
 }
 
+// ascendOwn visits a customer's rows, or without a customer those of the whole table from a key on.
+func ascendOwn[R row](t table[string, R], customer string, own func(string) []R, from string, visit func(R) bool) {
+	if customer == "" {
+		t.rows.Ascend(from, func(_ string, r R) bool { return visit(r) })
+	} else {
+		slices.Values(own(customer))(visit)
+	}
+}
+
 // ascendPools visits the view's pools that come after a name.
 func (v *View) ascendPools(after string, visit func(*Pool) bool) {
-	if v.customer == "" {
-		v.pools.rows.Ascend(after, func(name string, p *Pool) bool { return name == after || visit(p) })
-		return
-	}
-	for _, p := range v.customerPools(v.customer) {
-		if p.Name > after && !visit(p) {
-			return
-		}
-	}
+	ascendOwn(v.pools, v.customer, v.customerPools, after, func(p *Pool) bool { return p.Name <= after || visit(p) })
 }
 
 // ascendContracts visits the view's contracts that come after a key.
 func (v *View) ascendContracts(after string, visit func(*Contract) bool) {
-	if v.customer == "" {
-		v.contracts.rows.Ascend(after, func(key string, c *Contract) bool { return key == after || visit(c) })
-		return
-	}
-	for _, c := range v.customerContracts(v.customer) {
-		if c.Key() > after && !visit(c) {
-			return
-		}
-	}
+	ascendOwn(v.contracts, v.customer, v.customerContracts, after, func(c *Contract) bool { return c.Key() <= after || visit(c) })
 }
 
 // rowsOfContract returns a page of the rows that an index lists for a contract. An empty contract stands for all

@@ -217,9 +217,9 @@ func (m *modelRun) compareUsage() {
 			continue
 		}
 		if want == nil {
-			m.tb.Fatalf("an hour of usage without a change: %v", got.Proto())
+			m.tb.Fatalf("an hour of usage without a change: %+v", got)
 		}
-		sameMessage(m.tb, "usage", got.Proto(), want)
+		sameMessage(m.tb, "usage", got.record(new(fsmpb.UsageRecord)), want)
 	}
 	for _, row := range rows {
 		if row.Hour > oldest {

@@ -249,10 +249,9 @@ func (s *State) giveUpLate() {
 
 func (s *State) loadDelivery(r *fsmpb.DeliveryRecord) error {
 	d := DeliveryFromProto(r)
-	_, twice := s.deliveries.get(d.ID)
 	_, known := s.notices.get(d.Notice)
-	if err := checkReceiver(d.Address, d.Webhook); err != nil || twice || !known || d.ID > s.counters.lastDelivery {
-		return damaged(fmt.Errorf("delivery %d: it appears twice: %t, its notice %d is there: %t, %w", d.ID, twice, d.Notice, known, err))
+	if err := checkReceiver(d.Address, d.Webhook); err != nil || !known || d.ID > s.counters.lastDelivery {
+		return damaged(fmt.Errorf("delivery %d: its notice %d is there: %t, %w", d.ID, d.Notice, known, err))
 	}
 	s.setDelivery(d)
 	return nil
@@ -329,17 +328,10 @@ type DeliveryPage struct {
 
 // Deliveries returns up to limit deliveries in id order.
 func (v *View) Deliveries(page DeliveryPage, limit int) []*Delivery {
-	var list []*Delivery
-	if limit <= 0 || page.After >= v.counters.lastDelivery {
-		return nil
-	}
-	v.deliveries.rows.Ascend(page.After+1, func(_ uint64, d *Delivery) bool {
-		if (page.Notice == 0 || d.Notice == page.Notice) && (page.State == 0 || d.State == page.State) {
-			list = append(list, d)
-		}
-		return len(list) < limit
-	})
-	return list
+	later := rowsWhile(v.deliveries, min(page.After, v.counters.lastDelivery)+1, func(*Delivery) bool { return true })
+	return upTo(limit, where(later, func(d *Delivery) bool {
+		return (page.Notice == 0 || d.Notice == page.Notice) && (page.State == 0 || d.State == page.State)
+	}))
 }
 
 // Attempt is the result of one attempt to send a delivery.

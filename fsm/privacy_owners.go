@@ -88,7 +88,7 @@ func (x *Owners) Finish() {
 }
 
 func (x *Owners) ofContract(key string) string {
-	if c, ok := x.t.heldContract(key); ok {
+	if c, ok := x.t.HeldContract(key); ok {
 		return c.Doc.Customer
 	}
 	return ""

@@ -56,12 +56,7 @@ func (q Quantities) equal(other Quantities) bool { return slices.Equal(q, other)
 
 func byQuantityName(x Quantity, name string) int { return cmp.Compare(x.Name, name) }
 
-func (q Quantities) sum() (n uint64) {
-	for _, x := range q {
-		n += x.N
-	}
-	return n
-}
+func (q Quantities) sum() uint64 { return addUp(q, func(x Quantity) uint64 { return x.N }) }
 
 // with returns a copy of q with the counts from changes. It does not add a name with a count of 0,
 // so unused names can't pile up.

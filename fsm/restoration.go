@@ -240,7 +240,7 @@ func (s *State) takeContract(old *Contract, present *View) error {
 		return nil
 	}
 	err := s.verifyAgain(old)
-	now, ok := present.heldContract(old.Key())
+	now, ok := present.HeldContract(old.Key())
 	if err == nil && !s.signerRevoked(old) {
 		if ok && s.supersedes(now, old) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has

@@ -74,24 +74,15 @@ func (a owned) less(b owned) bool {
 	return a.id < b.id
 }
 
-// ownedBy visits the ids of an owner's rows in order, starting after the given id.
-func ownedBy(x index[owned], owner string, after uint64, visit func(id uint64) bool) {
-	x.keys.Ascend(owned{owner, after + 1}, func(k owned) bool { return k.owner == owner && visit(k.id) })
-}
-
 // rowsOwned returns up to limit rows of some owners in id order, starting after the given id.
 func rowsOwned[R row](t table[uint64, R], x index[owned], owners []string, after uint64, limit int) (list []R) {
-	var ids []uint64
+	var found []owned
 	for _, owner := range owners {
-		before := len(ids)
-		ownedBy(x, owner, after, func(id uint64) bool {
-			ids = append(ids, id)
-			return len(ids)-before < limit
-		})
+		found = append(found, upTo(limit, keysWhile(x, owned{owner, after + 1}, func(k owned) bool { return k.owner == owner }))...)
 	}
-	slices.Sort(ids)
-	for _, id := range ids[:max(0, min(len(ids), limit))] {
-		r, _ := t.get(id)
+	slices.SortFunc(found, func(a, b owned) int { return cmp.Compare(a.id, b.id) })
+	for _, k := range upTo(limit, slices.Values(found)) {
+		r, _ := t.get(k.id)
 		list = append(list, r)
 	}
 	return list

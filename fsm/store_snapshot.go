@@ -223,7 +223,7 @@ func (s *State) loadContract(r *fsmpb.ContractRecord, store func(*Contract)) err
 	if err != nil {
 		return damaged(err)
 	}
-	if _, ok := s.heldContract(c.Key()); ok {
+	if _, ok := s.HeldContract(c.Key()); ok {
 		return damaged(fmt.Errorf("contract %s appears twice", c.Key()))
 	}
 	store(c)

@@ -248,8 +248,8 @@ func (s *State) noteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 
 func (s *State) loadToken(r *fsmpb.TokenRecord) error {
 	x := TokenFromProto(r)
-	if _, twice := s.tokens.get(x.ID); twice || x.ID == 0 || x.ID > s.counters.lastToken || len(r.Hash) != sha256.Size {
-		return damaged(fmt.Errorf("token %d appears twice, was never given out, or has a hash of %d bytes", x.ID, len(r.Hash)))
+	if x.ID == 0 || x.ID > s.counters.lastToken || len(r.Hash) != sha256.Size {
+		return damaged(fmt.Errorf("token %d was never given out, or has a hash of %d bytes", x.ID, len(r.Hash)))
 	}
 	if err := errors.Join(signed.CheckName("name", x.Name), CheckRole(x.Role, x.Scope), checkTokenLimits(x.Role, x.MaxLeases, x.MaxTickets, x.MaxHeadStart)); err != nil {
 		return damaged(fmt.Errorf("token %d: %w", x.ID, err))

@@ -30,9 +30,6 @@ type Usage struct {
 
 func (u *Usage) message(e *encoder) (recordKind, message) { return 44, u.record(&e.usage) }
 
-// Proto converts the row for a snapshot.
-func (u *Usage) Proto() *fsmpb.UsageRecord { return u.record(new(fsmpb.UsageRecord)) }
-
 func (u *Usage) record(into *fsmpb.UsageRecord) *fsmpb.UsageRecord {
 	*into = fsmpb.UsageRecord{Pool: u.Pool, Product: u.Product, Hour: u.Hour, HighWater: u.HighWater, Open: u.Open, Denials: u.Denials.proto()}
 	return into
@@ -202,39 +199,23 @@ func (s *State) dropUsage(pool string) {
 // Usage returns up to limit rows of a pool's product for the hours in [from, to). An empty product
 // selects the whole pool.
 func (t *tables) Usage(pool, product string, from, to int64, limit int) []*Usage {
-	var rows []*Usage
-	if limit <= 0 || from < 0 {
+	if from < 0 {
 		return nil
 	}
-	end := usageKey(pool, product, to)
-	t.usage.rows.Ascend(usageKey(pool, product, from), func(key string, row *Usage) bool {
-		if key >= end {
-			return false
-		}
-		rows = append(rows, row)
-		return len(rows) < limit
-	})
-	return rows
+	return upTo(limit, rowsWhile(t.usage, usageKey(pool, product, from), func(row *Usage) bool { return row.Pool == pool && row.Product == product && row.Hour < to }))
 }
 
 // ProductsWithUsage returns the products that have usage rows in a pool. The empty name stands for
 // the whole pool.
-func (v *View) ProductsWithUsage(pool string) (products []string) {
-	for _, row := range v.firstUsage(pool) {
-		products = append(products, row.Product)
-	}
-	return products
+func (v *View) ProductsWithUsage(pool string) []string {
+	return mapped(v.firstUsage(pool), func(row *Usage) string { return row.Product })
 }
 
 // firstUsage returns the oldest row of each product of a pool.
 func (t *tables) firstUsage(pool string) (rows []*Usage) {
 	for from := usageKey(pool, "", 0); ; {
-		var next *Usage
-		t.usage.rows.Ascend(from, func(_ string, row *Usage) bool {
-			next = row
-			return false
-		})
-		if next == nil || next.Pool != pool {
+		next := firstOf(rowsWhile(t.usage, from, func(row *Usage) bool { return row.Pool == pool }))
+		if next == nil {
 			return rows
 		}
 		rows, from = append(rows, next), usageKey(pool, next.Product, math.MaxInt64)

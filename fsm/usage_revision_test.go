@@ -64,7 +64,7 @@ func midMonth(n int) time.Time { return testEpoch.AddDate(0, n, 14) }
 // line has zeros.
 func pages(s *State, line string) (list [][2]uint64) {
 	v := s.View()
-	c, _ := v.BilledContract("acme")
+	c, _ := v.HeldContract("acme")
 	for month := MonthOf(testEpoch); month <= MonthOf(v.Clock().Wall()); month++ {
 		var got [2]uint64
 		for _, row := range v.Metered(c, month, v.Clock().Wall()) {

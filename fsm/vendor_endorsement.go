@@ -72,7 +72,7 @@ func (l vendorKeys) statementsFor(id string, older bool) (list []string) {
 // one that still waits. If endorsed, it begins with all statements that lead to the signer (rule C9). Programs built
 // with the client of b008f8e can't read these.
 func (v *View) OriginUntil(contract string, untilMs int64, endorsed bool) (binding string, documents []string) {
-	c, ok := v.heldContract(contract)
+	c, ok := v.HeldContract(contract)
 	if !ok {
 		return "", nil
 	}

@@ -20,17 +20,13 @@ func (x *shelved) message(e *encoder) (recordKind, message) {
 
 func (s *State) shelve(c *Contract) { s.shelf.set(&s.digest, c.Key(), &shelved{contract: c}) }
 
-// heldContract finds a contract, even one of a removed vendor.
-func (t *tables) heldContract(key string) (*Contract, bool) {
+// HeldContract finds a contract, even one of a removed vendor, whose last months must still be billed.
+func (t *tables) HeldContract(key string) (*Contract, bool) {
 	if x, ok := t.shelf.get(key); ok {
 		return x.contract, true
 	}
 	return t.contracts.get(key)
 }
-
-// BilledContract is like Contract, but also finds the contracts of removed vendors, whose last
-// months must still be billed.
-func (v *View) BilledContract(key string) (*Contract, bool) { return v.heldContract(key) }
 
 // removeVendor parts with a vendor (rule V3). It scans all contracts and tokens, which is
 // acceptable for such a rare command.

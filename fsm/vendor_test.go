@@ -139,7 +139,7 @@ func TestRemovedVendor(t *testing.T) {
 	}
 	r.restart()
 	r.refused(ContractNotFound, createBody("north:acme", "oslo", primary(1)))
-	if _, ok := r.s.View().BilledContract("north:acme"); !ok {
+	if _, ok := r.s.View().HeldContract("north:acme"); !ok {
 		t.Error("the last month can't be billed")
 	}
 	r.now = r.now.AddDate(0, 2, 0)

@@ -234,12 +234,11 @@ func (t *tables) poolsNaming(g *Group) (pools []*Pool) {
 	if g.Customer != "" {
 		return slices.DeleteFunc(t.customerPools(g.Customer), func(p *Pool) bool { return !contains(p.names.groups, g.Name) })
 	}
-	ownedBy(t.groupPools, g.Name, 0, func(id uint64) bool {
-		if p := t.poolNumbered(id); t.GroupIn(p, g.Name) == g {
+	for k := range keysWhile(t.groupPools, owned{owner: g.Name}, func(k owned) bool { return k.owner == g.Name }) {
+		if p := t.poolNumbered(k.id); t.GroupIn(p, g.Name) == g {
 			pools = append(pools, p)
 		}
-		return true
-	})
+	}
 	return pools
 }
 
