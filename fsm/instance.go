@@ -137,7 +137,9 @@ func (t *tables) indexInstance(i *Instance) {
 	t.reallocate(i.Contract, nil, i.Allocation)
 	t.byContract.keys.Set(owned{i.Contract, i.Serial})
 	t.byName.Set(nameKey(i.Contract, i.Name), i.Serial)
-	t.addCounts(i, counts{active: i.Active})
+	if len(i.Active) > 0 {
+		t.addCounts(i, counts{active: i.Active})
+	}
 	t.scheduleDormancy(i.Serial)
 }
 
@@ -151,7 +153,7 @@ func (t *tables) unindexInstance(i *Instance) {
 // reallocate updates a contract's allocated totals when the allocation of an instance changes.
 func (t *tables) reallocate(contract string, from, to Quantities) {
 	all, _ := t.allocated.Get(contract)
-	all = all.minus(from).plus(to)
+	all = combined(combined(all, from, Quantities.minus), to, Quantities.plus)
 	keepIf(len(all) > 0, t.allocated, contract, all)
 }
 
