@@ -19,7 +19,7 @@ const (
 // sync has a directory list its accounts again and again, each time with some new ones.
 func (l *licet) sync(at string) (operation, error) {
 	ctx := context.Background()
-	c, err := client.New(client.Options{Endpoints: []string{at}, Token: l.token, Timeout: time.Minute})
+	c, err := client.New(client.Options{Endpoints: []string{at}, Token: l.reach.Token, Timeout: time.Minute})
 	if err != nil {
 		return nil, err
 	}

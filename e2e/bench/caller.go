@@ -75,12 +75,16 @@ func (c *caller) exchange(method, path, id string, body []byte, take func([]byte
 // operation is what a caller does for a load that has a pool to itself.
 func (c *caller) operation(of loadName, pool string) (operation, error) {
 	switch of.what {
-	case checkout, rush:
+	case checkout:
 		return func(_ context.Context, _, n int) error { return c.checkout(pool, n) }, nil
 	case proven:
 		c.proves = true
 		return func(_ context.Context, _, n int) error { return c.checkout(pool, n) }, nil
-	case bulk:
+	case visit:
+		return func(_ context.Context, _, n int) error { return c.visit(pool, n) }, nil
+	case bulkVisit:
+		return func(_ context.Context, _, n int) error { return c.bulkVisit(pool, n) }, nil
+	case bulk, kept:
 		return func(_ context.Context, _, n int) error { return c.bulk(pool, n) }, nil
 	case turn:
 		return func(_ context.Context, _, n int) error { return c.turn(pool, n) }, nil
@@ -142,6 +146,15 @@ func (c *caller) show(x thing, kind, verb string, n int, take func([]byte) error
 
 func (c *caller) renew(h held, n int) error { return c.show(h.Lease, "leases", "renew", n, nil) }
 
+// visit takes a seat and returns it.
+func (c *caller) visit(pool string, n int) error {
+	h, err := c.take(pool, n, false)
+	if err != nil {
+		return err
+	}
+	return c.show(h.Lease, "leases", "return", n, nil)
+}
+
 // turn waits for a seat, claims it when it is offered, and returns it.
 func (c *caller) turn(pool string, n int) error {
 	h, err := c.take(pool, n, true)
@@ -198,40 +211,43 @@ func bulkBody(pool string, n int) []byte {
 	return append(b, `]}`...)
 }
 
-// bulkLeases are the leases of a bulk's answer, all of which must have been granted.
-func bulkLeases(body []byte) ([]held, error) {
-	var done struct {
-		Results []held `json:"results"`
+// takeBulk checks bulkItems seats out, and returns the body of a bulk that does something to all of them.
+func (c *caller) takeBulk(pool string, n int, verb string) ([]byte, error) {
+	var done struct{ Results []held }
+	err := c.exchange("POST", "/v1/bulk", fmt.Sprint(verb, "-", n), bulkBody(pool, n), func(body []byte) error {
+		err := json.Unmarshal(body, &done)
+		if err == nil && (len(done.Results) != bulkItems || slices.ContainsFunc(done.Results, func(h held) bool { return h.Lease.ID == 0 })) {
+			err = fmt.Errorf("of %d checkouts some were refused: %.500s", bulkItems, body)
+		}
+		return err
+	})
+	b := []byte(`{"items":[`)
+	for i, h := range done.Results {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = fmt.Appendf(b, `{%q:{"lease":%d,"handle":%q}}`, verb, h.Lease.ID, h.Lease.Handle)
 	}
-	if err := json.Unmarshal(body, &done); err != nil {
-		return nil, err
+	return append(b, `]}`...), err
+}
+
+// bulkVisit checks bulkItems seats out in one request, and returns them in another.
+func (c *caller) bulkVisit(pool string, n int) error {
+	body, err := c.takeBulk(pool, n, "check_in")
+	if err != nil {
+		return err
 	}
-	if len(done.Results) != bulkItems || slices.ContainsFunc(done.Results, func(h held) bool { return h.Lease.ID == 0 }) {
-		return nil, fmt.Errorf("of %d checkouts some were refused: %.500s", bulkItems, body)
-	}
-	return done.Results, nil
+	return c.exchange("POST", "/v1/bulk", strconv.Itoa(n), body, nil)
 }
 
 // renewals checks bulkItems seats out for each caller, who then renews his own, all in one request.
 func (c *caller) renewals(pool string, callers int) (operation, error) {
 	bodies := make([][]byte, callers)
 	for i := range bodies {
-		var leases []held
-		err := c.exchange("POST", "/v1/bulk", fmt.Sprint("renew-", i), bulkBody(pool, i), func(body []byte) (err error) {
-			leases, err = bulkLeases(body)
-			return err
-		})
-		if err != nil {
+		var err error
+		if bodies[i], err = c.takeBulk(pool, i, "renew"); err != nil {
 			return nil, err
 		}
-		b := []byte(`{"items":[`)
-		for j, h := range leases {
-			if j > 0 {
-				b = append(b, ',')
-			}
-			b = fmt.Appendf(b, `{"renew":{"lease":%d,"handle":%q}}`, h.Lease.ID, h.Lease.Handle)
-		}
-		bodies[i] = append(b, `]}`...)
 	}
 	var one sync.Once
 	return func(_ context.Context, caller, n int) error {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/url"
@@ -10,10 +12,13 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+
+	"github.com/licet/licet/transport"
 )
 
 // etcd is three nodes of etcd, each a process of its own with the defaults of the library.
@@ -23,6 +28,8 @@ type etcd struct {
 	// leader and follower are addresses of clients.
 	leader, follower string
 	endpoints        []string
+	// tls is nil for plain connections.
+	tls *tls.Config
 }
 
 // etcdConnections are how many connections callers share: with one, its client's own lock is what is measured.
@@ -30,11 +37,24 @@ const etcdConnections = 8
 
 const etcdPort = 23790
 
+// etcdKinds are what etcd has something like.
+var etcdKinds = []kind{checkout, read, staleRead, arrival, hold}
+
+// The files with which a node serves its clients over TLS, if they are there.
+const etcdCert, etcdKey = "etcd.pem", "etcd-key.pem"
+
 // serveEtcd is one node, in a process of its own.
 func serveEtcd(dir string, number int) error {
 	c := embed.NewConfig()
 	c.Name, c.Dir, c.LogLevel = etcdNode(number), filepath.Join(dir, etcdNode(number)), "error"
 	c.ListenClientUrls = []url.URL{etcdURL(number)}
+	if _, err := os.Stat(filepath.Join(dir, etcdCert)); err == nil {
+		c.ClientTLSInfo.CertFile, c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdCert), filepath.Join(dir, etcdKey)
+		c.ListenClientUrls[0].Scheme = "https"
+		// Without a port for HTTP, gRPC over TLS would go through net/http, which costs etcd more.
+		c.ListenClientHttpUrls = []url.URL{etcdURL(20 + number)}
+		c.ListenClientHttpUrls[0].Scheme = "https"
+	}
 	c.AdvertiseClientUrls = c.ListenClientUrls
 	c.ListenPeerUrls = []url.URL{etcdURL(10 + number)}
 	c.AdvertisePeerUrls = c.ListenPeerUrls
@@ -66,12 +86,32 @@ func etcdURL(offset int) url.URL {
 	return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", etcdPort+offset)}
 }
 
-func startEtcd(ctx context.Context, dir string) (system, error) {
+// certifyEtcd gives the nodes a certificate such as licet's have, and returns how clients trust it.
+func certifyEtcd(dir string) (*tls.Config, error) {
+	authority, err := transport.NewAuthority("bench", transport.Validity{For: 2 * time.Hour})
+	if err != nil {
+		return nil, err
+	}
+	pair, err := authority.IssueNode(etcdName, transport.Validity{For: time.Hour}, "127.0.0.1")
+	if err != nil {
+		return nil, err
+	}
+	trust := &tls.Config{RootCAs: x509.NewCertPool()}
+	trust.RootCAs.AppendCertsFromPEM(authority.Pair().Certificate)
+	return trust, errors.Join(os.WriteFile(filepath.Join(dir, etcdCert), pair.Certificate, 0o600), os.WriteFile(filepath.Join(dir, etcdKey), pair.Key, 0o600))
+}
+
+func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
 	e := &etcd{}
+	if overTLS {
+		if e.tls, err = certifyEtcd(dir); err != nil {
+			return nil, err
+		}
+	}
 	for i := range nodes {
 		p, err := startProcess(dir, etcdNode(i), self, "-serve-etcd", strconv.Itoa(i), "-dir", dir)
 		if err != nil {
@@ -79,6 +119,9 @@ func startEtcd(ctx context.Context, dir string) (system, error) {
 		}
 		e.nodes = append(e.nodes, p)
 		u := etcdURL(i)
+		if overTLS {
+			u.Scheme = "https"
+		}
 		e.endpoints = append(e.endpoints, u.String())
 	}
 	if err := e.connect(ctx); err != nil {
@@ -117,7 +160,7 @@ func (e *etcd) connect(ctx context.Context) error {
 }
 
 func (e *etcd) client(endpoints ...string) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()})
+	return clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: e.tls, Logger: zap.NewNop()})
 }
 
 func (e *etcd) pids() []int { return pidsOf(e.nodes) }

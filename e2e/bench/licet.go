@@ -12,15 +12,18 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/config"
 )
 
 // licet is three nodes of the built program with its default configuration, as `licet dev` starts them: mutual TLS between
-// nodes, HTTP without TLS for clients, the audit trail on every node.
+// nodes, and the audit trail on every node.
 type licet struct {
 	dev    *process
 	nodes  []int
-	token  string
 	client *client.Client
+	// dir has the cluster's files, and reach is how clients reach it.
+	dir   string
+	reach client.Options
 	// leader and follower are URLs.
 	leader, follower string
 	pools            map[loadName]string
@@ -32,56 +35,103 @@ type licet struct {
 
 const licetPort = 27001
 
-func licetURL(node int) string { return fmt.Sprintf("http://127.0.0.1:%d", licetPort+node) }
-
-// buildLicet builds the program that is measured, of the module around this one and with what that requires.
-func buildLicet(ctx context.Context, dir string) (string, error) {
+// programOf returns the file of a program. what names a file, or a commit to build, or nothing for the module around
+// this one. What is built goes into the given file.
+func programOf(ctx context.Context, what, file string) (_ string, err error) {
+	if info, err := os.Stat(what); err == nil && !info.IsDir() {
+		return filepath.Abs(what)
+	}
+	if file, err = filepath.Abs(file); err != nil {
+		return "", err
+	}
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/licet/licet").Output()
 	if err != nil {
 		return "", fmt.Errorf("go list: %w", err)
 	}
-	program := filepath.Join(dir, "licet.bin")
-	c := exec.CommandContext(ctx, "go", "build", "-trimpath", "-tags=hashicorpmetrics", "-o", program, "./cmd/licet")
-	c.Dir = strings.TrimSpace(string(out))
-	c.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := c.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build: %w\n%s", err, out)
+	tree := strings.TrimSpace(string(out))
+	var steps [][]string
+	if what != "" {
+		source := file + ".source"
+		steps = [][]string{{"git", "-C", tree, "archive", "-o", source + ".tar", what}, {"mkdir", source}, {"tar", "-xf", source + ".tar", "-C", source}}
+		tree = source
+		defer func() { err = errors.Join(err, os.RemoveAll(source), os.RemoveAll(source+".tar")) }()
 	}
-	return program, nil
+	for _, argv := range append(steps, []string{"go", "build", "-C", tree, "-trimpath", "-buildvcs=false", "-tags=hashicorpmetrics", "-o", file, "./cmd/licet"}) {
+		c := exec.CommandContext(ctx, argv[0], argv[1:]...)
+		c.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := c.CombinedOutput(); err != nil {
+			return "", fmt.Errorf("%s: %w\n%s", strings.Join(argv, " "), err, out)
+		}
+	}
+	return file, nil
 }
 
-// startLicet returns a way to start the program.
-func startLicet(program string) func(context.Context, string) (system, error) {
-	return func(ctx context.Context, dir string) (system, error) {
-		p, err := startProcess(dir, "licet", program, "dev", "--dir", "licet", "--base-port", strconv.Itoa(licetPort))
-		if err != nil {
+func startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
+	l := &licet{dir: filepath.Join(dir, "licet"), pools: map[loadName]string{}}
+	if err := l.start(ctx, program, "http"); err != nil {
+		return nil, err
+	}
+	if overTLS {
+		// `licet dev` keeps what was changed in the configurations that it wrote.
+		if err := errors.Join(l.stop(), l.configureTLS()); err != nil {
 			return nil, err
 		}
-		l := &licet{dev: p, pools: map[loadName]string{}}
-		if err := l.prepare(ctx, program, filepath.Join(dir, "licet")); err != nil {
-			return nil, errors.Join(err, l.stop())
+		if err := l.start(ctx, program, "https"); err != nil {
+			return nil, err
 		}
-		return l, nil
 	}
+	if err := l.putContract(ctx, program); err != nil {
+		return nil, errors.Join(err, l.stop())
+	}
+	return l, nil
 }
 
-// prepare waits until the nodes serve, and puts a contract that never runs out.
-func (l *licet) prepare(ctx context.Context, program, dir string) error {
-	var endpoints []string
-	for i := range nodes {
-		endpoints = append(endpoints, licetURL(i))
+// configureTLS has each node serve clients with its own certificate.
+func (l *licet) configureTLS() (err error) {
+	for _, site := range []string{"bordeaux", "lyon", "paris"} {
+		file := filepath.Join(l.dir, site+".yaml")
+		c, err := config.Load(file, nil, nil)
+		if err != nil {
+			return err
+		}
+		c.HTTP.Cert, c.HTTP.Key, c.HTTP.Advertise = c.TLS.Cert, c.TLS.Key, "https://"+c.HTTP.Listen.String()
+		// Here all desktops have the same address.
+		c.Limits.ConnectionsEach = c.Limits.Connections
+		if err := os.WriteFile(file, []byte(c.YAML()), 0o600); err != nil {
+			return err
+		}
 	}
+	l.reach.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem"))
+	return err
+}
+
+func (l *licet) start(ctx context.Context, program, scheme string) (err error) {
+	l.reach.Endpoints = nil
+	for i := range nodes {
+		l.reach.Endpoints = append(l.reach.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+i))
+	}
+	if l.dev, err = startProcess(filepath.Dir(l.dir), "licet", program, "dev", "--dir", "licet", "--base-port", strconv.Itoa(licetPort)); err != nil {
+		return err
+	}
+	if err := l.await(ctx); err != nil {
+		return errors.Join(err, l.stop())
+	}
+	return nil
+}
+
+// await waits until the nodes serve.
+func (l *licet) await(ctx context.Context) error {
 	err := l.dev.await(ctx, "licet's start", func() error {
-		token, err := os.ReadFile(filepath.Join(dir, "token"))
+		token, err := os.ReadFile(filepath.Join(l.dir, "token"))
 		if err != nil {
 			return err
 		}
-		l.token = strings.TrimSpace(string(token))
-		l.client, err = client.New(client.Options{Endpoints: endpoints, Token: l.token})
+		l.reach.Token = strings.TrimSpace(string(token))
+		l.client, err = client.New(l.reach)
 		if err != nil {
 			return err
 		}
-		return l.roles(ctx, endpoints)
+		return l.roles(ctx)
 	})
 	if err != nil {
 		return err
@@ -92,12 +142,12 @@ func (l *licet) prepare(ctx context.Context, program, dir string) error {
 	if len(l.nodes) != nodes {
 		return fmt.Errorf("licet runs %d nodes instead of %d", len(l.nodes), nodes)
 	}
-	return l.putContract(ctx, program, dir)
+	return nil
 }
 
 // roles finds out which node leads.
-func (l *licet) roles(ctx context.Context, endpoints []string) error {
-	for _, endpoint := range endpoints {
+func (l *licet) roles(ctx context.Context) error {
+	for _, endpoint := range l.reach.Endpoints {
 		at, err := l.client.At(endpoint)
 		if err != nil {
 			return err
@@ -133,8 +183,9 @@ products:
   cad: {model: floating, quantity: 1000000000}
 `
 
-func (l *licet) putContract(ctx context.Context, program, dir string) error {
-	file := filepath.Join(dir, "bench.yaml")
+// putContract puts a contract that never runs out.
+func (l *licet) putContract(ctx context.Context, program string) error {
+	file := filepath.Join(l.dir, "bench.yaml")
 	keys, err := l.client.Keys(ctx)
 	if err != nil {
 		return err
@@ -144,7 +195,7 @@ func (l *licet) putContract(ctx context.Context, program, dir string) error {
 	if err := os.WriteFile(file, []byte(benchContract+"cluster_key: "+key+"\n"), 0o600); err != nil {
 		return err
 	}
-	document, err := exec.CommandContext(ctx, program, "vendor", "sign", file, "--key", filepath.Join(dir, "vendor.key")).Output()
+	document, err := exec.CommandContext(ctx, program, "vendor", "sign", file, "--key", filepath.Join(l.dir, "vendor.key")).Output()
 	if err != nil {
 		return fmt.Errorf("licet vendor sign: %w", err)
 	}
@@ -166,7 +217,7 @@ func (l *licet) operation(of loadName) (operation, error) {
 		// A node bounds the connections of one address.
 		l.last.http.CloseIdleConnections()
 	}
-	c, err := newCaller(at, l.token, of.callers)
+	c, err := newCaller(at, l.reach.Token, of.callers)
 	if err != nil {
 		return nil, err
 	}

@@ -16,39 +16,44 @@ type operation func(ctx context.Context, caller, n int) error
 // load is how operations are asked for.
 type load struct {
 	// Callers wait for one answer each.
-	Callers int `json:"callers"`
+	Callers int
 	// Rate is how many operations a second are begun, whatever becomes of those before; 0 has each caller begin the next
 	// when it has the answer to the last (a closed loop). At a fixed rate a wait is counted from when the operation should
 	// have begun, so that a system that stalls can't hide who would have waited meanwhile (coordinated omission).
-	Rate float64 `json:"rate"`
+	Rate float64
 	// For is how long operations are begun, Most how many; 0 is as many as there is time for.
-	For  time.Duration `json:"for"`
-	Most int           `json:"most"`
+	For  time.Duration
+	Most int
 }
 
 // sample is what came of a load.
 type sample struct {
-	Done    int           `json:"done"`
-	Elapsed time.Duration `json:"elapsed"`
-	P50     time.Duration `json:"p50"`
-	P99     time.Duration `json:"p99"`
-	P999    time.Duration `json:"p999"`
-	Longest time.Duration `json:"longest"`
-	// Settling is how long the system was watched after the load. It counts for Processor and Written.
-	Settling time.Duration `json:"settling"`
-	// Processor is the time that all processes of the system took, Written the bytes that they gave to the disk.
-	Processor time.Duration `json:"processor"`
-	Written   int64         `json:"written"`
-	// Callers is the processor time of who asked, if that is another process; 0 if it is within Processor.
-	Callers time.Duration `json:"callers"`
+	Done    int
+	Elapsed time.Duration
+	P50     time.Duration
+	P99     time.Duration
+	P999    time.Duration
+	Longest time.Duration
+	// Processor is the time that all nodes took, Written the bytes that they gave to the disk.
+	Processor time.Duration
+	Written   int64
+	// Resident is the most memory that a node has had so far. Heap is by how much a node's live heap grew, if it was weighed.
+	Resident, Heap int64
 }
 
 // rate is in operations a second.
 func (s sample) rate() float64 { return float64(s.Done) / s.Elapsed.Seconds() }
 
 // processorMillis is how many milliseconds of processor time the system took in a second.
-func (s sample) processorMillis() float64 {
-	return 1000 * s.Processor.Seconds() / (s.Elapsed + s.Settling).Seconds()
+func (s sample) processorMillis() float64 { return 1000 * s.Processor.Seconds() / s.Elapsed.Seconds() }
+
+// paying adds the work that the nodes put off until after the load. Had they done it meanwhile, it would have kept
+// all processors from the load for its share of time.
+func (s sample) paying(owed sample, processors int) sample {
+	s.Elapsed += owed.Processor / time.Duration(processors)
+	s.Processor += owed.Processor
+	s.Written += owed.Written
+	return s
 }
 
 // run asks as the load says. The first operation that fails ends it.

@@ -98,6 +98,13 @@ func TestSummary(t *testing.T) {
 	}
 }
 
+func TestLoadPaysForWhatWasPutOff(t *testing.T) {
+	s := sample{Done: 1200, Elapsed: 10 * time.Second, Processor: 15 * time.Second}.paying(sample{Processor: 4 * time.Second}, 2)
+	if s.rate() != 100 || s.Processor != 19*time.Second {
+		t.Errorf("%v a second for %s, want 100 for 19s", s.rate(), s.Processor)
+	}
+}
+
 func TestMedian(t *testing.T) {
 	list := []sample{{Done: 9}, {Done: 1}, {Done: 5}, {Done: 7}}
 	if got := median(list, func(s sample) float64 { return float64(s.Done) }); got != 5 {

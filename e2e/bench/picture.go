@@ -9,20 +9,21 @@ import (
 
 // drawn are the loads that a picture has: those that two systems can do.
 var drawn = []loadName{
-	{checkout, leader, 64, 0},
-	{checkout, leader, 256, 0},
-	{checkout, follower, 256, 0},
-	{read, leader, 64, 0},
-	{read, follower, 64, 0},
-	{propose, inside, 256, 0},
+	{checkout, leader, 64},
+	checkouts,
+	{read, follower, 64},
+	staleReads,
 }
 
 // draw writes a picture of the median rates, as SVG.
 func (r results) draw(path string) error {
-	systems := []string{licetName, etcdName, string(inProcess), string(bareRaft)}
+	systems := []string{licetName, etcdName}
 	rates, names := make([][]float64, len(systems)), []string{}
 	// A horizontal chart begins at its bottom.
 	for _, load := range slices.Backward(drawn) {
+		if len(r.of(licetName, load)) == 0 {
+			continue
+		}
 		names = append(names, load.String())
 		for i, system := range systems {
 			rates[i] = append(rates[i], charts.GetNullValue())
@@ -38,7 +39,7 @@ func (r results) draw(path string) error {
 	o.CategoryAxis.Labels = names
 	o.ValueAxis = []charts.ValueAxisOption{{Min: charts.Ptr(0.0)}}
 	o.Padding = charts.Box{Top: 20, Right: 40, Bottom: 20, Left: 20}
-	p := charts.NewPainter(charts.PainterOptions{OutputFormat: charts.ChartOutputSVG, Width: 900, Height: 600})
+	p := charts.NewPainter(charts.PainterOptions{OutputFormat: charts.ChartOutputSVG, Width: 900, Height: 400})
 	if err := p.BarChart(o); err != nil {
 		return err
 	}

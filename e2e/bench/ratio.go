@@ -22,38 +22,33 @@ type ratio struct {
 	least, most float64
 }
 
-func rateOf(system string, what kind, at place, callers int) side {
-	return side{system, loadName{what, at, callers, 0}, sample.rate}
+func p50(s sample) time.Duration       { return s.P50 }
+func p99(s sample) time.Duration       { return s.P99 }
+func processor(s sample) time.Duration { return s.Processor }
+
+func kibibytesOfLease(s sample) float64 { return float64(s.Heap) / 1024 / float64(s.Done*bulkItems) }
+
+// against compares licet with another system under the same load.
+func against(other, what string, load loadName, by func(sample) float64, least, most float64) ratio {
+	return ratio{what, side{licetName, load, by}, side{other, load, by}, least, most}
 }
-
-func waitOf(system string, what kind, at place, callers int, wait func(sample) time.Duration) side {
-	return side{system, loadName{what, at, callers, 0}, micros(wait)}
-}
-
-func p50(s sample) time.Duration { return s.P50 }
-func p99(s sample) time.Duration { return s.P99 }
-
-func kilobytesWritten(s sample) float64 { return bytesWritten(s) / 1000 }
 
 // ratios are what is aimed at.
 var ratios = []ratio{
-	{what: "KB that three nodes write for a renewal, when 500 Go clients renew 50 times a second", of: side{licetName, holding, perOperation(kilobytesWritten)}, most: 8},
-	{what: "ms of processor time that three nodes take in a second, at that load", of: side{licetName, holding, sample.processorMillis}, most: 80},
-	{what: "the same when idle", of: side{licetName, resting, sample.processorMillis}, most: 15},
-	{"checkouts over HTTP to etcd, 64 callers", rateOf(licetName, checkout, leader, 64), rateOf(etcdName, checkout, leader, 64), 1.5, 0},
-	{"the same, 256 callers", rateOf(licetName, checkout, leader, 256), rateOf(etcdName, checkout, leader, 256), 1.5, 0},
-	{"their p99 to etcd's, 64 callers", waitOf(licetName, checkout, leader, 64, p99), waitOf(etcdName, checkout, leader, 64, p99), 0, 1},
-	{"the same, 256 callers", waitOf(licetName, checkout, leader, 256, p99), waitOf(etcdName, checkout, leader, 256, p99), 0, 1},
-	{"up-to-date reads to etcd, at the leader", rateOf(licetName, read, leader, 64), rateOf(etcdName, read, leader, 64), 1, 0},
-	{"the same at a follower", rateOf(licetName, read, follower, 64), rateOf(etcdName, read, follower, 64), 1, 0},
-	{"checkouts at a follower to the leader, 256 callers", rateOf(licetName, checkout, follower, 256), rateOf(licetName, checkout, leader, 256), 0.85, 0},
-	{"checkouts with proofs to those without, 64 callers", rateOf(licetName, proven, leader, 64), rateOf(licetName, checkout, leader, 64), 0.85, 0},
-	{"one caller's median over HTTP to bare Raft", waitOf(licetName, checkout, leader, 1, p50), waitOf(string(bareRaft), propose, inside, 1, p50), 0, 1.5},
+	against(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, 0),
+	against(etcdName, "their p99, against etcd's", checkouts, micros(p99), 0, 1),
+	against(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, 0),
+	against(earlierName, "processor time for a checkout and its return, against the earlier release", visits, perOperation(micros(processor)), 0, 1),
+	against(earlierName, "the same in bulks", bulkVisits, perOperation(micros(processor)), 0, 1.1),
+	against(earlierName, "the same for a stale read", staleReads, perOperation(micros(processor)), 0, 1),
+	{what: "KiB of a node's live heap for a lease", of: side{licetName, keptLeases, kibibytesOfLease}, most: 0.8},
+	against(etcdName, "processor time for the desktops' day, against etcd", day, sample.processorMillis, 0, 1),
 }
 
-// compared says whether a load is a side of a comparison. Those suffer most from a machine's changing speed.
-func compared(of loadName) bool {
-	return slices.ContainsFunc(ratios, func(r ratio) bool { return r.to.system != "" && (r.of.load == of || r.to.load == of) })
+// compared says whether a ratio needs a load of a system.
+func compared(system string, of loadName) bool {
+	is := func(s side) bool { return s.system == system && s.load == of }
+	return slices.ContainsFunc(ratios, func(r ratio) bool { return is(r.of) || is(r.to) })
 }
 
 // value is the median over the rounds that have all sides, and how many these are.

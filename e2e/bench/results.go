@@ -25,7 +25,7 @@ type results []result
 
 func (r *results) add(system string, round int, of loadName, s sample) {
 	*r = append(*r, result{system, round, of, s})
-	fmt.Fprintf(os.Stderr, "round %d  %-16s %-44s %9.0f/s  p50 %8s  p99 %8s  p99.9 %8s\n", round, system, of, s.rate(), short(s.P50), short(s.P99), short(s.P999))
+	fmt.Fprintf(os.Stderr, "round %d  %-8s %-48s %9.0f/s  p50 %8s  p99 %8s  p99.9 %8s\n", round, system, of, s.rate(), short(s.P50), short(s.P99), short(s.P999))
 }
 
 // keys are the systems and loads of which there are samples, in the order in which they were taken first.
@@ -82,7 +82,7 @@ func bytesWritten(s sample) float64 { return float64(s.Written) }
 // print writes a table of medians.
 func (r results) print(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "load\tsystem\tper second\tp50 ms\tp99 ms\tp99.9 ms\tnodes' CPU µs\tcaller's CPU µs\tbytes written\tnodes' CPU ms a second\trounds\t")
+	fmt.Fprintln(t, "load\tsystem\tper second\tp50 ms\tp99 ms\tp99.9 ms\tnodes' CPU µs\tbytes written\tnodes' CPU ms a second\ta node's MiB\trounds\t")
 	for _, key := range r.keys() {
 		list := r.of(key.system, key.load)
 		ms := func(d func(sample) time.Duration) float64 { return median(list, micros(d)) / 1000 }
@@ -92,10 +92,10 @@ func (r results) print(w io.Writer) {
 			}
 			return fmt.Sprintf("%.0f", median(list, perOperation(of)))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%s\t%.0f\t%d\t\n", key.load, key.system, median(list, sample.rate),
+		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%.0f\t%.0f\t%d\t\n", key.load, key.system, median(list, sample.rate),
 			ms(p50), ms(p99), ms(func(s sample) time.Duration { return s.P999 }),
-			each(micros(func(s sample) time.Duration { return s.Processor })), each(micros(func(s sample) time.Duration { return s.Callers })),
-			each(bytesWritten), median(list, sample.processorMillis), len(list))
+			each(micros(processor)), each(bytesWritten), median(list, sample.processorMillis),
+			median(list, func(s sample) float64 { return float64(s.Resident >> 20) }), len(list))
 	}
 	_ = t.Flush()
 }
@@ -112,16 +112,17 @@ func (r results) writeCSV(path string) (err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 	w := csv.NewWriter(f)
 	lines := [][]string{{
-		"system", "round", "load", "place", "callers", "rate", "done", "seconds", "p50_us", "p99_us", "p999_us", "longest_us",
-		"nodes_cpu_us", "callers_cpu_us", "written_bytes",
+		"system", "round", "load", "place", "callers", "done", "seconds", "p50_us", "p99_us", "p999_us", "longest_us",
+		"nodes_cpu_us", "written_bytes", "resident_bytes", "heap_bytes",
 	}}
 	for _, each := range r {
 		s := each.sample
 		us := func(d time.Duration) string { return strconv.FormatInt(d.Microseconds(), 10) }
 		lines = append(lines, []string{
 			each.system, strconv.Itoa(each.round), string(each.load.what), string(each.load.at),
-			strconv.Itoa(each.load.callers), strconv.FormatFloat(each.load.rate, 'f', 0, 64), strconv.Itoa(s.Done), strconv.FormatFloat(s.Elapsed.Seconds(), 'f', 3, 64),
-			us(s.P50), us(s.P99), us(s.P999), us(s.Longest), us(s.Processor), us(s.Callers), strconv.FormatInt(s.Written, 10),
+			strconv.Itoa(each.load.callers), strconv.Itoa(s.Done), strconv.FormatFloat(s.Elapsed.Seconds(), 'f', 3, 64),
+			us(s.P50), us(s.P99), us(s.P999), us(s.Longest), us(s.Processor), strconv.FormatInt(s.Written, 10),
+			strconv.FormatInt(s.Resident, 10), strconv.FormatInt(s.Heap, 10),
 		})
 	}
 	return w.WriteAll(lines)

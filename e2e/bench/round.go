@@ -5,185 +5,180 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
+	"runtime"
 	"slices"
-	"strings"
 	"time"
 )
 
-// outer is a system whose nodes are processes of their own.
-type outer struct {
-	name  string
-	start func(ctx context.Context, dir string) (system, error)
+// The loads that ratios compare.
+var (
+	checkouts  = loadName{checkout, leader, 256}
+	staleReads = loadName{staleRead, follower, 64}
+	visits     = loadName{visit, leader, 256}
+	bulkVisits = loadName{bulkVisit, leader, 64}
+	keptLeases = loadName{kept, leader, 8}
+	morning    = loadName{what: arrival, at: everywhere}
+	day        = loadName{what: hold, at: everywhere}
+)
+
+// groups are the loads apart from the desktops'. Each group gets new nodes, so that what is compared begins alike, and
+// is measured close in time.
+var groups = [][]loadName{
+	{checkouts},
+	{staleReads, keptLeases},
+	{visits},
+	{bulkVisits},
+	{
+		{checkout, leader, 1},
+		{read, leader, 64},
+		{read, follower, 64},
+		{staleRead, leader, 64},
+		{renewal, leader, 64},
+		{turn, leader, 200},
+		{checkout, leader, 64},
+		{proven, leader, 64},
+		{checkout, follower, 256},
+		{bulk, leader, 64},
+		{renewals, leader, 64},
+		{listed, leader, 1},
+	},
 }
 
-// round measures each system once, one after the other, each alone and in a directory of its own.
-func (s settings) round(ctx context.Context, round int, program string, into *results) error {
-	for _, o := range []outer{{licetName, startLicet(program)}, {etcdName, startEtcd}} {
-		err := s.inDirectory(o.name, func(dir string) error {
-			sys, err := o.start(ctx, dir)
-			if err != nil {
-				return err
+// round measures each load once.
+func (s settings) round(ctx context.Context, round int, into *results) error {
+	for _, group := range groups {
+		for _, name := range systems {
+			loads := s.chosen(name, group...)
+			if len(loads) == 0 {
+				continue
 			}
-			return errors.Join(s.measure(ctx, o, round, sys, into), sys.stop())
-		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", o.name, err)
-		}
-	}
-	for _, of := range s.chosen(innerLoads, round) {
-		for _, i := range inners {
-			err := s.inDirectory(string(i), func(dir string) error {
-				got, err := i.measure(ctx, dir, s.asked(of))
-				if err == nil {
-					into.add(string(i), round, of, got)
+			err := s.with(ctx, name, false, func(sys system) error {
+				for _, of := range loads {
+					got, err := measure(ctx, sys, of, s.asked(of))
+					if err != nil {
+						return fmt.Errorf("%s: %w", of, err)
+					}
+					into.add(name, round, of, got)
 				}
-				return err
+				return nil
 			})
 			if err != nil {
 				return err
 			}
 		}
 	}
-	return nil
+	return s.desktopsRound(ctx, round, into)
 }
 
-// inDirectory has something done in a new directory, if its name is one that is asked for.
-func (s settings) inDirectory(name string, do func(dir string) error) error {
-	if s.only != nil && !s.only.MatchString(name) {
-		return nil
-	}
-	dir := filepath.Join(s.dir, strings.ReplaceAll(name, " ", "-"))
-	if err := os.Mkdir(dir, 0o700); err != nil {
+// with starts a system in a directory of its own, has something done, and stops it.
+func (s settings) with(ctx context.Context, name string, overTLS bool, do func(system) error) error {
+	dir, err := os.MkdirTemp(s.dir, name)
+	if err != nil {
 		return err
 	}
-	if err := do(dir); err != nil {
+	var sys system
+	if name == etcdName {
+		sys, err = startEtcd(ctx, dir, overTLS)
+	} else {
+		sys, err = startLicet(ctx, s.programs[name], dir, overTLS)
+	}
+	if err == nil {
+		err = errors.Join(do(sys), sys.stop())
+	}
+	if err != nil {
 		// What it left is for whoever looks for the reason.
-		return err
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return os.RemoveAll(dir)
 }
 
-var (
-	resting = loadName{what: idle, at: everywhere}
-	holding = loadName{hold, everywhere, 500, 50}
-)
-
-// loads are measured in this order. Those that leave many leases behind come last, so that all rounds begin alike.
-var loads = []loadName{
-	resting,
-	holding,
-	{checkout, leader, 1, 0},
-	{read, leader, 64, 0},
-	{read, follower, 64, 0},
-	{checkout, leader, 64, 0},
-	{proven, leader, 64, 0},
-	{checkout, leader, 256, 0},
-	{checkout, follower, 256, 0},
-	{staleRead, leader, 64, 0},
-	{staleRead, follower, 64, 0},
-	{renewal, leader, 64, 0},
-	{turn, leader, 200, 0},
-	{rush, leader, 256, rushRate},
-	{bulk, leader, 64, 0},
-	{renewals, leader, 64, 0},
-	{listed, leader, 1, 0},
-}
-
-// rushRate is that of 10,000 users who come within a minute.
-const rushRate = 10_000.0 / 60
-
-// chosen are the loads of a list that a round runs.
-func (s settings) chosen(list []loadName, round int) []loadName {
+// chosen are those of some loads that a system is to run.
+func (s settings) chosen(system string, list ...loadName) []loadName {
+	if s.only != nil && !s.only.MatchString(system) || system == earlierName && s.programs[earlierName] == "" {
+		return nil
+	}
 	return slices.DeleteFunc(slices.Clone(list), func(of loadName) bool {
-		if s.load != nil {
-			return !s.load.MatchString(of.String())
+		if s.load == nil {
+			return !compared(system, of)
 		}
-		return round > 1 && !compared(of)
+		return !s.load.MatchString(of.String()) || system == etcdName && !slices.Contains(etcdKinds, of.what)
 	})
 }
 
 // asked is what a name means in this run.
 func (s settings) asked(of loadName) load {
-	l := load{Callers: of.callers, Rate: of.rate, For: s.each}
-	switch of.what {
-	case idle, rush:
-		l.For = s.slow
-	case hold:
-		l.For, l.Callers = s.slow, s.holders
+	switch of {
+	case checkouts:
+		// That is longer than any release puts off its history.
+		return load{Callers: of.callers, For: 4 * s.each}
+	case keptLeases:
+		return load{Callers: of.callers, For: time.Hour, Most: s.leases / bulkItems}
 	}
-	return l
+	return load{Callers: of.callers, For: s.each}
 }
 
-// measure runs a round's loads against one system.
-func (s settings) measure(ctx context.Context, o outer, round int, sys system, into *results) error {
-	for _, of := range s.chosen(loads, round) {
-		got, err := measureOne(ctx, sys, of, s.asked(of))
-		if errors.Is(err, errNotComparable) {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", of, err)
-		}
-		into.add(o.name, round, of, got)
-	}
-	return nil
-}
-
-func measureOne(ctx context.Context, sys system, of loadName, l load) (sample, error) {
-	switch of.what {
-	case idle:
-		// What is left to do after the start does not count.
-		if _, err := watch(ctx, sys, l.For/5); err != nil {
-			return sample{}, err
-		}
-		return watch(ctx, sys, l.For)
-	case hold:
-		return measureHolders(ctx, sys, l)
-	}
+// measure takes one sample, and checks that what was acknowledged is there.
+func measure(ctx context.Context, sys system, of loadName, l load) (sample, error) {
 	do, err := sys.operation(of)
 	if err != nil {
 		return sample{}, err
 	}
-	got, err := metered(sys, func() (sample, error) {
-		got, err := l.run(ctx, do)
-		if err == nil && of.what != read && of.what != staleRead && of.callers > 1 {
-			ended := time.Now()
-			err = settle(ctx, sys, min(l.For, resumeTime))
-			got.Settling = time.Since(ended)
+	take := func() (sample, error) {
+		got, err := metered(sys, func() (sample, error) { return l.run(ctx, do) })
+		if err != nil || of.what == read || of.what == staleRead {
+			return got, err
 		}
-		return got, err
-	})
+		owed, err := settle(ctx, sys, min(l.For, resumeTime))
+		return got.paying(owed, runtime.NumCPU()), err
+	}
+	var got sample
+	if of == keptLeases {
+		got, err = sys.(*licet).weighed(ctx, take)
+	} else {
+		got, err = take()
+	}
 	if err != nil {
 		return sample{}, err
 	}
 	return got, account(ctx, sys, of, got.Done)
 }
 
-// resumeTime is how long after a rush licet begins the work that it has put off.
-const resumeTime = 2 * time.Second
+// resumeTime is how long after a rush a node may begin the work that it has put off.
+const resumeTime = 2500 * time.Millisecond
 
-// settle waits until the nodes are calm, so that work which they have put off counts for the load
-// that caused it, and does not slow the next one.
-func settle(ctx context.Context, sys system, atLeast time.Duration) error {
-	const step, calm, longest = 250 * time.Millisecond, 300, time.Minute // calm is in ms of processor time a second
-	_, err := watch(ctx, sys, atLeast)
-	for waited := time.Duration(0); err == nil && waited < longest; waited += step {
-		var s sample
-		if s, err = watch(ctx, sys, step); s.processorMillis() < calm {
-			break
+// settle waits for a time and then until the nodes are calm. It returns what they used while they were not.
+func settle(ctx context.Context, sys system, atLeast time.Duration) (owed sample, _ error) {
+	const step, calm, longest = 250 * time.Millisecond, 200, time.Minute // calm is in ms of processor time a second
+	for waited := step; waited < longest; waited += step {
+		s, err := watch(ctx, sys, step)
+		switch {
+		case err != nil:
+			return owed, err
+		case s.processorMillis() >= calm:
+			owed.Processor += s.Processor
+			owed.Written += s.Written
+		case waited >= atLeast:
+			return owed, nil
 		}
 	}
-	return err
+	return owed, fmt.Errorf("the nodes are still busy %s after the load", longest)
 }
 
-// metered adds to a sample what the nodes and this process used while it was taken.
+// watch measures a system for a time without asking it anything.
+func watch(ctx context.Context, sys system, length time.Duration) (sample, error) {
+	return metered(sys, func() (sample, error) {
+		begun := time.Now()
+		select {
+		case <-time.After(length):
+		case <-ctx.Done():
+		}
+		return sample{Elapsed: time.Since(begun)}, ctx.Err()
+	})
+}
+
+// metered adds to a sample what the nodes used while it was taken.
 func metered(sys system, take func() (sample, error)) (sample, error) {
 	before, err := usageOf(sys.pids())
-	if err != nil {
-		return sample{}, err
-	}
-	own, err := usageOf([]int{os.Getpid()})
 	if err != nil {
 		return sample{}, err
 	}
@@ -192,12 +187,7 @@ func metered(sys system, take func() (sample, error)) (sample, error) {
 		return sample{}, err
 	}
 	after, err := usageOf(sys.pids())
-	if err != nil {
-		return sample{}, err
-	}
-	ownAfter, err := usageOf([]int{os.Getpid()})
-	got.Processor, got.Written = after.processor-before.processor, after.written-before.written
-	got.Callers = ownAfter.processor - own.processor
+	got.Processor, got.Written, got.Resident = after.processor-before.processor, after.written-before.written, after.resident
 	return got, err
 }
 
@@ -205,9 +195,9 @@ func metered(sys system, take func() (sample, error)) (sample, error) {
 func account(ctx context.Context, sys system, of loadName, done int) error {
 	want := done
 	switch of.what {
-	case bulk:
+	case bulk, kept:
 		want *= bulkItems
-	case turn:
+	case turn, visit, bulkVisit:
 		want = 0
 	case read, staleRead, renewal, renewals:
 		return nil

@@ -7,17 +7,18 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Names of systems in what is printed.
 const (
 	licetName = "licet"
 	etcdName  = "etcd"
+	// earlierName is the release that -beside names.
+	earlierName = "earlier"
 )
 
 // systems are all that can be measured.
-var systems = []string{licetName, etcdName, string(bareRaft), string(inProcess)}
+var systems = []string{licetName, earlierName, etcdName}
 
 // nodes is how many nodes every system has.
 const nodes = 3
@@ -26,8 +27,8 @@ const nodes = 3
 type system interface {
 	// operation is what the system does for a load, or errNotComparable.
 	operation(of loadName) (operation, error)
-	// holders prepares for so many, whose clients each renew once in the given time on average.
-	holders(count int, every time.Duration) (holders, error)
+	// desktops prepares for so many, whose leases last for the given seconds.
+	desktops(ctx context.Context, count int, ttl uint32) (desktops, error)
 	// count is how many of the load's operations had an effect that is there.
 	count(ctx context.Context, of loadName) (int, error)
 	// pids are the processes whose processor time and writes count.
@@ -42,30 +43,31 @@ var errNotComparable = errors.New("this system does nothing like it")
 type kind string
 
 const (
-	// idle asks nothing.
-	idle kind = "idle"
-	// hold has programs keep their seats through the Go client; of etcd: keep leases alive through its client.
-	hold kind = "renewals of holders"
+	// arrival starts a desktop, which connects and takes a seat; of etcd: a lease.
+	arrival kind = "morning of desktops"
+	// hold has desktops keep their seats through the Go client; of etcd: keep leases alive through its client.
+	hold kind = "day of desktops"
 	// checkout takes a seat; of a store of keys and values: puts a key that must not be there.
 	checkout kind = "checkout"
 	// proven takes a seat whose answer leads back to the vendor (rule C6).
 	proven kind = "checkout with its proof"
 	// bulk takes bulkItems seats with one request.
 	bulk kind = "bulk of 100 checkouts"
+	// kept is the same, until a number of leases are out whose memory is weighed.
+	kept kind = "bulk of 100 leases to weigh"
+	// visit takes a seat and returns it, bulkVisit bulkItems seats with two requests.
+	visit     kind = "checkout and return"
+	bulkVisit kind = "bulk of 100 checkouts and returns"
 	// renewal renews a lease of the caller's, renewals bulkItems of them with one request.
 	renewal  kind = "renewal"
 	renewals kind = "bulk of 100 renewals"
 	// turn waits in a queue for one of queueSeats seats, takes it and returns it.
 	turn kind = "turn in a queue for 10 seats"
-	// rush takes a seat for each user who comes.
-	rush kind = "morning rush"
 	// read is a linearizable read, staleRead one of what the node has.
 	read      kind = "linearizable read"
 	staleRead kind = "stale read"
 	// listed brings an instance to a directory's list of syncAccounts accounts.
 	listed kind = "sync of 50,000 accounts"
-	// propose hands a command, or an entry, to the leader within its process.
-	propose kind = "propose"
 )
 
 const (
@@ -82,8 +84,6 @@ const (
 	follower place = "follower"
 	// everywhere is all nodes alike.
 	everywhere place = "all nodes"
-	// inside is the leader's process.
-	inside place = "process"
 )
 
 // loadName names a load of one run.
@@ -91,13 +91,11 @@ type loadName struct {
 	what    kind
 	at      place
 	callers int
-	// rate is how many operations a second are begun; 0: each caller begins the next when he has the answer to the last.
-	rate float64
 }
 
 func (n loadName) String() string {
-	if n.rate > 0 {
-		return fmt.Sprintf("%s/%s/%.0f a second", n.what, n.at, n.rate)
+	if n.at == everywhere {
+		return string(n.what)
 	}
 	return fmt.Sprintf("%s/%s/%d", n.what, n.at, n.callers)
 }

@@ -14,6 +14,8 @@ import (
 type usage struct {
 	processor time.Duration
 	written   int64
+	// resident is the most memory that one of them has had.
+	resident int64
 }
 
 // usageOf adds up what processes used.
@@ -26,6 +28,7 @@ func usageOf(pids []int) (usage, error) {
 		}
 		sum.processor += u.processor
 		sum.written += u.written
+		sum.resident = max(sum.resident, u.resident)
 	}
 	return sum, nil
 }
@@ -37,20 +40,24 @@ func usageOfOne(pid int) (u usage, err error) {
 		return u, fmt.Errorf("processor time of process %d: %w", pid, err)
 	}
 	u.processor = time.Duration(t.Nano())
-	u.written, err = written(pid)
+	if u.written, err = procNumber(pid, "io", "write_bytes:"); err != nil {
+		return u, err
+	}
+	kibibytes, err := procNumber(pid, "status", "VmHWM:")
+	u.resident = kibibytes << 10
 	return u, err
 }
 
-// written is what a process had the kernel send to the disk, in bytes.
-func written(pid int) (int64, error) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+// procNumber reads the number after a name in one of the kernel's files about a process.
+func procNumber(pid int, file, name string) (int64, error) {
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0, err
 	}
 	for line := range strings.Lines(string(data)) {
-		if n, found := strings.CutPrefix(line, "write_bytes: "); found {
-			return strconv.ParseInt(strings.TrimSpace(n), 10, 64)
+		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == name {
+			return strconv.ParseInt(fields[1], 10, 64)
 		}
 	}
-	return 0, fmt.Errorf("/proc/%d/io does not say what was written", pid)
+	return 0, fmt.Errorf("/proc/%d/%s has no %s", pid, file, name)
 }
