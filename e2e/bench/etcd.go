@@ -170,10 +170,7 @@ func (e *etcd) stop() error {
 	for _, c := range e.clients {
 		errs = append(errs, c.Close())
 	}
-	for _, n := range e.nodes {
-		errs = append(errs, n.stop())
-	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, stopAll(e.nodes))...)
 }
 
 // operation is what etcd does for a load.

@@ -2,24 +2,22 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/config"
 )
 
-// licet is three nodes of the built program with its default configuration, as `licet dev` starts them: mutual TLS between
-// nodes, and the audit trail on every node.
+// licet is three nodes of the built program with its default configuration: mutual TLS between nodes, and the audit trail
+// on every node. `licet dev` does not start them, because its nodes spend time on watching for a cut.
 type licet struct {
-	dev    *process
-	nodes  []int
+	nodes  []*process
 	client *client.Client
 	// dir has the cluster's files, and reach is how clients reach it.
 	dir   string
@@ -40,9 +38,6 @@ const licetPort = 27001
 func programOf(ctx context.Context, what, file string) (_ string, err error) {
 	if info, err := os.Stat(what); err == nil && !info.IsDir() {
 		return filepath.Abs(what)
-	}
-	if file, err = filepath.Abs(file); err != nil {
-		return "", err
 	}
 	out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/licet/licet").Output()
 	if err != nil {
@@ -66,83 +61,75 @@ func programOf(ctx context.Context, what, file string) (_ string, err error) {
 	return file, nil
 }
 
+// licetConfig takes a node's number, its three ports, the nodes' ports for peers, and those for gossip.
+const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "127.0.0.1:%[3]d"}
+gossip: {listen: "127.0.0.1:%[4]d", key_file: gossip.key}
+tls: {ca: ca.pem, cert: node%[1]d.pem, key: node%[1]d-key.pem}
+cluster: {expect: 3, peers: [%[5]s], gossip_seeds: [%[6]s], vendor_keys: [vendor.pub]}
+auth: {operator_token_file: token}
+http:
+  listen: 127.0.0.1:%[2]d
+`
+
+// licetTLS has a node serve desktops with its own certificate. Here they all have the same address.
+const licetTLS = `  cert: node%[1]d.pem
+  key: node%[1]d-key.pem
+limits: {connections_each: 8192}
+`
+
 func startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
-	l := &licet{dir: filepath.Join(dir, "licet"), pools: map[loadName]string{}}
-	if err := l.start(ctx, program, "http"); err != nil {
-		return nil, err
-	}
-	if overTLS {
-		// `licet dev` keeps what was changed in the configurations that it wrote.
-		if err := errors.Join(l.stop(), l.configureTLS()); err != nil {
-			return nil, err
-		}
-		if err := l.start(ctx, program, "https"); err != nil {
-			return nil, err
+	l := &licet{dir: dir, pools: map[loadName]string{}, reach: client.Options{Token: rand.Text() + rand.Text()}}
+	for _, args := range [][]string{{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"}, {"vendor", "keygen"}} {
+		if out, err := exec.CommandContext(ctx, program, append(args, "--dir", dir)...).CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("licet %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 	}
-	if err := l.putContract(ctx, program); err != nil {
+	err := os.WriteFile(filepath.Join(dir, "token"), []byte(l.reach.Token), 0o600)
+	for i := 0; i < nodes && err == nil; i++ {
+		err = l.startNode(program, i, overTLS)
+	}
+	if err == nil {
+		err = l.prepare(ctx, program)
+	}
+	if err != nil {
 		return nil, errors.Join(err, l.stop())
 	}
 	return l, nil
 }
 
-// configureTLS has each node serve clients with its own certificate.
-func (l *licet) configureTLS() (err error) {
-	for _, site := range []string{"bordeaux", "lyon", "paris"} {
-		file := filepath.Join(l.dir, site+".yaml")
-		c, err := config.Load(file, nil, nil)
-		if err != nil {
-			return err
-		}
-		c.HTTP.Cert, c.HTTP.Key, c.HTTP.Advertise = c.TLS.Cert, c.TLS.Key, "https://"+c.HTTP.Listen.String()
-		// Here all desktops have the same address.
-		c.Limits.ConnectionsEach = c.Limits.Connections
-		if err := os.WriteFile(file, []byte(c.YAML()), 0o600); err != nil {
-			return err
-		}
+func (l *licet) startNode(program string, number int, overTLS bool) error {
+	const peers, gossip = licetPort + 100, licetPort + 200
+	from := func(port int) string {
+		return fmt.Sprintf(`"127.0.0.1:%d", "127.0.0.1:%d", "127.0.0.1:%d"`, port, port+1, port+2)
 	}
-	l.reach.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem"))
+	name, scheme := fmt.Sprint("node", number), "http"
+	config := fmt.Appendf(nil, licetConfig, number, licetPort+number, peers+number, gossip+number, from(peers), from(gossip))
+	if overTLS {
+		config, scheme = fmt.Appendf(config, licetTLS, number), "https"
+	}
+	l.reach.Endpoints = append(l.reach.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+number))
+	if err := os.WriteFile(filepath.Join(l.dir, name+".yaml"), config, 0o600); err != nil {
+		return err
+	}
+	p, err := startProcess(l.dir, name, program, "server", "--config", name+".yaml")
+	if err == nil {
+		l.nodes = append(l.nodes, p)
+	}
 	return err
 }
 
-func (l *licet) start(ctx context.Context, program, scheme string) (err error) {
-	l.reach.Endpoints = nil
-	for i := range nodes {
-		l.reach.Endpoints = append(l.reach.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+i))
-	}
-	if l.dev, err = startProcess(filepath.Dir(l.dir), "licet", program, "dev", "--dir", "licet", "--base-port", strconv.Itoa(licetPort)); err != nil {
+// prepare waits until the nodes serve, and puts a contract.
+func (l *licet) prepare(ctx context.Context, program string) (err error) {
+	if l.reach.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem")); err != nil {
 		return err
 	}
-	if err := l.await(ctx); err != nil {
-		return errors.Join(err, l.stop())
-	}
-	return nil
-}
-
-// await waits until the nodes serve.
-func (l *licet) await(ctx context.Context) error {
-	err := l.dev.await(ctx, "licet's start", func() error {
-		token, err := os.ReadFile(filepath.Join(l.dir, "token"))
-		if err != nil {
-			return err
-		}
-		l.reach.Token = strings.TrimSpace(string(token))
-		l.client, err = client.New(l.reach)
-		if err != nil {
-			return err
-		}
-		return l.roles(ctx)
-	})
-	if err != nil {
+	if l.client, err = client.New(l.reach); err != nil {
 		return err
 	}
-	if l.nodes, err = childrenOf(l.dev.pid()); err != nil {
+	if err := l.nodes[0].await(ctx, "licet's start", func() error { return l.roles(ctx) }); err != nil {
 		return err
 	}
-	if len(l.nodes) != nodes {
-		return fmt.Errorf("licet runs %d nodes instead of %d", len(l.nodes), nodes)
-	}
-	return nil
+	return l.putContract(ctx, program)
 }
 
 // roles finds out which node leads.
@@ -203,9 +190,9 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 	return err
 }
 
-func (l *licet) pids() []int { return l.nodes }
+func (l *licet) pids() []int { return pidsOf(l.nodes) }
 
-func (l *licet) stop() error { return l.dev.stop() }
+func (l *licet) stop() error { return stopAll(l.nodes) }
 
 // operation is what licet does for a load. Each load that takes seats has a pool of its own.
 func (l *licet) operation(of loadName) (operation, error) {

@@ -87,6 +87,10 @@ func (s settings) run(ctx context.Context, program, beside string) (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(s.dir)) }()
 	}
+	// Nodes run in directories of their own.
+	if s.dir, err = filepath.Abs(s.dir); err != nil {
+		return err
+	}
 	s.programs = map[string]string{}
 	if s.programs[licetName], err = programOf(ctx, program, filepath.Join(s.dir, licetName+".bin")); err != nil {
 		return err

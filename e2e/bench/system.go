@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
+	"sync"
 )
 
 // Names of systems in what is printed.
@@ -108,25 +106,13 @@ func pidsOf(processes []*process) []int {
 	return pids
 }
 
-// childrenOf are the processes that a process started.
-func childrenOf(pid int) ([]int, error) {
-	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
-	if err != nil {
-		return nil, err
+// stopAll stops processes at the same time, so that none waits for one that has gone.
+func stopAll(processes []*process) error {
+	errs := make([]error, len(processes))
+	var all sync.WaitGroup
+	for i, p := range processes {
+		all.Go(func() { errs[i] = p.stop() })
 	}
-	var children []int
-	for _, e := range entries {
-		data, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%s/children", pid, e.Name()))
-		if err != nil {
-			return nil, err
-		}
-		for field := range strings.FieldsSeq(string(data)) {
-			child, err := strconv.Atoi(field)
-			if err != nil {
-				return nil, err
-			}
-			children = append(children, child)
-		}
-	}
-	return children, nil
+	all.Wait()
+	return errors.Join(errs...)
 }
