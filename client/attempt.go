@@ -70,6 +70,10 @@ func (c *Client) try(ctx context.Context, endpoint string, r *request) (*reply, 
 	}
 	answer, err := c.http.Do(hr)
 	if err != nil {
+		if reached.rested.Load() {
+			// The other idle connections may be as dead, and each would cost an attempt.
+			c.http.CloseIdleConnections()
+		}
 		return nil, broken(endpoint, r, silent(ctx, err), reached.nothingSent())
 	}
 	defer func() {
@@ -140,13 +144,20 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	return hr, nil
 }
 
-// reach records whether a request got a connection.
-type reach struct{ wanted, got atomic.Bool }
+// restTime is how long a connection must have been idle to be suspect: meanwhile a laptop may have
+// changed its network, or a NAT may have forgotten it.
+const restTime = 10 * time.Second
+
+// reach records whether a request got a connection, and whether that had been idle for restTime.
+type reach struct{ wanted, got, rested atomic.Bool }
 
 func (s *reach) trace(ctx context.Context) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { s.wanted.Store(true) },
-		GotConn: func(httptrace.GotConnInfo) { s.got.Store(true) },
+		GotConn: func(conn httptrace.GotConnInfo) {
+			s.got.Store(true)
+			s.rested.Store(conn.IdleTime >= restTime)
+		},
 	})
 }
 

@@ -24,6 +24,11 @@ const (
 	DefaultAttempt = 5 * time.Second
 )
 
+// keptFor is how long an idle connection stays open. That outlasts the 100 s between a desktop's
+// renewals, which saves a TLS handshake for each; resuming a session saves next to nothing. It is
+// less than a node's two minutes, so that the node never closes one just as a request begins.
+const keptFor = 110 * time.Second
+
 // Options configures a Client.
 type Options struct {
 	// Endpoints lists the addresses of one or more nodes, as "http://host:port" or
@@ -188,9 +193,11 @@ func newHTTP(o Options) (*http.Client, error) {
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
 		MaxIdleConnsPerHost: 256,
-		// This is shorter than the usual time between renewals, so that a node need not keep a
-		// connection open for every desktop.
-		IdleConnTimeout: 10 * time.Second,
+		IdleConnTimeout:     keptFor,
+	}
+	if o.Certificate != nil {
+		// A node checks a certificate only when a connection begins, so each renewal begins one.
+		t.IdleConnTimeout = 10 * time.Second
 	}
 	var err error
 	if t.TLSClientConfig, err = tlsOf(o); err != nil {

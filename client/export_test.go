@@ -1,9 +1,15 @@
 package client
 
-import "time"
+import (
+	"net/http"
+	"time"
+)
 
 // SetClock replaces the clock that times the seats.
 func (c *Client) SetClock(now func() time.Duration) { c.clock = now }
+
+// Transport is the one that sends the requests.
+func (c *Client) Transport() *http.Transport { return c.http.Transport.(*http.Transport) }
 
 // Guarded and NewClock export the clock constructors for tests.
 var (
