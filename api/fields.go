@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -13,13 +14,12 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// stateField returns the protobuf field that stores a noun's field.
-func stateField(m protoreflect.Message, x *noun.Field) protoreflect.FieldDescriptor {
-	name := protoreflect.Name(x.Name)
+// stateName returns the name of the protobuf field that stores a noun's field.
+func stateName(x *noun.Field) string {
 	if x.Kind == noun.KindTime {
-		name += "_ms"
+		return x.Name + "_ms"
 	}
-	return m.Descriptor().Fields().ByName(name)
+	return x.Name
 }
 
 // fill reads a noun's fields from the body into a command. Absent fields stay unset.
@@ -35,7 +35,7 @@ func (f *form) fill(fields noun.Fields, into proto.Message) {
 }
 
 func (f *form) fillOne(x *noun.Field, m protoreflect.Message) {
-	d := stateField(m, x)
+	d := m.Descriptor().Fields().ByName(protoreflect.Name(stateName(x)))
 	switch x.Kind {
 	case noun.KindBool:
 		m.Set(d, protoreflect.ValueOfBool(f.flag(x.Name)))
@@ -99,49 +99,94 @@ func (f *form) fillList(x *noun.Field, list protoreflect.List) {
 	}
 }
 
-// show is the reverse of fill. It copies a noun's fields from the state into a struct of package
-// apiv1.
-func show(fields noun.Fields, m protoreflect.Message, into any) {
+// shower is the reverse of fill. It copies a value of the state into its place in package apiv1.
+type shower func(from, to reflect.Value)
+
+// showerOf returns the shower of a noun's field. It looks up all names once, because that takes far
+// longer than the copying.
+func showerOf(x *noun.Field, from, to reflect.Type) shower {
+	switch {
+	case from.Kind() == reflect.Pointer:
+		show := showerOf(x, from.Elem(), to)
+		return func(from, to reflect.Value) { show(from.Elem(), to) }
+	case to.Kind() == reflect.Pointer:
+		show := showerOf(x, from, to.Elem())
+		return func(from, to reflect.Value) {
+			to.Set(reflect.New(to.Type().Elem()))
+			show(from, to.Elem())
+		}
+	case from == reflect.TypeFor[fsmpb.SeatValue]():
+		value := fieldNamed(from, "value").Index[0]
+		return func(from, to reflect.Value) { to.SetString(from.Field(value).String()) }
+	}
+	switch x.Kind {
+	case noun.KindObject:
+		return objectShower(x.Fields, from, to)
+	case noun.KindList:
+		return listShower(showerOf(x.Of, from.Elem(), to.Elem()))
+	case noun.KindMap:
+		return mapShower(showerOf(x.Of, from.Elem(), to.Elem()), fieldNamed(from.Elem().Elem(), "name").Index[0])
+	case noun.KindTime:
+		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(time.UnixMilli(from.Int()).UTC())) }
+	case noun.KindNumber:
+		return func(from, to reflect.Value) { to.SetUint(from.Uint()) }
+	case noun.KindBool:
+		return func(from, to reflect.Value) { to.SetBool(from.Bool()) }
+	}
+	return func(from, to reflect.Value) { to.SetString(from.String()) }
+}
+
+// objectShower leaves out the fields that are not set, except maps.
+func objectShower(fields noun.Fields, from, to reflect.Type) shower {
+	type place struct {
+		from, to int
+		always   bool
+		show     shower
+	}
+	places := make([]place, len(fields))
 	for i := range fields {
 		x := &fields[i]
-		d := stateField(m, x)
-		switch {
-		case x.Kind == noun.KindMap:
-			showMap(x.Of.Fields, m.Get(d).List(), x.In(into))
-		case !m.Has(d):
-		case x.Kind == noun.KindList:
-			showList(x.Of, m.Get(d).List(), x.In(into))
-		case x.Kind == noun.KindObject:
-			to := x.In(into)
-			to.Set(reflect.New(to.Type().Elem()))
-			show(x.Fields, m.Get(d).Message(), to.Interface())
-		case x.Kind == noun.KindTime:
-			x.Set(into, time.UnixMilli(m.Get(d).Int()).UTC())
-		default:
-			x.Set(into, m.Get(d).Interface())
+		kept, shown := fieldNamed(from, stateName(x)), fieldNamed(to, x.Name)
+		places[i] = place{kept.Index[0], shown.Index[0], x.Kind == noun.KindMap, showerOf(x, kept.Type, shown.Type)}
+	}
+	return func(from, to reflect.Value) {
+		for _, p := range places {
+			if value := from.Field(p.from); p.always || !value.IsZero() {
+				p.show(value, to.Field(p.to))
+			}
 		}
 	}
 }
 
-func showMap(fields noun.Fields, list protoreflect.List, to reflect.Value) {
-	to.Set(reflect.MakeMapWithSize(to.Type(), list.Len()))
-	for i := range list.Len() {
-		from, item := list.Get(i).Message(), reflect.New(to.Type().Elem())
-		if text, ok := from.Interface().(*fsmpb.SeatValue); ok {
-			item.Elem().SetString(text.Value)
+func listShower(show shower) shower {
+	return func(from, to reflect.Value) {
+		to.Grow(from.Len())
+		to.SetLen(from.Len())
+		for i := range from.Len() {
+			show(from.Index(i), to.Index(i))
 		}
-		show(fields, from, item.Interface())
-		to.SetMapIndex(reflect.ValueOf(from.Get(from.Descriptor().Fields().ByName("name")).String()), item.Elem())
 	}
 }
 
-func showList(of *noun.Field, list protoreflect.List, to reflect.Value) {
-	to.Set(reflect.MakeSlice(to.Type(), list.Len(), list.Len()))
-	for i := range list.Len() {
-		if of.Kind == noun.KindObject {
-			show(of.Fields, list.Get(i).Message(), to.Index(i).Addr().Interface())
-		} else {
-			to.Index(i).SetString(list.Get(i).String())
+// mapShower makes a map of a list. name is the field of an item that has its key.
+func mapShower(show shower, name int) shower {
+	return func(from, to reflect.Value) {
+		to.Set(reflect.MakeMapWithSize(to.Type(), from.Len()))
+		for i := range from.Len() {
+			item := reflect.New(to.Type().Elem()).Elem()
+			show(from.Index(i), item)
+			to.SetMapIndex(from.Index(i).Elem().Field(name), item)
 		}
 	}
+}
+
+// fieldNamed finds a field by its name in JSON, which for a message is that in protobuf. The struct
+// must have it.
+func fieldNamed(of reflect.Type, name string) reflect.StructField {
+	for field := range of.Fields() {
+		if said, _, _ := strings.Cut(field.Tag.Get("json"), ","); said == name {
+			return field
+		}
+	}
+	panic(of.String() + " has no field " + name)
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -187,13 +188,15 @@ func poolStatusOf(x fsm.PoolStatus) apiv1.Pool {
 	return out
 }
 
+var showDefinition = objectShower(noun.PoolDefinitionFields, reflect.TypeFor[fsmpb.Pool](), reflect.TypeFor[apiv1.PoolDefinition]())
+
 // poolOf converts a pool and its current use for the API.
 func poolOf(x *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	out := apiv1.Pool{
 		Revision: x.GetRevision(), State: apiv1.PoolStateInactive, Created: time.UnixMilli(x.GetCreatedMs()).UTC(),
 		Use: apiv1.PoolUse{Used: use.GetUsed(), Offered: use.GetOffered(), Waiting: use.GetWaiting(), Products: make(map[string]apiv1.ProductUse)},
 	}
-	show(noun.PoolDefinitionFields, x.GetPool().ProtoReflect(), &out.Definition)
+	showDefinition(reflect.ValueOf(x.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
 	out.Definition.TrustCallerGroups = new((&fsm.Pool{Pool: x.GetPool()}).TrustsCaller())
 	out.Units, out.Watch = x.GetStock().GetUnits(), watchOf(x.GetWatch())
 	costs := fsm.QuantitiesFromProto(x.GetStock().GetCosts())
