@@ -32,7 +32,7 @@ func (s *service) noteAccess(c *call, what, of string) {
 func (s *service) writeAccess(c *call, what, of string) error {
 	id := fmt.Sprintf("read-%d-%.8x", s.Node.Wall().Unix()/60, sha256.Sum256([]byte(what+" "+of)))
 	if what == fsm.AccessBackup || what == fsm.AccessPerson {
-		id = exchangeOf(c.Context()).id
+		id = c.writer.id
 	}
 	command, err := fsm.NewCommand(c.actor, id, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: &fsmpb.NoteAccess{What: what, Of: of}}})
 	if err != nil {

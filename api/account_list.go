@@ -138,7 +138,7 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 	for _, name := range lists {
 		if err == nil && len(v.Staged(serial, name)) > 0 {
 			beside := *c
-			beside.requestKey, beside.header = ulid.Make().String(), http.Header{}
+			beside.requestKey, beside.header = ulid.Make().String(), &header{all: http.Header{}}
 			_, err = s.decide(&beside, &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}})
 		}
 	}

@@ -74,7 +74,7 @@ func (s *service) authenticate(c *call) (fsm.Principal, error) {
 // identify identifies the caller by the bearer token, or by the client certificate if there is no
 // token.
 func (s *service) identify(c *call) (fsm.Principal, error) {
-	presented := c.Header.Values("Authorization")
+	presented := c.Header["Authorization"]
 	if len(presented) == 0 {
 		return s.byCertificate(c.Request)
 	}

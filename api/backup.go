@@ -61,8 +61,8 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 	if err := c.query.done(); err != nil {
 		return nil, err
 	}
-	id := exchangeOf(c.Context()).id
-	if len(c.Header.Values("Idempotency-Key")) > 0 {
+	id := c.writer.id
+	if len(c.Header["Idempotency-Key"]) > 0 {
 		var err error
 		if id, err = requestKey(c.Header); err != nil {
 			return nil, err

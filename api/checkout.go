@@ -349,7 +349,7 @@ func (f *form) bulkItem() (item *fsmpb.Body, ask *fsmpb.Checkout) {
 
 func (s *service) bulkResult(c *call, cluster string, b *bulkItems, i int, o *fsmpb.Outcome) (r apiv1.BulkResult, err error) {
 	if o.Refusal != nil {
-		p := refusal(o.Refusal).body(exchangeOf(c.Context()).id)
+		p := refusal(o.Refusal).body(c.writer.id)
 		return apiv1.BulkResult{Problem: &p}, nil
 	}
 	if b.asks[i] != nil {

@@ -33,13 +33,9 @@ type bodyDecoder struct {
 	values, containers int
 }
 
-// readBody checks the content type, reads at most limit bytes of the body, and converts them to
-// UTF-8.
-func readBody(w http.ResponseWriter, r *http.Request, limit int64, want ...string) ([]byte, error) {
-	if err := checkType(r, want...); err != nil {
-		return nil, err
-	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
+// readBody reads at most limit bytes of a body, and converts them to UTF-8.
+func readBody(w http.ResponseWriter, arriving io.ReadCloser, limit int64) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, arriving, limit))
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
@@ -58,13 +54,16 @@ func readBody(w http.ResponseWriter, r *http.Request, limit int64, want ...strin
 
 // checkType rejects a body that is compressed or has none of the wanted media types.
 func checkType(r *http.Request, want ...string) error {
-	types := r.Header.Values("Content-Type")
+	types := r.Header["Content-Type"]
 	if len(types) != 1 {
 		return problemf(apiv1.CodeUnsupportedMediaType, "There are %d Content-Type headers instead of one.", len(types))
 	}
 	if encoding := r.Header.Get("Content-Encoding"); encoding != "" && !strings.EqualFold(encoding, "identity") {
 		// The size of a compressed body is unknown until it has been unpacked.
 		return problemf(apiv1.CodeUnsupportedMediaType, "The body is compressed (Content-Encoding: %.40q); send it uncompressed.", encoding)
+	}
+	if slices.Contains(want, types[0]) {
+		return nil
 	}
 	kind, params, err := mime.ParseMediaType(types[0])
 	if err != nil || !slices.Contains(want, kind) || !plainCharset(params) {

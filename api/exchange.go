@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -23,6 +22,7 @@ import (
 // exchange records one request and its response for the log, the metrics and the trace.
 type exchange struct {
 	http.ResponseWriter
+	header header
 	id     string
 	actor  string
 	route  string
@@ -34,13 +34,8 @@ type exchange struct {
 	span trace.Span
 }
 
-type exchangeKey struct{}
-
-// exchangeOf returns the exchange stored in a request's context.
-func exchangeOf(ctx context.Context) *exchange {
-	x, _ := ctx.Value(exchangeKey{}).(*exchange)
-	return x
-}
+// exchangeOf returns the exchange that observed has put around a response writer.
+func exchangeOf(w http.ResponseWriter) *exchange { return w.(*exchange) }
 
 // Unwrap is for http.ResponseController.
 func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }
@@ -66,14 +61,13 @@ func (x *exchange) Write(p []byte) (int, error) {
 func (s *service) observed(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
-		x := &exchange{ResponseWriter: w, id: ulid.Make().String(), began: began}
-		h := x.Header()
+		x := &exchange{ResponseWriter: w, header: header{all: w.Header()}, id: ulid.Make().String(), began: began}
+		h := &x.header
 		h.Set("Licet-Request-Id", x.id)
 		h.Set("Licet-Node", s.Node.ID())
 		// Responses can contain license keys.
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
-		r = r.WithContext(context.WithValue(r.Context(), exchangeKey{}, x))
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
 		defer func() {
@@ -108,14 +102,14 @@ func (s *service) recovered(x *exchange, r *http.Request) {
 }
 
 // reply writes a successful response.
-func (s *service) reply(w http.ResponseWriter, r *http.Request, a *answer) {
+func (s *service) reply(w *exchange, r *http.Request, a *answer) {
 	if document, ok := a.body.(document); ok {
-		w.Header().Set("Content-Type", document.kind)
+		w.header.Set("Content-Type", document.kind)
 		send(w, a.status, document.text)
 		return
 	}
 	if flow, ok := a.body.(stream); ok {
-		w.Header().Set("Content-Type", flow.kind)
+		w.header.Set("Content-Type", flow.kind)
 		w.WriteHeader(a.status)
 		if err := flow.write(w); err != nil {
 			// Abort the connection, so that a partial response doesn't look complete.
@@ -132,9 +126,9 @@ func (s *service) reply(w http.ResponseWriter, r *http.Request, a *answer) {
 		s.fail(w, r, err)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
+	w.header.Set("Content-Type", "application/json")
 	if scim.Owns(r.URL.Path) {
-		w.Header().Set("Content-Type", scim.MediaType)
+		w.header.Set("Content-Type", scim.MediaType)
 	}
 	send(w, a.status, text)
 }
@@ -154,7 +148,7 @@ type stream struct {
 // fail writes an error as a problem response.
 func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(err)
-	x := exchangeOf(r.Context())
+	x := exchangeOf(w)
 	x.code = p.code
 	h := w.Header()
 	status := p.status()
@@ -180,7 +174,7 @@ func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 		panic(err)
 	}
 	h.Del("Location")
-	send(w, status, text)
+	send(x, status, text)
 }
 
 // logFault logs the cause of a 5xx response. Expected node errors, such as overload or a missing
@@ -197,8 +191,8 @@ func (s *service) logFault(r *http.Request, x *exchange, p *problem) {
 	s.Log.Log(level, "request failed", "request_id", x.id, "method", r.Method, "path", loggedPath(r), "code", p.code, "error", p.cause)
 }
 
-func send(w http.ResponseWriter, status int, text []byte) {
-	w.Header().Set("Content-Length", strconv.Itoa(len(text)))
+func send(w *exchange, status int, text []byte) {
+	w.header.Set("Content-Length", strconv.Itoa(len(text)))
 	// gofail: var beforeAnswer struct{}
 	w.WriteHeader(status)
 	// Ignore the error: it only means that the client has gone.

@@ -269,6 +269,9 @@ func (f *fixture) checkAnswer(a *reply, route *routers.Route, params map[string]
 	}
 	declared := route.Operation.Responses.Status(a.status).Value.Headers
 	for name := range a.header {
+		if name != http.CanonicalHeaderKey(name) {
+			f.t.Fatalf("%s: header %s is not in its canonical form", a, name)
+		}
 		known := slices.Contains([]string{"Content-Type", "Content-Length", "Cache-Control", "X-Content-Type-Options", "Connection"}, name)
 		described := false
 		for other := range declared {

@@ -60,7 +60,7 @@ func (s *service) getPool(c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("ETag", etag(x.Revision))
+	c.header.Set("Etag", etag(x.Revision))
 	pool := poolStatusOf(x)
 	if c.principal.Lacks(fsm.MayReadUse) != "" {
 		hidePeople(&pool.Definition)

@@ -139,7 +139,7 @@ func (c *call) readProofHeaders(proves bool) (err error) {
 // node doesn't know.
 func proofVersion(h http.Header) (uint64, error) {
 	const name = "Licet-Proof-Version"
-	values := h.Values(name)
+	values := h[name]
 	if len(values) == 0 {
 		return 1, nil
 	}

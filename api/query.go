@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -28,12 +27,15 @@ type query struct {
 // parseQuery parses a query string and rejects repeated parameters. It also rejects unknown ones,
 // unless lenient is set, as SCIM requires (RFC 7644, section 3.4.2).
 func parseQuery(raw string, allowed []string, lenient bool) (*query, error) {
+	if raw == "" {
+		return new(query), nil
+	}
 	values, err := url.ParseQuery(raw)
 	if err != nil {
 		return nil, malformed([]fault{{"query", "the query is not well-formed"}})
 	}
 	q := &query{values: values}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	for name := range values {
 		if lenient && !slices.Contains(allowed, name) {
 			continue
 		}
@@ -43,6 +45,7 @@ func parseQuery(raw string, allowed []string, lenient bool) (*query, error) {
 			q.fault(name, name+": it appears "+strconv.Itoa(n)+" times")
 		}
 	}
+	slices.SortFunc(q.faults, func(a, b fault) int { return strings.Compare(a.field, b.field) })
 	return q, malformed(q.faults)
 }
 
@@ -132,7 +135,7 @@ func (q *query) done() error { return malformed(q.faults) }
 // none (rule E1). The id may be quoted, like a structured field string (RFC 9651). This is
 // unambiguous, because an id can't contain quotes.
 func requestKey(h http.Header) (string, error) {
-	keys := h.Values("Idempotency-Key")
+	keys := h["Idempotency-Key"]
 	switch len(keys) {
 	case 0:
 		return ulid.Make().String(), nil
@@ -156,7 +159,7 @@ func requestKey(h http.Header) (string, error) {
 // the header on routes that don't support it, because ignoring it would make a conditional change
 // unconditional.
 func ifMatch(h http.Header, has bool) (uint64, error) {
-	tags := h.Values("If-Match")
+	tags := h["If-Match"]
 	refused := func(why string) (uint64, error) {
 		return 0, malformed([]fault{{"If-Match", "If-Match: " + why}})
 	}
@@ -179,9 +182,9 @@ func ifMatch(h http.Header, has bool) (uint64, error) {
 	return n, nil
 }
 
-// flagHeader reads a header that is true or false.
+// flagHeader reads a header that is true or false. The name must be in its canonical form.
 func flagHeader(h http.Header, name string) (bool, error) {
-	values := h.Values(name)
+	values := h[name]
 	switch {
 	case len(values) == 0:
 		return false, nil
@@ -195,7 +198,7 @@ func flagHeader(h http.Header, name string) (bool, error) {
 
 // seenIndex reads the Licet-Seen header: the highest log index that the client has seen.
 func seenIndex(h http.Header) (uint64, error) {
-	values := h.Values("Licet-Seen")
+	values := h["Licet-Seen"]
 	if len(values) == 0 {
 		return 0, nil
 	}
@@ -207,12 +210,12 @@ func seenIndex(h http.Header) (uint64, error) {
 }
 
 // etag formats a revision as an entity tag.
-func etag(revision uint64) string { return strconv.Quote(strconv.FormatUint(revision, 10)) }
+func etag(revision uint64) string { return `"` + strconv.FormatUint(revision, 10) + `"` }
 
 // timeout returns how long a request may take: the value of Licet-Timeout-Ms, but no more than
 // limit.
 func timeout(h http.Header, limit time.Duration) (time.Duration, error) {
-	values := h.Values("Licet-Timeout-Ms")
+	values := h["Licet-Timeout-Ms"]
 	if len(values) == 0 {
 		return limit, nil
 	}

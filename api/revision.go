@@ -38,6 +38,6 @@ func (s *service) expect(c *call, command *fsmpb.Command, body *fsmpb.Body) erro
 
 // tagged answers a read, with the revision as its entity tag.
 func (c *call) tagged(revision uint64, body any) *answer {
-	c.header.Set("ETag", etag(revision))
+	c.header.Set("Etag", etag(revision))
 	return ok(body)
 }

@@ -92,7 +92,7 @@ func (s *service) routed(table []route) http.Handler {
 		allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if rt := byMethod[r.Method]; rt != nil {
-				s.serve(w, r, rt)
+				s.serve(exchangeOf(w), r, rt)
 				return
 			}
 			w.Header().Set("Allow", allow)
@@ -173,8 +173,8 @@ type call struct {
 	seen uint64
 	read Read
 	// header holds the response headers. writer gives access to the connection.
-	header http.Header
-	writer http.ResponseWriter
+	header *header
+	writer *exchange
 	// trustedKeys are the vendor keys that a checkout names beside its pool.
 	trustedKeys []string
 }
@@ -188,8 +188,8 @@ type answer struct {
 func ok(body any) *answer { return &answer{http.StatusOK, body} }
 
 // serve checks a request, calls its handler and writes the response.
-func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
-	exchangeOf(r.Context()).route = rt.name
+func (s *service) serve(w *exchange, r *http.Request, rt *route) {
+	w.route = rt.name
 	if s.draining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
 		p := problemf(apiv1.CodeShuttingDown, "Node %s is about to stop.", s.Node.ID())
@@ -209,15 +209,15 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
 		s.fail(w, r, err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), limit)
-	defer cancel()
-	c := &call{Request: r, ctx: ctx, header: w.Header(), writer: w, personal: rt.personal, right: rt.right}
+	ctx := &deadline{parent: r.Context(), at: w.began.Add(limit)}
+	defer ctx.stop()
+	c := &call{Request: r, ctx: ctx, header: &w.header, writer: w, personal: rt.personal, right: rt.right}
 	defer func() {
 		if c.occupies {
 			s.serving.leave(c.spender())
 		}
 	}()
-	a, err := s.checkAndHandle(w, c, rt)
+	a, err := s.checkAndHandle(c, rt)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -226,9 +226,9 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request, rt *route) {
 }
 
 // checkAndHandle frees the body's room before the answer is sent, which a slow reader can delay.
-func (s *service) checkAndHandle(w http.ResponseWriter, c *call, rt *route) (*answer, error) {
+func (s *service) checkAndHandle(c *call, rt *route) (*answer, error) {
 	defer s.leaveRoom(c)
-	if err := s.check(w, c, rt); err != nil {
+	if err := s.check(c, rt); err != nil {
 		return nil, err
 	}
 	if err := c.readCustomer(); err != nil {
@@ -244,13 +244,13 @@ func (s *service) checkAndHandle(w http.ResponseWriter, c *call, rt *route) (*an
 
 // check authenticates and validates a request for its route, and fills in c. The cheapest checks
 // come first.
-func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
+func (s *service) check(c *call, rt *route) (err error) {
 	if !rt.open {
 		if c.principal, err = s.rateUnknown(c); err != nil {
 			return err
 		}
 		c.actor, c.countsFor = c.principal.Actor(), s.Node.View().CountsFor(c.principal.Scope)
-		exchangeOf(c.Context()).actor = c.actor
+		c.writer.actor = c.actor
 		s.beginSpan(c, rt)
 		if err := s.letIn(c, rt); err != nil {
 			return err
@@ -277,7 +277,7 @@ func (s *service) check(w http.ResponseWriter, c *call, rt *route) (err error) {
 	if err := c.query.done(); err != nil {
 		return err
 	}
-	return s.checkBody(w, c, rt.body)
+	return s.checkBody(c, rt.body)
 }
 
 // letIn holds a known caller to its limits and rights.
@@ -292,7 +292,7 @@ func (s *service) letIn(c *call, rt *route) error {
 	return s.authorise(c, rt)
 }
 
-func (s *service) checkBody(w http.ResponseWriter, c *call, want content) error {
+func (s *service) checkBody(c *call, want content) error {
 	// ContentLength is -1 if the length is unknown, which counts as a body.
 	present := c.ContentLength != 0
 	switch {
@@ -313,8 +313,12 @@ func (s *service) checkBody(w http.ResponseWriter, c *call, want content) error 
 	case scimBody:
 		kinds = []string{scim.MediaType, "application/json"}
 	}
-	c.Body, c.releaseBody = s.arriving.Count(c.sender(), c.Body)
-	body, err := readBody(w, c.Request, s.maxBody.Load(), kinds...)
+	if err := checkType(c.Request, kinds...); err != nil {
+		return err
+	}
+	arriving, release := s.arriving.Count(c.sender(), c.Body)
+	c.releaseBody = release
+	body, err := readBody(c.writer, arriving, s.maxBody.Load())
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (s *service) listSigningKeys(c *call) (*answer, error) {
 }
 
 func (s *service) rotateSigningKey(c *call) (*answer, error) {
-	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, exchangeOf(c.Context()).id)
+	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
 	if err != nil {
 		return nil, asUnknownOutcome(err, "Look with `licet cluster signing-key show` which key is current, and rotate again if it still is the former one.")
 	}
@@ -48,7 +48,7 @@ func (s *service) retireSigningKey(c *call) (*answer, error) {
 func (s *service) exportSigningKey(c *call) error {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
 	// The row about the backup itself has the plain id.
-	c.requestKey = exchangeOf(c.Context()).id + "-key"
+	c.requestKey = c.writer.id + "-key"
 	_, err := s.decide(c, body)
 	c.header.Del("Idempotency-Key")
 	return err

@@ -17,9 +17,13 @@ func (s *service) view(c *call) (*fsm.View, error) {
 	if err := c.query.done(); err != nil {
 		return nil, err
 	}
-	// A stream may run for long, but its first read gets only the normal timeout.
-	ctx, cancel := context.WithTimeout(c.ctx, s.RequestTimeout)
-	defer cancel()
+	ctx := c.ctx
+	if end, _ := ctx.Deadline(); end.Sub(c.writer.began) > s.RequestTimeout {
+		// A stream may run for long, but its first read gets only the normal timeout.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, s.RequestTimeout)
+		defer cancel()
+	}
 	v, age, err := s.Node.Read(ctx, c.read)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func (s *service) beginSpan(c *call, rt *route) {
 	if s.Tracer == nil || rt.path == metricsPath {
 		return
 	}
-	x := exchangeOf(c.ctx)
+	x := c.writer
 	parent := propagation.TraceContext{}.Extract(c.ctx, propagation.HeaderCarrier(c.Header))
 	told := []attribute.KeyValue{
 		attribute.String("http.request.method", rt.method), attribute.String("http.route", rt.path), attribute.String("licet.request_id", x.id),

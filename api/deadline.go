@@ -1,0 +1,46 @@
+package api
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// deadline is like the context of context.WithDeadline, but starts its timer only when it is asked.
+// A stale read waits for nothing, and never asks.
+type deadline struct {
+	parent context.Context
+	at     time.Time
+
+	once   sync.Once
+	timed  context.Context
+	cancel context.CancelFunc
+}
+
+func (d *deadline) started() context.Context {
+	d.once.Do(func() { d.timed, d.cancel = context.WithDeadline(d.parent, d.at) })
+	return d.timed
+}
+
+// stop ends the context.
+func (d *deadline) stop() {
+	d.once.Do(func() { d.timed, d.cancel = context.WithCancel(context.Background()) })
+	d.cancel()
+}
+
+// Deadline implements context.Context.
+func (d *deadline) Deadline() (time.Time, bool) {
+	if at, ends := d.parent.Deadline(); ends && at.Before(d.at) {
+		return at, true
+	}
+	return d.at, true
+}
+
+// Done implements context.Context.
+func (d *deadline) Done() <-chan struct{} { return d.started().Done() }
+
+// Err implements context.Context.
+func (d *deadline) Err() error { return d.started().Err() }
+
+// Value implements context.Context.
+func (d *deadline) Value(key any) any { return d.started().Value(key) }

@@ -1,0 +1,25 @@
+package api
+
+import "net/http"
+
+// header writes the headers of a response. An answer has about ten, and http.Header would check the
+// spelling of each name and allocate for each value. So names must be in their canonical form.
+type header struct {
+	all    http.Header
+	values [12]string
+	used   int
+}
+
+// Set replaces a header.
+func (h *header) Set(name, value string) {
+	if h.used == len(h.values) {
+		h.all[name] = []string{value}
+		return
+	}
+	h.values[h.used] = value
+	h.used++
+	h.all[name] = h.values[h.used-1 : h.used : h.used]
+}
+
+// Del removes a header.
+func (h *header) Del(name string) { delete(h.all, name) }
