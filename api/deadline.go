@@ -22,7 +22,7 @@ func (d *deadline) started() context.Context {
 	return d.timed
 }
 
-// stop ends the context.
+// stop ends the context. One that has not started needs neither its parent nor a timer for that.
 func (d *deadline) stop() {
 	d.once.Do(func() { d.timed, d.cancel = context.WithCancel(context.Background()) })
 	d.cancel()
