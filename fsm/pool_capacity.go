@@ -31,7 +31,7 @@ type lineOffer struct {
 
 // offerTo adds up the sources from which a checkout of a product would take its seats.
 func (t *tables) offerTo(p *Pool, product string) lineOffer {
-	all := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, nil)
+	all := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
 	x := lineOffer{line: t.lineOf(p, product), overdrawn: len(all) > 0}
 	for _, other := range t.use(p).products {
 		if other.product == product || x.line != product && t.lineOf(p, other.product) == x.line {

@@ -87,7 +87,7 @@ func (t *tables) freeOf(p *Pool, product string) (uint64, NoneFree) {
 		_, held := r.heldBack(queue)
 		return !held && r.fit(nil) == nil
 	}
-	if !fits(1) {
+	if queue != nil && !fits(1) {
 		return 0, noneQueue
 	}
 	// Mostly it is all that the pool has left, which spares the search.
