@@ -1,8 +1,8 @@
 package connection
 
 import (
+	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"hash/crc32"
 	"strconv"
 	"strings"
@@ -17,8 +17,9 @@ const tokenPrefix = "licet_"
 // TokenText formats a token as licet_ID_SECRET. SECRET is the secret in hex, followed by a CRC-32
 // of all the text before it. The prefix and checksum let secret scanners recognise real tokens.
 func TokenText(id uint64, secret []byte) string {
-	text := tokenPrefix + strconv.FormatUint(id, 10) + "_" + hex.EncodeToString(secret)
-	return text + fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text)))
+	text := strconv.AppendUint(append(make([]byte, 0, 112), tokenPrefix...), id, 10)
+	text = hex.AppendEncode(append(text, '_'), secret)
+	return string(hex.AppendEncode(text, binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(text))))
 }
 
 // ParseToken parses a token's text, and returns false if it is malformed. It accepts only the exact

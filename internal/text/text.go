@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"bytes"
 	"io"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/encoding"
@@ -19,6 +20,10 @@ const mark = "\ufeff"
 // Decode decodes a whole text. What has a NUL is no text and stays as it is, and so do bytes that are neither marked nor in UTF-16, so that
 // the caller judges whether they are UTF-8.
 func Decode(saved []byte) []byte {
+	// Most texts have nothing to change: no NUL, no CR, and no first byte of a mark.
+	if !slices.ContainsFunc([]byte{0, '\r', mark[0], 0xfe, 0xff}, func(b byte) bool { return bytes.IndexByte(saved, b) >= 0 }) {
+		return saved
+	}
 	decoded, _, err := transform.Bytes(decoder(saved), saved)
 	if err != nil || bytes.IndexByte(decoded, 0) >= 0 {
 		return saved
