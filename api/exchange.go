@@ -121,16 +121,25 @@ func (s *service) reply(w *exchange, r *http.Request, a *answer) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	text, err := encode(a.body)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
 	w.header.Set("Content-Type", "application/json")
 	if scim.Owns(r.URL.Path) {
 		w.header.Set("Content-Type", scim.MediaType)
 	}
-	send(w, a.status, text)
+	if err := encodeTo(wholeBody{w, a.status}, a.body); err != nil {
+		s.fail(w, r, err)
+	}
+}
+
+// wholeBody sends what is written to it as the response. A JSON encoder writes a value at once, or
+// not at all, so its text needs no copy.
+type wholeBody struct {
+	to     *exchange
+	status int
+}
+
+func (b wholeBody) Write(text []byte) (int, error) {
+	send(b.to, b.status, text)
+	return len(text), nil
 }
 
 // document is a response body that is already encoded.
@@ -201,10 +210,14 @@ func send(w *exchange, status int, text []byte) {
 
 func encode(body any) ([]byte, error) {
 	var text bytes.Buffer
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	err := e.Encode(body)
+	err := encodeTo(&text, body)
 	return text.Bytes(), err
+}
+
+func encodeTo(w io.Writer, body any) error {
+	e := json.NewEncoder(w)
+	e.SetEscapeHTML(false)
+	return e.Encode(body)
 }
 
 // personInPath matches an account's name or id in a path.

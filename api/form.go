@@ -32,7 +32,7 @@ type form struct {
 
 type fault struct{ field, text string }
 
-func newForm(o object) *form { return &form{fields: o} }
+func newForm(o object) *form { return &form{fields: o, asked: make([]string, 0, min(len(o), 16))} }
 
 func (f *form) fault(field, format string, args ...any) {
 	f.faults = append(f.faults, fault{field, fmt.Sprintf(format, args...)})

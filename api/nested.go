@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
@@ -11,7 +12,7 @@ import (
 
 // optional is like checked, but returns "" if the field is absent.
 func (f *form) optional(name string, check func(field, text string) error) string {
-	if !f.has(name) {
+	if _, ok := f.fields[name]; !ok {
 		return ""
 	}
 	return f.checked(name, check)
@@ -124,7 +125,7 @@ func (f *form) items(name string, most int, read func(path string, value any)) {
 		return
 	}
 	for i, item := range list {
-		read(fmt.Sprintf("%s[%d]", name, i), item)
+		read(name+"["+strconv.Itoa(i)+"]", item)
 	}
 }
 
