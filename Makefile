@@ -102,7 +102,7 @@ BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSu
 # It leaves these out: they take longest, and one thing happens after the other.
 CALM := TestNoRouteCrossesCustomers|TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestReportsPage|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # Nothing in these packages or their tests runs side by side.
-SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/history e2e/rules e2e/sim/overlay \
+SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
           fsm/signed $(addprefix internal/,accountlist backup chart names noun report sheet text))
 # Without GORACE, every process that ends well waits for a second.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
@@ -142,8 +142,9 @@ microbench: ## measure parts: the state machine, snapshots, failover; BENCH='Sna
 	go test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout 60m $(UNIT)
 	go test -run '^$$' -bench '$(BENCH)' -benchtime $(DEATHS)x -timeout 60m ./e2e
 
-instructions: ## count the processor's instructions for frequent commands, and compare them with the recorded ones; needs valgrind
-	.ci/instructions
+# Callgrind needs the symbols that `go test` would strip.
+instructions: ## count what frequent requests cost a node, and compare that with e2e/cost/testdata/costs.txt; TESTFLAGS=-update records it; needs valgrind
+	go test -ldflags='-w -s=false' -count 1 -timeout $(TIMEOUT) -run TestCosts -v ./e2e/cost -instructions $(TESTFLAGS)
 
 hostile: ## measure a well-behaved client beside hostile ones; for a machine that does nothing else
 	go test -run '^TestHostileClients$$' -count=1 -v ./e2e -timed
