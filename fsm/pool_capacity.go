@@ -74,14 +74,14 @@ func (x lineOffer) limit() NoneFree {
 // Capacities returns the capacity of the pool, and that of each of its products in their order. It is
 // no field, because a search reads many more pools than it shows.
 func (x PoolStatus) Capacities() (whole Capacity, products []Capacity) {
-	return x.of.capacities(x.Pool)
+	return x.of.capacities(x.Pool, x.Free)
 }
 
-func (t *tables) capacities(p *Pool) (whole Capacity, products []Capacity) {
+func (t *tables) capacities(p *Pool, free []Free) (whole Capacity, products []Capacity) {
 	// wanted is what the products could take of each line, and offered what the line has.
 	var wanted, offered Quantities
-	for _, x := range p.Products {
-		if _, why := t.anybody(p, x.Name); why != "" && why != noneInactive {
+	for i, x := range p.Products {
+		if why := free[i].Why; free[i].closed {
 			products, whole.LimitedBy = append(products, Capacity{LimitedBy: why}), cmp.Or(whole.LimitedBy, why)
 			continue
 		}

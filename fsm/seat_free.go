@@ -45,13 +45,19 @@ type Free struct {
 	Reserved uint64
 	// Why is set if Seats is 0.
 	Why NoneFree
+	// closed means that the pool would serve no request for the product, even if it were active.
+	closed bool
 }
 
 // freeSeats returns what a pool could give of each of its products, in their order.
 func (t *tables) freeSeats(p *Pool) []Free {
 	list := make([]Free, len(p.Products))
 	for i, x := range p.Products {
-		list[i].Seats, list[i].Why = t.freeOf(p, x.Name)
+		if r, why := t.anybody(p, x.Name); r == nil {
+			list[i].Why, list[i].closed = why, why != "" && why != noneInactive
+		} else {
+			list[i].Seats, list[i].Why = t.freeOf(p, r)
+		}
 		list[i].Reserved = t.use(p).of(x.Name).unused
 	}
 	return list
@@ -68,12 +74,8 @@ func (t *tables) anybody(p *Pool, product string) (*request, NoneFree) {
 }
 
 // freeOf asks the checks of a checkout, so that the number can't differ from what a checkout finds.
-func (t *tables) freeOf(p *Pool, product string) (uint64, NoneFree) {
-	r, why := t.anybody(p, product)
-	if r == nil {
-		return 0, why
-	}
-	one := r.claimant()
+func (t *tables) freeOf(p *Pool, r *request) (uint64, NoneFree) {
+	product, one := r.ask.Product, r.claimant()
 	most := t.maxSeats(p, one)
 	if most == 0 {
 		return 0, t.whyNever(p, product)
