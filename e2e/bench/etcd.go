@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -69,15 +68,7 @@ func serveEtcd(dir string, number int) error {
 	if err != nil {
 		return err
 	}
-	defer node.Close()
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, os.Interrupt)
-	select {
-	case <-stop:
-		return nil
-	case err := <-node.Err():
-		return err
-	}
+	return <-node.Err()
 }
 
 func etcdNode(number int) string { return "etcd" + strconv.Itoa(number) }
@@ -115,7 +106,8 @@ func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
 	for i := range nodes {
 		p, err := startProcess(dir, etcdNode(i), self, "-serve-etcd", strconv.Itoa(i), "-dir", dir)
 		if err != nil {
-			return nil, errors.Join(err, e.stop())
+			e.stop()
+			return nil, err
 		}
 		e.nodes = append(e.nodes, p)
 		u := etcdURL(i)
@@ -125,7 +117,8 @@ func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
 		e.endpoints = append(e.endpoints, u.String())
 	}
 	if err := e.connect(ctx); err != nil {
-		return nil, errors.Join(err, e.stop())
+		e.stop()
+		return nil, err
 	}
 	return e, nil
 }
@@ -165,12 +158,11 @@ func (e *etcd) client(endpoints ...string) (*clientv3.Client, error) {
 
 func (e *etcd) pids() []int { return pidsOf(e.nodes) }
 
-func (e *etcd) stop() error {
-	var errs []error
+func (e *etcd) stop() {
 	for _, c := range e.clients {
-		errs = append(errs, c.Close())
+		_ = c.Close() // nothing is under way
 	}
-	return errors.Join(append(errs, stopAll(e.nodes))...)
+	stop(e.nodes)
 }
 
 // operation is what etcd does for a load.

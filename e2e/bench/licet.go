@@ -92,7 +92,8 @@ func startLicet(ctx context.Context, program, dir string, overTLS bool) (system,
 		err = l.prepare(ctx, program)
 	}
 	if err != nil {
-		return nil, errors.Join(err, l.stop())
+		l.stop()
+		return nil, err
 	}
 	return l, nil
 }
@@ -192,7 +193,7 @@ func (l *licet) putContract(ctx context.Context, program string) error {
 
 func (l *licet) pids() []int { return pidsOf(l.nodes) }
 
-func (l *licet) stop() error { return stopAll(l.nodes) }
+func (l *licet) stop() { stop(l.nodes) }
 
 // operation is what licet does for a load. Each load that takes seats has a pool of its own.
 func (l *licet) operation(of loadName) (operation, error) {

@@ -58,13 +58,13 @@ func main() {
 	if *quick {
 		s.quickly()
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
 	var err error
 	if *number >= 0 {
 		err = serveEtcd(s.dir, *number)
 	} else {
+		ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		err = s.run(ctx, *program, *beside)
+		cancel()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)

@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// stopTime is how long a process has to end by itself.
-const stopTime = 20 * time.Second
-
 // process is a program that runs until it is stopped. Its output is in a file.
 type process struct {
 	command *exec.Cmd
@@ -21,7 +18,7 @@ type process struct {
 	ended   chan struct{}
 }
 
-// startProcess starts a program that dies with this one.
+// startProcess starts a program that Ctrl-C does not reach: this one stops it.
 func startProcess(dir, name string, argv ...string) (*process, error) {
 	log := filepath.Join(dir, name+".out")
 	out, err := os.Create(log)
@@ -46,17 +43,12 @@ func startProcess(dir, name string, argv ...string) (*process, error) {
 
 func (p *process) pid() int { return p.command.Process.Pid }
 
-// stop asks the process to end, and then makes it.
-func (p *process) stop() error {
-	_ = p.command.Process.Signal(os.Interrupt)
-	select {
-	case <-p.ended:
-		return nil
-	case <-time.After(stopTime):
+// stop kills processes. Their data is of no more use, and a leader that stops in order waits for seconds for a successor.
+func stop(processes []*process) {
+	for _, p := range processes {
+		_ = p.command.Process.Kill() // it may have ended
+		<-p.ended
 	}
-	_ = syscall.Kill(-p.pid(), syscall.SIGKILL)
-	<-p.ended
-	return fmt.Errorf("%s did not end in %s; see %s", p.command.Path, stopTime, p.log)
 }
 
 // await returns when a condition holds, or an error with the last reason why not.

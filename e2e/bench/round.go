@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -83,7 +82,8 @@ func (s settings) with(ctx context.Context, name string, overTLS bool, do func(s
 		sys, err = startLicet(ctx, s.programs[name], dir, overTLS)
 	}
 	if err == nil {
-		err = errors.Join(do(sys), sys.stop())
+		err = do(sys)
+		sys.stop()
 	}
 	if err != nil {
 		// What it left is for whoever looks for the reason.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 )
 
 // Names of systems in what is printed.
@@ -31,7 +30,7 @@ type system interface {
 	count(ctx context.Context, of loadName) (int, error)
 	// pids are the processes whose processor time and writes count.
 	pids() []int
-	stop() error
+	stop()
 }
 
 // errNotComparable says that a system has nothing like a load.
@@ -104,15 +103,4 @@ func pidsOf(processes []*process) []int {
 		pids = append(pids, p.pid())
 	}
 	return pids
-}
-
-// stopAll stops processes at the same time, so that none waits for one that has gone.
-func stopAll(processes []*process) error {
-	errs := make([]error, len(processes))
-	var all sync.WaitGroup
-	for i, p := range processes {
-		all.Go(func() { errs[i] = p.stop() })
-	}
-	all.Wait()
-	return errors.Join(errs...)
 }
