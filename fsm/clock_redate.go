@@ -132,10 +132,11 @@ func (s *State) foldMeters() (months []int64) {
 		s.countUntil(sum, x.Open, s.clock.WallMs)
 		s.meters.set(&s.digest, sum.key(), sum)
 	}
-	for _, x := range s.draws.keys.Items() {
-		d := edit(x.draw)
+	for _, key := range s.draws.Keys() {
+		d, _ := s.draws.Get(key)
+		d = edit(d)
 		d.monthEnds, d.peak = 0, 0
-		s.setDraw(x.contract, x.product, d)
+		s.draws.Set(key, d)
 	}
 	slices.Sort(months)
 	return slices.Compact(months)

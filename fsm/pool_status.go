@@ -3,6 +3,7 @@ package fsm
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -96,9 +97,14 @@ type ProductStatus struct {
 // has dropped while pools still promise or use them (rule C4).
 func (v *View) Products(c *Contract) []ProductStatus {
 	names := slices.Sorted(maps.Keys(c.Doc.Products))
-	for d := range keysWhile(v.draws, drawRow{contract: c.Key()}, func(d drawRow) bool { return d.contract == c.Key() }) {
-		names = append(names, d.product)
-	}
+	prefix := nameKey(c.Key(), "")
+	v.draws.Ascend(prefix, func(key string, _ *draw) bool {
+		product, ofContract := strings.CutPrefix(key, prefix)
+		if ofContract {
+			names = append(names, product)
+		}
+		return ofContract
+	})
 	return mapped(sortedSet(names), func(name string) ProductStatus {
 		line, _ := c.line(name)
 		d := v.draw(c.Key(), name)

@@ -134,6 +134,8 @@ const (
 	queuesAreServedLast RuleChange = RulesOfCounts
 	// conversionsTellUnits records the conversion of a project in units, if its tokens take some (R2).
 	conversionsTellUnits RuleChange = RulesOfCounts
+	// ChangesAddUp holds if the changes of seats in the outcomes add up to the seats in use (R2).
+	ChangesAddUp = conversionsTellUnits
 	// ticketsSayWhy records what a new ticket waits for (R2).
 	ticketsSayWhy RuleChange = RulesOfCounts
 	// TicketsHaveHeadStarts orders the queue by arrival less head start (Q8).
@@ -145,6 +147,8 @@ const (
 	// borrowsLastAsAllowed takes the most days to mean as many as are allowed, and ends a borrow with a trial that
 	// has yet to begin (K4).
 	borrowsLastAsAllowed RuleChange = RulesOfCounts
+	// poolsDrainByAge ends the leases of an ended pool from the oldest on. An index by user was dear for each checkout.
+	poolsDrainByAge RuleChange = RulesOfCounts
 	// ScopesHaveWildcards lets a client use all pools, or all of a vendor (R1).
 	ScopesHaveWildcards RuleChange = RulesOfCounts
 	// DormancyNeedsLogins has a standing rule for dormant accounts wait until its instance has told of a login (A9).

@@ -231,6 +231,25 @@ func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
 	return o.GetSeatChanges()
 }
 
+// SeatNames says whose seat a change is about.
+type SeatNames interface {
+	GetPool() string
+	GetProduct() string
+	GetUser() string
+	GetClient() string
+}
+
+// NamesOf returns the names of one of o.SeatChanges. Unlike SeatChanges, it copies nothing.
+func NamesOf(c *fsmpb.SeatChange, o *fsmpb.Outcome) SeatNames {
+	switch l := o.GetLease().GetLease(); {
+	case c.Pool != "":
+		return c
+	case l != nil:
+		return l
+	}
+	return o.GetTicket().GetTicket().GetAsk()
+}
+
 func describeTicket(c *fsmpb.SeatChange, id uint64, ask *fsmpb.Checkout, sinceMs int64) {
 	c.Ticket, c.Pool, c.Product, c.User, c.Client = id, ask.Pool, ask.Product, ask.User, ask.Client
 	c.Project, c.CostCentre, c.SinceMs = ask.Project, ask.CostCentre, sinceMs

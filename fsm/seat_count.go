@@ -101,12 +101,6 @@ func (u *poolUse) edit(product string) (*poolUse, *productUse) {
 	return next, next.products[i]
 }
 
-// drawRow is an entry of the draws index, which is keyed by contract and product.
-type drawRow struct {
-	contract, product string
-	*draw
-}
-
 // draw holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
 type draw struct {
@@ -146,15 +140,11 @@ func (d *draw) beyondPromise(p *Pool) *uint64 {
 	return &d.excess
 }
 
-func (a drawRow) less(b drawRow) bool {
-	return ownedName{a.contract, a.product}.less(ownedName{b.contract, b.product})
-}
-
 // equal compares the counts, and not the cache.
-func (a drawRow) equal(b drawRow) bool {
-	counts := *a.draw
-	counts.monthEnds, counts.peak = b.monthEnds, b.peak
-	return a.contract == b.contract && a.product == b.product && counts == *b.draw
+func (d *draw) equal(other *draw) bool {
+	counts := *d
+	counts.monthEnds, counts.peak = other.monthEnds, other.peak
+	return counts == *other
 }
 
 var noDraw = new(draw)
@@ -165,6 +155,15 @@ func (t *tables) use(p *Pool) *poolUse {
 	return u
 }
 
+// LentSeats visits the seats or units that leases and projects hold, by pool and product. Offers don't count.
+func (v *View) LentSeats(visit func(pool, product string, seats uint64)) {
+	for _, u := range v.uses.Scan {
+		for _, x := range u.products {
+			visit(u.pool.Name, x.product, x.used-x.offered)
+		}
+	}
+}
+
 // poolNumbered returns the pool with the given id. This is faster than a lookup by name.
 func (t *tables) poolNumbered(id uint64) *Pool {
 	u, _ := t.uses.Get(id)
@@ -172,8 +171,8 @@ func (t *tables) poolNumbered(id uint64) *Pool {
 }
 
 func (t *tables) draw(contract, product string) *draw {
-	if row, ok := t.draws.keys.Get(drawRow{contract: contract, product: product}); ok {
-		return row.draw
+	if d, ok := lookUp(t.draws, nameKey(contract, product)); ok {
+		return d
 	}
 	return noDraw
 }
@@ -188,11 +187,7 @@ func (t *tables) setUse(u *poolUse, own *productUse) {
 }
 
 func (t *tables) setDraw(contract, product string, d *draw) {
-	if d.nothing() {
-		t.draws.keys.Delete(drawRow{contract: contract, product: product})
-		return
-	}
-	t.draws.keys.Set(drawRow{contract, product, d})
+	keepIf(!d.nothing(), t.draws, nameKey(contract, product), d)
 }
 
 // useDelta is a change to the seat counts. Its numbers may be negative.

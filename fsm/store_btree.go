@@ -35,15 +35,24 @@ type sorted[T any] interface {
 	Items() []T
 }
 
-func newOrdered[K cmp.Ordered, V any]() ordered[K, V] { return new(btree.Map[K, V]) }
+// degree is half the size of a tree's nodes. Each entry of the log copies the nodes that it changes, because a view has
+// the former ones, and that costs more than the depth which larger nodes save.
+const degree = 16
+
+func newOrdered[K cmp.Ordered, V any]() ordered[K, V] { return btree.NewMap[K, V](degree) }
 
 // copyOrdered returns a copy-on-write copy of x, in constant time.
 func copyOrdered[K cmp.Ordered, V any](x ordered[K, V]) ordered[K, V] {
 	return x.(*btree.Map[K, V]).Copy()
 }
 
+// lookUp is like x.Get, but lets a key that is put together for the call stay on the stack.
+func lookUp[V any](x ordered[string, V], key string) (V, bool) {
+	return x.(*btree.Map[string, V]).Get(key)
+}
+
 func newSorted[T any](less func(a, b T) bool) sorted[T] {
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: degree})
 }
 
 func copySorted[T any](x sorted[T]) sorted[T] { return x.(*btree.BTreeG[T]).Copy() }

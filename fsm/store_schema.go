@@ -72,8 +72,9 @@ type tables struct {
 	// listedPools lists the tokens without a customer by the pools that they name.
 	listedPools index[owned]
 	// uses is keyed by pool id.
-	uses  ordered[uint64, *poolUse]
-	draws index[drawRow]
+	uses ordered[uint64, *poolUse]
+	// draws is keyed by the nameKey of a contract and a product.
+	draws ordered[string, *draw]
 	// groupPools lists the ids of the pools that name a group.
 	groupPools index[owned]
 	// tallies holds the seats that count for each quota, and the leases by which a holding is in
@@ -160,7 +161,7 @@ func (t *tables) eachDerived(visit func(named)) {
 		keys("listedPools", &t.listedPools, owned.less),
 		values("hosted", &t.hosted),
 		values("usageRows", &t.usageRows),
-		keys("draws", &t.draws, drawRow.less),
+		values("draws", &t.draws),
 		keys("accountTerms", &t.accountTerms, accountTerm.less),
 		keys("dormancyDue", &t.dormancyDue, deadline.less),
 		values("dormancies", &t.dormancies),

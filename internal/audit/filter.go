@@ -3,19 +3,12 @@ package audit
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"hash/maphash"
 	"slices"
-	"strconv"
-
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/names"
 )
-
-// maxDepth is deeper than any message of a row, and stops a forged one.
-const maxDepth = 16
 
 // filter is a Bloom filter over the terms of a block of rows. It has two bytes for each term, and
 // wrongly claims about one term in 2,000. Packed files store it, so its hashing must not change.
@@ -32,74 +25,79 @@ func probeOf(term string) (p probe) {
 	return p
 }
 
+func newFilter(terms int) filter { return make(filter, 2*terms+8) }
+
+func (f filter) set(p probe) {
+	for _, n := range &p {
+		*f.byteOf(n) |= 1 << (n % 8)
+	}
+}
+
+func (f filter) byteOf(n uint32) *byte { return &f[n/8%uint32(len(f))] } //nolint:gosec // G115: a filter has some megabytes at most
+
 // lacks reports that the block lacks at least one of the terms.
 func (f filter) lacks(probes []probe) bool {
 	return len(f) > 0 && slices.ContainsFunc(probes, func(p probe) bool {
-		return slices.ContainsFunc(p[:], func(n uint32) bool { return f[int(n/8)%len(f)]&(1<<(n%8)) == 0 })
+		return slices.ContainsFunc(p[:], func(n uint32) bool { return *f.byteOf(n)&(1<<(n%8)) == 0 })
 	})
 }
 
-// LeaseTerm is the term under which a search finds the rows of a lease.
-func LeaseTerm(lease uint64) string { return strconv.FormatUint(lease, 10) }
-
-// terms are what a search can ask of some rows: request ids, actors, kinds, outcomes, the numbers
-// of leases, and every text in a command or outcome. Taking every text keeps stored filters right
-// when a later search looks for people or pools in further fields.
+// terms holds those of a block of a packed file.
 type terms map[string]struct{}
 
-var (
-	bodyFields    = (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
-	outcomeFields = (&fsmpb.Outcome{}).ProtoReflect().Descriptor().Fields()
-)
-
 func (t terms) add(w *fsm.Write) {
-	for _, term := range [...]string{w.RequestID(), w.Actor(), kindOf(w), outcomeOf(w)} {
-		t[term] = struct{}{}
-	}
-	t.message(w.Body(), bodyFields, maxDepth)
-	t.message(w.Outcome(), outcomeFields, maxDepth)
-}
-
-// message reads the wire format, which is several times faster than reflection on a decoded row.
-func (t terms) message(b []byte, fields protoreflect.FieldDescriptors, depth int) {
-	for len(b) > 0 && depth > 0 {
-		number, wire, size := protowire.ConsumeField(b)
-		if size < 0 {
-			return
+	eachTerm(w, func(term []byte) {
+		// Most are there already, and looking one up makes no copy of it.
+		if _, known := t[string(term)]; !known {
+			t[string(term)] = struct{}{}
 		}
-		_, _, tag := protowire.ConsumeTag(b)
-		value := b[tag:size]
-		if wire == protowire.BytesType {
-			value, _ = protowire.ConsumeBytes(value)
-		}
-		b = b[size:]
-		switch f := fields.ByNumber(number); {
-		case f == nil:
-		case f.Kind() == protoreflect.MessageKind:
-			t.message(value, f.Message().Fields(), depth-1)
-		case f.Kind() == protoreflect.StringKind:
-			// Most texts are there already, and looking one up makes no copy of it.
-			if _, known := t[string(value)]; !known {
-				t[string(value)] = struct{}{}
-			}
-		case f.Kind() == protoreflect.Uint64Kind && (f.Name() == "id" || f.Name() == "lease" || f.Name() == "leases"):
-			t.numbers(value)
-		}
-	}
-}
-
-func (t terms) numbers(b []byte) {
-	for n, size := protowire.ConsumeVarint(b); size > 0; n, size = protowire.ConsumeVarint(b) {
-		t[LeaseTerm(n)], b = struct{}{}, b[size:]
-	}
+	})
 }
 
 func (t terms) filter() filter {
-	f := make(filter, 2*len(t)+8)
+	f := newFilter(len(t))
 	for term := range t {
-		for _, n := range probeOf(term) {
-			f[int(n/8)%len(f)] |= 1 << (n % 8)
-		}
+		f.set(probeOf(term))
+	}
+	return f
+}
+
+// hashedTerms holds those of a block of the newest files. Each node hashes them for each write, and stores nothing of
+// it, so they have a cheaper hash than probeOf.
+type hashedTerms struct {
+	hashes []uint64
+	// recent weeds out most repeats. The others only make the filter two bytes longer.
+	recent [4096]uint64
+}
+
+var termSeed = maphash.MakeSeed()
+
+func hashOf(term []byte) uint64 {
+	if !names.IsKey(term) {
+		return maphash.String(termSeed, names.Key(string(term)))
+	}
+	return maphash.Bytes(termSeed, term)
+}
+
+// spread makes a probe of one hash (Kirsch and Mitzenmacher 2006).
+func spread(hash uint64) (p probe) {
+	for i := range uint32(len(p)) {
+		p[i] = uint32(hash) + i*uint32(hash>>32) //nolint:gosec // G115: these are its two halves
+	}
+	return p
+}
+
+func (t *hashedTerms) put(term []byte) {
+	hash := hashOf(term)
+	if place := &t.recent[hash%uint64(len(t.recent))]; *place != hash {
+		*place, t.hashes = hash, append(t.hashes, hash)
+	}
+}
+
+func (t *hashedTerms) filter() filter {
+	f := newFilter(len(t.hashes))
+	for _, hash := range t.hashes {
+		f.set(spread(hash))
 	}
 	return f
 }

@@ -21,16 +21,18 @@ const (
 )
 
 // Heartbeat reports whether a row only kept leases, tickets or an observation alive.
-func Heartbeat(w *fsm.Write) bool {
+func Heartbeat(w *fsm.Write) bool { return heartbeat(w, nil) }
+
+func heartbeat(w *fsm.Write, outcomes *Outcomes) bool {
 	switch w.KindName() {
 	case "renew", "keep_ticket":
 		return outcomeOf(w) == "ok" && !changesSeats(w.Outcome())
 	case "observe":
-		o, err := w.Decided()
+		o, err := outcomes.Of(w)
 		return err == nil && o.Refusal == nil && len(o.SeatChanges)+len(o.Watched) == 0
 	case "bulk":
 		// The body of a long bulk is not in the row, but only a renewal answers with a renewed lease.
-		o, err := w.Decided()
+		o, err := outcomes.Of(w)
 		items := o.GetBulk().GetOutcomes()
 		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, func(x *fsmpb.Outcome) bool {
 			return x.GetLease().GetLease().GetRenewals() == 0 || len(x.SeatChanges) > 0
@@ -86,8 +88,8 @@ type series struct {
 type repeats struct {
 	span   int64
 	series map[string]*series
-	// grants counts the leases of each user and product. A grant ends their series, because
-	// reports ask whether somebody got a seat soon after a refusal.
+	// grants counts the leases of each user and product that was refused. A grant ends their series,
+	// because reports ask whether somebody got a seat soon after a refusal.
 	grants map[[2]string]uint64
 }
 
@@ -105,8 +107,11 @@ func (r *repeats) ofDecided(w *fsm.Write, o *fsmpb.Outcome) *series {
 	codes := refusalsOf(o)
 	if codes == "" {
 		for _, x := range itemsOf(o) {
-			if lease := x.GetLease().GetLease(); lease != nil {
-				r.grants[[2]string{names.Key(lease.User), lease.Product}]++
+			if lease := x.GetLease().GetLease(); lease != nil && len(r.grants) > 0 {
+				key := [2]string{names.Key(lease.User), lease.Product}
+				if n, refused := r.grants[key]; refused {
+					r.grants[key] = n + 1
+				}
 			}
 		}
 		return nil
@@ -129,7 +134,9 @@ func (r *repeats) request(w *fsm.Write) string {
 	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
 		if ask := item.GetCheckout(); ask != nil {
 			ask.Holder = nil // each attempt has its own
-			grants += r.grants[[2]string{names.Key(ask.User), ask.Product}]
+			key := [2]string{names.Key(ask.User), ask.Product}
+			n := r.grants[key]
+			r.grants[key], grants = n, grants+n
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
@@ -160,13 +167,13 @@ type folder struct {
 func (f *folder) row(w *fsm.Write, before Hash, keep bool) error {
 	// The chain does not prove what an erased row says, so folding it could hide a forgery.
 	keep = keep || w.Erased()
-	heartbeat := Heartbeat(w)
-	if heartbeat && !keep {
+	beat := Heartbeat(w)
+	if beat && !keep {
 		return nil
 	}
 	p := &pending{row: w, before: before}
 	f.pending = append(f.pending, p)
-	if !heartbeat {
+	if !beat {
 		f.repeats.of(w).add(p, keep)
 	}
 	if len(f.pending) >= maxPending {

@@ -33,6 +33,9 @@ const Block = 1000
 // It takes about 4 bytes of memory a row. The zero value knows nothing yet. One goroutine updates
 // it, and any may search.
 type Index struct {
+	// Outcomes may be set before the first update.
+	Outcomes *Outcomes
+
 	mu  sync.RWMutex
 	dir string
 	// blocks are those of which no row is missing, by number.
@@ -40,7 +43,7 @@ type Index struct {
 
 	// last is the last row that was taken in. terms are those of its block, of which rows were seen.
 	last  uint64
-	terms terms
+	terms hashedTerms
 	rows  int
 	// packedBytes estimates what each plain file will take once it is packed, by its first row.
 	packedBytes map[uint64]int64
@@ -74,8 +77,8 @@ func (x *Index) Update(dir string, v *fsm.View, last uint64, yield func() error)
 		for len(plain) > 1 && plain[1].first <= w.Seq {
 			plain = plain[1:]
 		}
-		if !Heartbeat(w) {
-			o, _ := w.Decided() // a row that can't be read is no repeat, and names nobody
+		if !heartbeat(w, x.Outcomes) {
+			o, _ := x.Outcomes.Of(w) // a row that can't be read is no repeat, and names nobody
 			if x.roster.take(w, o); x.repeats.ofDecided(w, o) == nil {
 				x.packedBytes[plain[0].first] += packedBytes(w)
 			}
@@ -89,9 +92,9 @@ func (x *Index) Update(dir string, v *fsm.View, last uint64, yield func() error)
 
 func (x *Index) take(w *fsm.Write) {
 	if w.Seq%Block == 1 || w.Seq != x.last+1 {
-		x.terms, x.rows = make(terms, len(x.terms)), 0
+		x.terms, x.rows = hashedTerms{hashes: make([]uint64, 0, len(x.terms.hashes))}, 0
 	}
-	x.terms.add(w)
+	eachTerm(w, x.terms.put)
 	if x.last, x.rows = w.Seq, x.rows+1; x.rows == Block {
 		f := x.terms.filter()
 		x.mu.Lock()

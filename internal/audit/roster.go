@@ -2,6 +2,7 @@ package audit
 
 import (
 	"errors"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -30,11 +31,11 @@ type Asker struct{ User, Client, Pool string }
 func Askers(w *fsm.Write, o *fsmpb.Outcome, visit func(Asker)) {
 	var bodies []*fsmpb.Body
 	for i, item := range itemsOf(o) {
-		changes := fsm.SeatChanges(item)
-		for _, c := range changes {
-			visit(Asker{c.User, c.Client, c.Pool})
+		for _, c := range item.GetSeatChanges() {
+			x := fsm.NamesOf(c, item)
+			visit(Asker{x.GetUser(), x.GetClient(), x.GetPool()})
 		}
-		if kind := w.KindName(); len(changes) > 0 || kind != "checkout" && kind != "bulk" {
+		if kind := w.KindName(); len(item.GetSeatChanges()) > 0 || kind != "checkout" && kind != "bulk" {
 			continue
 		}
 		// Refusals, and all rows of earlier rules, have the name in the command alone.
@@ -65,7 +66,7 @@ func itemBodies(w *fsm.Write) []*fsmpb.Body {
 type roster struct {
 	mu sync.RWMutex
 	// seen has the askers of each pool, and size counts them all.
-	seen map[string]map[Asker]*sighting
+	seen map[string]map[uint64]sighting
 	size int
 	// last is the newest row that was taken in. Rows up to unread were passed over. Up to lost, rows are missing or
 	// their askers were too old. crowded has the same for each customer whose askers made room.
@@ -93,26 +94,37 @@ func (r *roster) makeRoom() {
 		}
 	}
 	var times []int64
-	r.each(pools[largest], func(_ Asker, x *sighting) { times = append(times, x.ms) })
+	r.each(pools[largest], func(_ Asker, x sighting) { times = append(times, x.ms) })
 	slices.Sort(times)
 	r.crowded[largest] = max(r.crowded[largest], r.prune(pools[largest], times[len(times)/2]+1))
 }
 
-// sighting has the numbers of an asker's latest rows in ascending order, and the time of the last.
+// key tells the askers of a pool apart. A large map of names would read them all again each time that it grows, and
+// with a secret seed no two of maxRoster have the same 64 bits.
+func (a Asker) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
+
+// sighting has an asker, the number and the time of their last row, and the numbers of earlier ones in ascending order.
 type sighting struct {
-	rows []uint64
-	ms   int64
+	user, client string
+	last         uint64
+	ms           int64
+	earlier      []uint64
 }
 
+// take notes a row. Recall brings older rows than Update has.
 func (x *sighting) take(w *fsm.Write) {
-	x.ms = max(x.ms, w.WallMs)
-	switch i, known := slices.BinarySearch(x.rows, w.Seq); {
-	case known:
-	case len(x.rows) < maxSighted:
-		x.rows = slices.Insert(x.rows, i, w.Seq)
+	row := min(x.last, w.Seq)
+	if x.ms = max(x.ms, w.WallMs); x.last == w.Seq {
+		return
+	}
+	x.last = max(x.last, w.Seq)
+	switch i, known := slices.BinarySearch(x.earlier, row); {
+	case known, row == 0:
+	case len(x.earlier) < maxSighted-1:
+		x.earlier = slices.Insert(x.earlier, i, row)
 	case i > 0:
-		copy(x.rows, x.rows[1:i])
-		x.rows[i-1] = w.Seq
+		copy(x.earlier, x.earlier[1:i])
+		x.earlier[i-1] = row
 	}
 }
 
@@ -120,21 +132,24 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.seen == nil {
-		r.seen, r.crowded, r.size = map[string]map[Asker]*sighting{}, map[string]uint64{}, 0
+		r.seen, r.crowded, r.size = map[string]map[uint64]sighting{}, map[string]uint64{}, 0
 	}
 	Askers(w, o, func(a Asker) {
 		if r.size >= maxRoster {
 			r.makeRoom()
 		}
-		if r.seen[a.Pool] == nil {
-			r.seen[a.Pool] = map[Asker]*sighting{}
+		askers := r.seen[a.Pool]
+		if askers == nil {
+			askers = map[uint64]sighting{}
+			r.seen[a.Pool] = askers
 		}
-		x := r.seen[a.Pool][a]
-		if x == nil {
-			x = new(sighting)
-			r.seen[a.Pool][a], r.size = x, r.size+1
+		key := a.key()
+		x, known := askers[key]
+		if !known {
+			x.user, x.client, r.size = a.User, a.Client, r.size+1
 		}
 		x.take(w)
+		askers[key] = x
 	})
 	if w.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = w.WallMs
@@ -142,29 +157,36 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	}
 }
 
-// each visits the askers of some pools, or of all if pools is nil.
-func (r *roster) each(pools []string, visit func(Asker, *sighting)) {
+// among takes nil for all pools.
+func (r *roster) among(pools []string) []string {
 	if pools == nil {
-		pools = slices.Collect(maps.Keys(r.seen))
+		return slices.Collect(maps.Keys(r.seen))
 	}
-	for _, pool := range pools {
-		for a, x := range r.seen[pool] {
-			visit(a, x)
+	return pools
+}
+
+// each visits the askers of some pools, or of all if pools is nil.
+func (r *roster) each(pools []string, visit func(Asker, sighting)) {
+	for _, pool := range r.among(pools) {
+		for _, x := range r.seen[pool] {
+			visit(Asker{x.user, x.client, pool}, x)
 		}
 	}
 }
 
 // prune returns the last row of those that it drops. pools is as for each.
 func (r *roster) prune(pools []string, beforeMs int64) (lost uint64) {
-	r.each(pools, func(a Asker, x *sighting) {
-		if x.ms >= beforeMs {
-			return
+	for _, pool := range r.among(pools) {
+		maps.DeleteFunc(r.seen[pool], func(_ uint64, x sighting) bool {
+			if x.ms < beforeMs {
+				r.size, lost = r.size-1, max(lost, x.last)
+			}
+			return x.ms < beforeMs
+		})
+		if len(r.seen[pool]) == 0 {
+			delete(r.seen, pool)
 		}
-		r.size, lost = r.size-1, max(lost, x.rows[len(x.rows)-1])
-		if delete(r.seen[a.Pool], a); len(r.seen[a.Pool]) == 0 {
-			delete(r.seen, a.Pool)
-		}
-	})
+	}
 	return lost
 }
 
@@ -197,7 +219,7 @@ func Erased(name string) bool { return strings.HasPrefix(name, "forgotten") }
 func (x *Index) Askers(pools []string, visit func(a Asker, wallMs int64)) (last uint64) {
 	x.roster.mu.RLock()
 	defer x.roster.mu.RUnlock()
-	x.roster.each(pools, func(a Asker, seen *sighting) { visit(a, seen.ms) })
+	x.roster.each(pools, func(a Asker, seen sighting) { visit(a, seen.ms) })
 	return x.roster.last
 }
 
@@ -270,12 +292,12 @@ func (x *Index) Sighted(pools []string, user string) Sighted {
 	for _, pool := range pools {
 		s.after = max(s.after, r.crowded[r.ownerOf(pool)])
 	}
-	r.each(pools, func(a Asker, seen *sighting) {
+	r.each(pools, func(a Asker, seen sighting) {
 		if names.Key(a.User) != user {
 			return
 		}
-		if s.rows = append(s.rows, seen.rows...); len(seen.rows) == maxSighted {
-			s.after = max(s.after, seen.rows[0]-1)
+		if s.rows = append(append(s.rows, seen.earlier...), seen.last); len(seen.earlier) == maxSighted-1 {
+			s.after = max(s.after, seen.earlier[0]-1)
 		}
 	})
 	slices.Sort(s.rows)

@@ -3,15 +3,17 @@ package audit
 import (
 	"bufio"
 	"cmp"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/klauspost/compress/gzip"
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -75,8 +77,13 @@ func (x Save) write(each func(put func(*fsmpb.Outcome) error) error) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(each(func(o *fsmpb.Outcome) error {
-			_, err := protodelim.MarshalTo(packed, o)
+		var b []byte
+		return errors.Join(each(func(o *fsmpb.Outcome) (err error) {
+			size := o.SizeVT()
+			b = slices.Grow(protowire.AppendVarint(b[:0], uint64(size)), size) //nolint:gosec // G115: a length is not negative
+			if _, err = o.MarshalToSizedBufferVTStrict(b[len(b) : len(b)+size]); err == nil {
+				_, err = packed.Write(b[:len(b)+size])
+			}
 			return err
 		}), packed.Close())
 	})

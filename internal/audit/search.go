@@ -12,9 +12,10 @@ import (
 // Search says which parts of a directory can hold rows with some terms. It keeps one packed file
 // open, so it must be closed. Not safe for concurrent use.
 type Search struct {
-	index  *Index
-	probes []probe
-	list   []file
+	index *Index
+	// probes are for packed files, and quick has the same terms for the index.
+	probes, quick []probe
+	list          []file
 	// open is the file list[at]; nil if that is not packed or cannot be read.
 	open    *pack
 	at      int
@@ -37,7 +38,7 @@ func (x *Index) Search(terms ...string) *Search {
 	for _, term := range terms {
 		// Erasing puts this word into rows that are indexed already.
 		if term != "" && !strings.HasPrefix(term, "forgotten") {
-			s.probes = append(s.probes, probeOf(term))
+			s.probes, s.quick = append(s.probes, probeOf(term)), append(s.quick, spread(hashOf([]byte(term))))
 		}
 	}
 	x.mu.RLock()
@@ -65,7 +66,7 @@ func (s *Search) Part(row uint64) Part {
 	}
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
-	return Part{From: from, To: (n + 1) * Block, Lacks: s.index.blocks[n].lacks(s.probes)}
+	return Part{From: from, To: (n + 1) * Block, Lacks: s.index.blocks[n].lacks(s.quick)}
 }
 
 // move opens another file if it is packed.

@@ -33,6 +33,16 @@ func Person(typed string) string {
 // Key is what the names of one person have in common, and those of two never: Person without any capitals.
 func Key(typed string) string { return LowerASCII(Person(typed)) }
 
+// IsKey reports whether a name is plainly its own Key. It may say no of one that is.
+func IsKey(name []byte) bool {
+	for _, c := range name {
+		if c >= utf8.RuneSelf || c <= '\'' || 'A' <= c && c <= 'Z' {
+			return false
+		}
+	}
+	return len(name) == 0 || name[len(name)-1] != '.'
+}
+
 // withoutRoot takes the dots off the end of an address: with them it is the same domain.
 func withoutRoot(name string) string {
 	for strings.HasSuffix(name, ".") && strings.Contains(name, "@") {

@@ -106,3 +106,14 @@ func FuzzNamesAreBroughtIntoFormOnce(f *testing.F) {
 		}
 	})
 }
+
+func FuzzIsKey(f *testing.F) {
+	for _, name := range []string{"ann", "Ann", " ann", `"ann"`, "'ann'", "ann@acme.example.", "ann\t", "é", ""} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if names.IsKey([]byte(name)) && names.Key(name) != name {
+			t.Errorf("%q passes for its own key, which is %q", name, names.Key(name))
+		}
+	})
+}

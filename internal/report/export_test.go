@@ -63,3 +63,6 @@ func (d *Demand) BothDesks(more int64, until time.Time) (plain, state Scenario, 
 	}
 	return plain, state, d.isPlain(), err
 }
+
+// Leases is how many single leases the figures keep.
+func (f *Figures) Leases() int { return len(f.rows.ledger.leases) }

@@ -31,6 +31,9 @@ const (
 // Figures follows a node's trail and keeps its hourly figures in one file for each day. Everything
 // in memory can be rebuilt from the files and the rows. Safe for concurrent use.
 type Figures struct {
+	// Outcomes may be set before the first update.
+	Outcomes *audit.Outcomes
+
 	trail string
 	// row is the last row that was counted. needed is the row for which a save is missing.
 	row, needed atomic.Uint64
@@ -130,7 +133,7 @@ func (f *Figures) start(source Source) error {
 			f.recent.add(&c)
 		}
 	})
-	f.rows = r
+	f.rows, r.ledger.outcomes = r, f.Outcomes
 	f.row.Store(r.after)
 	return r.catchUp(r.after)
 }
@@ -191,6 +194,12 @@ func (f *Figures) follow(source Source, v *fsm.View) error {
 	})
 	if err := cmp.Or(fault, err); err != nil {
 		return err
+	}
+	r.ledger.flush()
+	if v != nil && !r.ledger.summed && v.Follows(fsm.ChangesAddUp) {
+		if last, _, _ := v.Chain(); r.ledger.Last == last && r.ledger.told {
+			r.ledger.sumUp(v)
+		}
 	}
 	return f.save()
 }

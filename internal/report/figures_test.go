@@ -307,6 +307,31 @@ func TestFiguresShowAReaderItsOwnPools(t *testing.T) {
 	}
 }
 
+// The figures keep sums in place of leases once the rules allow it, also while a pool moves to another site.
+func TestFiguresKeepNoLeases(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.pool(sited("design", "lyon", 4))
+	first := n.take("design", "ann", 2)
+	n.upkeep()
+	n.take("design", "bob", 1)
+	n.wait(2 * time.Hour)
+	n.pool(sited("design", "paris", 4))
+	n.wait(time.Hour)
+	// This peak lasts no time.
+	n.do(checkIn(n.take("design", "eve", 1)))
+	n.do(checkIn(first))
+	n.wait(time.Hour)
+	n.take("design", "joe", 1)
+	n.upkeep()
+	if kept := n.figures.Leases(); kept != 0 {
+		t.Errorf("the figures keep %d leases", kept)
+	}
+	if diff := gocmp.Diff(hoursOf(t, n.rowsAlone(), report.Span{}), hoursOf(t, n.source(), report.Span{})); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestFiguresRememberAGap(t *testing.T) {
 	t.Parallel()
 	n := &node{recorded: record(t, 1<<30)}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/audit"
 )
 
 // kindRestore is the number of the row that a restored backup leaves.
@@ -59,6 +60,8 @@ type poolState struct {
 	tickets []*ticket
 	// waiting counts those without an offer, by product.
 	waiting map[string]int
+	// sums has the seats of all leases and projects by product, if the ledger is summed.
+	sums map[string]*holding
 }
 
 // project is an open project, or the seat of a person or machine. It counts for the user who opened it.
@@ -90,6 +93,11 @@ type Ledger struct {
 	// tickets are those that wait or have an offer, with their pools.
 	tickets map[uint64]*poolState
 	inference
+	// summed is true after sumUp. Changes of seats name nobody then, and are told of by flush.
+	summed   bool
+	gathered gathered
+	// outcomes may be nil.
+	outcomes *audit.Outcomes
 
 	// First and Last are the numbers of the first and the last row, Begin and End their times. Missing is how many rows between them
 	// were not there.
@@ -113,7 +121,7 @@ func NewLedger(tell func(*Event)) *Ledger {
 
 // Take goes on by a row. Rows come in their order; some may be missing. An error says that the row can't be read.
 func (l *Ledger) Take(w *fsm.Write) error {
-	o, err := w.Decided()
+	o, err := l.outcomes.Of(w)
 	if err != nil {
 		return err
 	}
@@ -125,20 +133,20 @@ func (l *Ledger) Take(w *fsm.Write) error {
 		l.forget()
 		return nil
 	}
-	// What this build does not know, and what the trail leaves out, is told by the outcome as far as it goes.
-	body, err := fsm.DecodeBody(w.Body())
-	if err != nil {
-		body = new(fsmpb.Body)
-	}
 	l.told = l.told || fsm.OutcomesTellMore.In(o.Rules)
 	bulk := o.GetBulk()
+	var body *fsmpb.Body
+	if !l.summed || isRefusal(o) || slices.ContainsFunc(bulk.GetOutcomes(), isRefusal) {
+		// What this build does not know, and what the trail leaves out, is told by the outcome as far as it goes.
+		body, _ = fsm.DecodeBody(w.Body())
+	}
 	if bulk == nil {
 		l.decided(w.Kind, body, o)
 		return nil
 	}
 	items := body.GetBulk().GetItems()
 	for i, x := range bulk.Outcomes {
-		item := new(fsmpb.Body)
+		var item *fsmpb.Body
 		if i < len(items) {
 			item = items[i]
 		}
@@ -147,8 +155,13 @@ func (l *Ledger) Take(w *fsm.Write) error {
 	return nil
 }
 
+func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
+
 // goTo moves the ledger to a row's number and time.
 func (l *Ledger) goTo(w *fsm.Write) {
+	if w.WallMs != l.End.UnixMilli() {
+		l.flush()
+	}
 	l.End = timeOf(w.WallMs)
 	if l.First == 0 {
 		l.First, l.Begin, l.swept = w.Seq, l.End, l.End
@@ -172,10 +185,17 @@ func (l *Ledger) decided(kind uint32, body *fsmpb.Body, o *fsmpb.Outcome) {
 		l.infer(kind, body, o)
 		return
 	}
-	ask := l.askOf(body, o)
+	changes := o.SeatChanges
+	var ask *fsmpb.Checkout
+	if !l.summed || isRefusal(o) {
+		changes, ask = fsm.SeatChanges(o), l.askOf(body, o)
+	}
 	l.watch(o, true)
-	for _, c := range fsm.SeatChanges(o) {
-		l.change(c, ask, o)
+	for _, c := range changes {
+		if !l.addUp(c, o) {
+			l.flush()
+			l.change(c, ask, o)
+		}
 	}
 	l.watch(o, false)
 	l.incomplete = l.incomplete || o.SeatChangesOmitted > 0
@@ -326,6 +346,9 @@ func (l *Ledger) holdings(pool string) iter.Seq[*holding] {
 		for _, x := range l.projects {
 			give(&x.held)
 		}
+		for _, h := range l.pool(pool).sums {
+			give(h)
+		}
 		for _, x := range l.pool(pool).tickets {
 			give(&x.held)
 		}
@@ -425,6 +448,7 @@ func (l *Ledger) convert(key projectKey, product string, seats int64) {
 
 // define takes a pool's new definition. Its seats move with it to another site, or out of sight.
 func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
+	l.flush()
 	p, moved := l.pool(x.Pool.Name), map[*holding]int64{}
 	if p.Pool.Site != x.Pool.Site || p.Watch.GetStale() != x.Watch.GetStale() {
 		for h := range l.holdings(x.Pool.Name) {
@@ -446,7 +470,7 @@ func (l *Ledger) define(x *fsmpb.PoolRecord, deleted bool) {
 func (l *Ledger) pool(name string) *poolState {
 	p := l.pools[name]
 	if p == nil {
-		p = &poolState{PoolRecord: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}, products: map[string]int64{}, waiting: map[string]int{}}
+		p = &poolState{PoolRecord: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}, products: map[string]int64{}, waiting: map[string]int{}, sums: map[string]*holding{}}
 		l.pools[name] = p
 	}
 	return p
@@ -466,6 +490,7 @@ func (l *Ledger) sweep() {
 // forget is for a backup that was restored: who has seats in it is in no row, and it may have
 // earlier rules.
 func (l *Ledger) forget() {
+	l.dropSums()
 	for _, x := range l.Leases() {
 		l.end(x.ID)
 	}

@@ -12,10 +12,12 @@ import (
 
 // Open has the ledger go on from a save: it ends what the save lacks, and begins what only the save has.
 func (l *Ledger) Open(save audit.Save, yield func() error) error {
+	l.flush()
 	l.End, l.Last, l.broken, l.incomplete = timeOf(save.WallMs), save.Row, time.Time{}, false
 	if l.First == 0 {
 		l.First, l.Begin, l.swept = save.Row+1, l.End, l.End
 	}
+	l.dropSums()
 	if err := l.keepOnly(save, yield); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
 )
@@ -99,6 +100,7 @@ func Start(o audit.Options, log hclog.Logger, fail func(error), sign func(End) (
 func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, error) {
 	h := &history{packer: audit.Packer{Options: o}}
 	h.figures = report.NewFigures(o.Dir)
+	h.figures.Outcomes, h.index.Outcomes = &h.outcomes, &h.outcomes
 	o.Broken = h.broken.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
@@ -120,9 +122,10 @@ func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, e
 	return k, nil
 }
 
-// Keep hands a view to the keeper. It blocks if only the pending view still has some unwritten
-// rows, because replacing that view would lose them.
-func (k *Keeper) Keep(v *fsm.View) error {
+// Keep hands a view to the keeper, with the outcomes of its last entry if they are at hand. It blocks
+// if only the pending view still has some unwritten rows, because replacing that view would lose them.
+func (k *Keeper) Keep(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
+	k.history.outcomes.Keep(v.Index(), outcomes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for k.err == nil && k.pending != nil && v.OldestWrite() > k.taken+1 {

@@ -19,22 +19,24 @@ const (
 	// historyTick is the interval between rounds of history upkeep. historyRetry is the pause after
 	// a failed round.
 	historyTick, historyRetry = time.Second, 10 * time.Second
-	// saveEvery is the minimum number of rows between two routine saves of the seats. If there are
-	// more leases than that, their number is used instead, so that the cost per row stays constant.
-	saveEvery = 10_000
+	// For a second after a round with busyOutcomes, new rows are counted and indexed each busyTick,
+	// so that their outcomes don't pile up in memory.
+	busyOutcomes, busyTick = 300, 100 * time.Millisecond
+	// Between two routine saves of the seats there are at least saveEvery rows, and rowsPerSaved for
+	// each lease, so that saving costs a row little however many leases there are.
+	saveEvery, rowsPerSaved = 10_000, 4
 	// measureEvery is how often the node works out how far back its history will reach.
 	measureEvery = 2 * time.Second
-	// A rush brings at least rushRows rows between two rounds. The upkeep takes a sixth of a node's
-	// time then, so it leaves out up to rushRounds rounds, and catches up afterwards.
-	rushRows, rushRounds = 1000, 15
 )
 
 // history tracks the index, the saved seats and the hourly figures that accompany the audit trail.
 // They let a query avoid reading the whole trail.
 type history struct {
-	index   audit.Index
-	packer  audit.Packer
-	figures *report.Figures
+	// outcomes spare the index and the figures decoding the newest rows.
+	outcomes audit.Outcomes
+	index    audit.Index
+	packer   audit.Packer
+	figures  *report.Figures
 	// sheets says when the daily sheets of seat hours were last brought up to date.
 	sheets sheetsDue
 	// tidied is the last row at the end of the last round of packing and indexing. reach was worked
@@ -73,41 +75,33 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	}
 	k.history.erased.Store(k.readErased().Index)
 	_ = k.measure(node.View()) // the next round reports what fails
-	for load := (rush{seen: k.Last()}); pace.Beat(ctx, historyTick); {
-		v, yield := node.View(), node.Pacer.Job(ctx)
+	var tended, busy time.Time
+	for pause := historyTick; pace.Beat(ctx, pause); {
+		h, v, yield := k.history, node.View(), node.Pacer.Job(ctx)
 		last, _, _ := v.Chain()
-		if load.isYoung(last) && !k.urgent(v) {
-			continue
+		if k.await(ctx, last) != nil {
+			return // the node stops
 		}
 		// Rows are counted first, because the figures must outlive them.
-		err := k.history.figures.Update(v, min(last, k.Last()), v.ClockSetbacks(), yield)
-		err = errors.Join(err, k.erase(ctx, node, v, yield), k.saveSeats(v, yield), k.tidy(v, yield))
-		err = errors.Join(err, k.history.index.Recall(k.dir, v.Clock().WallMs, yield), k.keepSheets(node, v, yield))
+		err := h.figures.Update(v, last, v.ClockSetbacks(), yield)
+		if pause == busyTick && time.Since(tended) < historyTick {
+			err = errors.Join(err, h.index.Update(k.dir, v, last, yield))
+		} else {
+			tended = time.Now()
+			err = errors.Join(err, k.erase(ctx, node, v, yield), k.saveSeats(v, yield), k.tidy(v, yield))
+			err = errors.Join(err, h.index.Recall(k.dir, v.Clock().WallMs, yield), k.keepSheets(node, v, yield))
+		}
+		if h.outcomes.Forget(v.Index()) >= busyOutcomes {
+			busy = time.Now()
+		}
+		if pause = historyTick; time.Since(busy) < historyTick {
+			pause = busyTick
+		}
 		if err != nil && ctx.Err() == nil && !node.Stopping() {
 			node.Log.Warn("history could not be counted, saved, packed or erased yet", "reason", err)
 			pace.Sleep(ctx, historyRetry)
 		}
 	}
-}
-
-// rush counts the rounds in a row that have found many new rows.
-type rush struct {
-	seen   uint64
-	rounds int
-}
-
-// isYoung notes a round's last row, and reports whether the upkeep should wait for a rush to pass.
-func (r *rush) isYoung(last uint64) bool {
-	if r.rounds++; last < r.seen+rushRows {
-		r.rounds = 0
-	}
-	r.seen = last
-	return r.rounds > 0 && r.rounds <= rushRounds
-}
-
-// urgent reports whether somebody waits for an erasure, or reports lose time until the seats are saved.
-func (k *Keeper) urgent(v *fsm.View) bool {
-	return v.Erased() != k.Erased() || k.history.lacksSave()
 }
 
 // lacksSave reports whether the rows since the newest save can't reproduce the seats.
@@ -117,7 +111,8 @@ func (h *history) lacksSave() bool {
 
 // tidy packs and indexes the files. It does not touch the disk of an idle node.
 func (k *Keeper) tidy(v *fsm.View, yield func() error) error {
-	h, last := k.history, k.Last()
+	h := k.history
+	last, _, _ := v.Chain()
 	if last == h.tidied {
 		return nil
 	}
@@ -150,7 +145,7 @@ func (k *Keeper) saveSeats(v *fsm.View, yield func() error) error {
 		return nil
 	}
 	h.savedMs = cmp.Or(h.savedMs, v.Clock().WallMs)
-	many := last-saved >= uint64(max(saveEvery, v.LeaseCount()))
+	many := last-saved >= uint64(max(saveEvery, rowsPerSaved*v.LeaseCount()))
 	if !many && !h.lacksSave() && v.Clock().WallMs-v.ClockSetbacks().Date(saved, h.savedMs) < (24*time.Hour).Milliseconds() {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (r recovering) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, errors.New("the state has no identity: the cluster was never initialised")
 	}
 	r.state.Recovered(r.wall().UnixMilli())
-	if err := r.publish(); err != nil {
+	if err := r.publish(nil); err != nil {
 		return nil, err
 	}
 	return r.Replica.Snapshot()

@@ -110,7 +110,7 @@ func (r *Replica) apply(l *raft.Log) any {
 		r.fail(err)
 		return err
 	}
-	if err := r.publish(); err != nil {
+	if err := r.publish(outcomes); err != nil {
 		r.failed = err
 		return err
 	}
@@ -144,12 +144,12 @@ func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {
 
 // publish makes the current state visible to readers. It passes the view to the audit writer first,
 // so that readers find the rows that the view has dropped in the files.
-func (r *Replica) publish() error {
+func (r *Replica) publish(outcomes []*fsmpb.Outcome) error {
 	now := r.steady()
 	r.applied.Store(&now)
 	view := r.state.View()
 	if r.Trail != nil {
-		if err := r.Trail.Keep(view); err != nil {
+		if err := r.Trail.Keep(view, outcomes...); err != nil {
 			return err
 		}
 	}
@@ -226,7 +226,7 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	defer r.applying.Unlock()
 	r.state, r.ahead = state, 0
 	// gofail: var afterRestore struct{}
-	return r.publish()
+	return r.publish(nil)
 }
 
 type snapshot struct {

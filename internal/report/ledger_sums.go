@@ -1,0 +1,85 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// The hourly figures name nobody, so their ledger need not know who has a seat. From fsm.RulesOfCounts on, each change
+// says exactly how many seats it takes or frees, and one sum for each product of a pool can stand in for its leases.
+
+// sumUp forgets all leases, and goes on with the sums of a view. The ledger must be at that view's last row.
+func (l *Ledger) sumUp(v *fsm.View) {
+	l.summed = true
+	carry := func(h *holding) { l.sumOf(h.pool, h.product).seats += h.seats }
+	for _, x := range l.leases {
+		carry(&x.held)
+	}
+	for _, x := range l.projects {
+		carry(&x.held)
+	}
+	l.leases, l.projects, l.lingering = map[uint64]*Lease{}, map[projectKey]*project{}, map[userKey][]*Lease{}
+	// Saves and the rows of earlier rules can be a little off, and a sum would carry that along for ever.
+	right := map[*holding]int64{}
+	v.LentSeats(func(pool, product string, seats uint64) { right[l.sumOf(pool, product)] = int64(seats) }) //nolint:gosec // G115: a quantity is far below 2^63
+	for _, h := range l.sortedSums() {
+		l.hold(h, right[h])
+	}
+}
+
+func (l *Ledger) sumOf(pool, product string) *holding {
+	p := l.pool(pool)
+	if p.sums[product] == nil {
+		p.sums[product] = &holding{pool: pool, product: product}
+	}
+	return p.sums[product]
+}
+
+func (l *Ledger) sortedSums() (list []*holding) {
+	for _, p := range l.pools {
+		list = slices.AppendSeq(list, maps.Values(p.sums))
+	}
+	slices.SortFunc(list, func(a, b *holding) int { return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product)) })
+	return list
+}
+
+// dropSums frees their seats, so that the ledger can go on with single leases.
+func (l *Ledger) dropSums() {
+	l.flush()
+	for _, h := range l.sortedSums() {
+		l.hold(h, 0)
+	}
+	l.summed = false
+}
+
+// gathered is what the latest changes took of one sum, or freed, at one moment. A rush thus makes few events.
+type gathered struct {
+	sum   *holding
+	seats int64
+}
+
+// addUp gathers a change, and reports whether it belongs to a sum. Those of tickets don't.
+func (l *Ledger) addUp(c *fsmpb.SeatChange, o *fsmpb.Outcome) bool {
+	if !l.summed || c.Lease == 0 && c.Event != fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN && c.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
+		return false
+	}
+	names, x := fsm.NamesOf(c, o), &l.gathered
+	if x.sum == nil || x.sum.pool != names.GetPool() || x.sum.product != names.GetProduct() || (x.seats < 0) != (c.Seats < 0) {
+		l.flush()
+		x.sum = l.sumOf(names.GetPool(), names.GetProduct())
+	}
+	x.seats += c.Seats
+	return true
+}
+
+// flush tells of the gathered changes. It comes before the time moves on, and before any other change of seats.
+func (l *Ledger) flush() {
+	if x := l.gathered; x.sum != nil {
+		l.gathered = gathered{}
+		l.hold(x.sum, max(x.sum.seats+x.seats, 0))
+	}
+}
