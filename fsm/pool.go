@@ -348,7 +348,11 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 			done.Tickets = append(done.Tickets, t.ID)
 		}
 	}
-	for _, l := range s.poolLeases(p, limit) {
+	leases := s.poolLeases(p, limit)
+	if !s.follows(poolsDrainByAge) {
+		leases = s.leasesByUser(p)[:len(leases)]
+	}
+	for _, l := range leases {
 		if !l.withdrawn() && !s.recall(p, l, done) {
 			withdrawn = append(withdrawn, l.ID)
 		}
@@ -408,7 +412,7 @@ func (s *State) dropImpossible(p *Pool, changed *fsmpb.PoolChanged) {
 // seats until they return them. It scans all leases of the pool, so only dry runs use it.
 func (s *State) findBarred(p *Pool, changed *fsmpb.PoolChanged) {
 	last := ""
-	for _, l := range s.poolLeases(p, math.MaxInt) {
+	for _, l := range s.leasesByUser(p) {
 		x, a := p.product(l.Product), s.holderOf(p, l)
 		if l.outside() || x != nil && a.barred(p.Restriction) == "" && a.barred(x.Restriction) == "" {
 			continue

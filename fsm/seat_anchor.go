@@ -172,8 +172,8 @@ func (s *State) withdrawUntil(l *Lease, cause fsmpb.SeatCause, returned bool) bo
 		s.replaceLease(l, next)
 	case !l.withdrawn():
 		next.anchorage = &fsmpb.Anchorage{Anchors: l.anchorage.GetAnchors(), Withdrawn: s.index, Cause: int32(cause), AwaitsHolder: returned}
-		s.byUser.keys.Delete(l.userKey(hash64(l.User)))
-		s.byUser.keys.Set(next.userKey(0))
+		s.leasesByPool.keys.Delete(l.poolKey())
+		s.leasesByPool.keys.Set(next.poolKey())
 		s.replaceLease(l, next)
 		s.tellLease(leaseWithdrawn, cause, next, 0)
 		if s.follows(endingFollowsWithdrawals) {
@@ -183,13 +183,13 @@ func (s *State) withdrawUntil(l *Lease, cause fsmpb.SeatCause, returned bool) bo
 	return true
 }
 
-// userKey returns a lease's key in byUser. Withdrawn leases come last in their pool, so that
+// poolKey returns a lease's key in leasesByPool. Withdrawn leases come last in their pool, so that
 // draining a pool doesn't read them again.
-func (l *Lease) userKey(user uint64) poolKey {
+func (l *Lease) poolKey() poolKey {
 	if l.withdrawn() {
-		user = math.MaxUint64
+		return poolKey{l.pool, math.MaxUint64, l.ID}
 	}
-	return poolKey{l.pool, user, l.ID}
+	return poolKey{l.pool, 0, l.ID}
 }
 
 // endWithdrawn frees the seats of a withdrawn lease.

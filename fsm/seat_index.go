@@ -13,8 +13,8 @@ import (
 // in eachSeatIndex, and fill it in indexLease or indexTicket. Loading, copying and checking then
 // need no further code.
 type seatIndexes struct {
-	leaseDue index[leaseDeadline]
-	byUser   index[poolKey]
+	leaseDue     index[leaseDeadline]
+	leasesByPool index[poolKey]
 	// leaseTerms finds leases by user or project.
 	leaseTerms index[leaseTerm]
 	// lingering holds the leases that linger. lingerWaits has an entry for each person who has such a lease and
@@ -49,7 +49,7 @@ type seatIndexes struct {
 func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 	for _, p := range []named{
 		keys("leaseDue", &x.leaseDue, leaseDeadline.less),
-		keys("byUser", &x.byUser, poolKey.less),
+		keys("leasesByPool", &x.leasesByPool, poolKey.less),
 		keys("leaseTerms", &x.leaseTerms, leaseTerm.less),
 		keys("lingering", &x.lingering, lingerer.less),
 		keys("lingerWaits", &x.lingerWaits, poolKey.less),
@@ -76,9 +76,8 @@ func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 
 // indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
 func (t *tables) indexLease(d direction, l *Lease) {
-	user := hash64(l.User)
-	updateIndex(t.byUser, d, l.userKey(user))
-	updateIndex(t.leaseTerms, d, leaseTerm{user, l.ID})
+	updateIndex(t.leasesByPool, d, l.poolKey())
+	updateIndex(t.leaseTerms, d, leaseTerm{hash64(l.User), l.ID})
 	if l.Project != "" {
 		updateIndex(t.leaseTerms, d, leaseTerm{hash64(l.Project), l.ID})
 	}

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -24,10 +25,10 @@ type Lease struct {
 	held    seats
 	Holder  [HolderSize]byte
 	SinceMs int64
-	// TTL is the lease time in seconds, or 0 for a borrow.
-	TTL uint32
 	// EndsMs is on the lease clock, or on the wall clock for a borrow.
-	EndsMs            int64
+	EndsMs int64
+	// TTL is the lease time in seconds, or 0 for a borrow. It shares a word with the flags, so that a lease takes 256 bytes.
+	TTL               uint32
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal, or of the return if the lease lingers. It is 0
@@ -468,12 +469,27 @@ func BorrowToken(cluster string, x *fsmpb.LeaseStatus) *signed.Borrow {
 }
 
 func (t *tables) poolLeases(p *Pool, limit int) []*Lease {
-	return upTo(limit, rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}))
+	return upTo(limit, rowsIn(t.leases, t.leasesByPool, poolKey{pool: p.ID}))
+}
+
+// leasesByUser returns all leases of a pool with those of each user together, and the withdrawn ones last.
+func (t *tables) leasesByUser(p *Pool) []*Lease {
+	var keys []poolKey
+	for _, l := range t.poolLeases(p, math.MaxInt) {
+		k := l.poolKey()
+		k.group = cmp.Or(k.group, hash64(l.User))
+		keys = append(keys, k)
+	}
+	slices.SortFunc(keys, func(a, b poolKey) int { return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.id, b.id)) })
+	return mapped(keys, func(k poolKey) *Lease {
+		l, _ := t.leases.get(k.id)
+		return l
+	})
 }
 
 // leasesByAge returns all leases of a pool, the oldest first.
 func (t *tables) leasesByAge(p *Pool) []*Lease {
-	return slices.SortedFunc(rowsIn(t.leases, t.byUser, poolKey{pool: p.ID}), byAge)
+	return slices.SortedFunc(rowsIn(t.leases, t.leasesByPool, poolKey{pool: p.ID}), byAge)
 }
 
 func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }

@@ -42,7 +42,7 @@ func (v *View) ascendLeases(f *LeaseFilter, visit func(*Lease) bool) {
 	}
 	var ids []uint64
 	for _, p := range pools {
-		for k := range keysWhile(v.byUser, poolKey{pool: p.ID}, func(k poolKey) bool { return k.pool == p.ID && len(ids) <= most }) {
+		for k := range keysWhile(v.leasesByPool, poolKey{pool: p.ID}, func(k poolKey) bool { return k.pool == p.ID && len(ids) <= most }) {
 			ids = append(ids, k.id)
 		}
 	}

@@ -78,7 +78,9 @@ func (s *State) noteUse(p *Pool, product string, before uint64) {
 	if !ok || u.used > row.HighWater {
 		row = edit(row)
 		row.HighWater = max(row.HighWater, u.used)
+		// A mark that has just risen is likely to rise again, so caching it would not pay.
 		s.usage.set(&s.digest, key, row)
+		return
 	}
 	s.cacheHighWater(p, product, row.Hour, row.HighWater)
 }

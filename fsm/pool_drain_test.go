@@ -1,0 +1,21 @@
+package fsm
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+// D1: the order in which a pool's leases end is part of the outcome, so earlier rules keep theirs.
+func TestDrainOrder(t *testing.T) {
+	for rules, want := range map[uint32][]uint64{RulesOfYears: {4, 3, 2, 1}, Rules: {1, 2, 3, 4}} {
+		m := twoPurchases(t, asSold)
+		m.follow(rules)
+		for i := range 4 {
+			m.must(briefly(fmt.Sprint("user", i), 1))
+		}
+		o := m.must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "both", Force: true}}})
+		equal(t, fmt.Sprint("the leases that end under rules ", rules), mapped(o.SeatChanges, (*fsmpb.SeatChange).GetLease), want)
+	}
+}
