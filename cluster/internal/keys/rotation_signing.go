@@ -152,7 +152,7 @@ func (ks *Keys) signingKeyCommand(key ed25519.PrivateKey, who fsm.Principal, req
 	if err != nil {
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
-	if fault := ks.writer.Judge(who, command); fault != nil {
+	if fault := ks.writer.Judge(who, command, body); fault != nil {
 		return nil, fault
 	}
 	o, err := ks.core.View().DryRun(command, ks.core.Clock.Wall().UnixMilli())

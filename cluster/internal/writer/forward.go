@@ -45,7 +45,7 @@ func (w *Writer) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Comma
 	if c.Anchor != "" {
 		wall, steady = w.core.Clock.Now()
 	}
-	outcome, fault := w.attempts(ctx, p, c, patient)
+	outcome, fault := w.attempts(ctx, p, c, body, patient)
 	if c.Anchor != "" {
 		w.rideout.Anchor.Answered(outcome, wall, steady)
 	}
@@ -61,11 +61,11 @@ func (w *Writer) proposeFor(ctx context.Context, p fsm.Principal, c *fsmpb.Comma
 
 // attempts sends the command until it gets an outcome, an error that a retry can't fix, or runs out
 // of time. Only the first attempt is patient.
-func (w *Writer) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) (*fsmpb.Outcome, *failure.Error) {
+func (w *Writer) attempts(ctx context.Context, who fsm.Principal, c *fsmpb.Command, body *fsmpb.Body, patient bool) (*fsmpb.Outcome, *failure.Error) {
 	unknown := (*failure.Error)(nil)
 	for ; ; patient = false {
 		changed := w.core.Leader.Changed()
-		a := w.attempt(ctx, who, c, patient)
+		a := w.attempt(ctx, who, c, body, patient)
 		switch {
 		case a.err == nil && fsm.Code(a.outcome.Refusal.GetCode()) != fsm.Superseded:
 			return a.outcome, nil
@@ -90,13 +90,13 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 }
 
 // attempt sends the command once, to the current leader.
-func (w *Writer) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, patient bool) answer {
+func (w *Writer) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, body *fsmpb.Body, patient bool) answer {
 	if w.core.Stopping.Load() {
 		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", w.core.Options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
-	p.span, p.patient = w.spanOf(ctx), patient
+	p.body, p.span, p.patient = body, w.spanOf(ctx), patient
 	if err := w.guard.Unfit(); err != nil {
 		return answer{err: err}
 	}
@@ -251,7 +251,7 @@ func (w *Writer) accept(p *proposal) *failure.Error {
 	if err != nil {
 		return err
 	}
-	p.patient = p.patient && w.canWait(body, p.deadline)
+	p.body, p.patient = body, p.patient && w.canWait(body, p.deadline)
 	return w.queue(p)
 }
 

@@ -140,7 +140,10 @@ func FuzzForward(f *testing.F) {
 		var taken []*fsmpb.Command
 		for _, sent := range request.Commands {
 			p := received(w, sent, time.Now())
-			if p.command == nil || w.CheckCommand(p.command) != nil || w.Judge(p.principal, p.command) != nil {
+			if p.command == nil {
+				continue
+			}
+			if body, fault := w.decodeCommand(p.command); fault != nil || w.Judge(p.principal, p.command, body) != nil {
 				continue
 			}
 			checkTaken(t, view, p)

@@ -83,6 +83,8 @@ func (w *Writer) WaitingForwards() int { return w.forwards.Waiting() }
 // proposal is a command in flight, with the channel on which its caller waits.
 type proposal struct {
 	command *fsmpb.Command
+	// body is the command's, decoded.
+	body *fsmpb.Body
 	// principal is the caller. The leader checks its rights.
 	principal fsm.Principal
 	deadline  time.Time
@@ -269,7 +271,7 @@ func (w *Writer) mayCommit(p *proposal) *failure.Error {
 	if w.core.LeadsTerm.Load() == 0 || w.core.Stopping.Load() {
 		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", w.core.Options.ID)
 	}
-	return w.Judge(p.principal, p.command)
+	return w.Judge(p.principal, p.command, p.body)
 }
 
 // await waits for a proposal's answer. It returns OutcomeUnknown if ctx ends or the node stops
@@ -304,8 +306,8 @@ func (w *Writer) dropUnreadable(batch []*proposal) []*proposal {
 
 // Judge checks on the leader that a principal may run a command. The leader's state is
 // final here, so unknown objects are treated as missing. The command's actor must match the
-// principal, except for the nodes' own commands.
-func (w *Writer) Judge(who fsm.Principal, command *fsmpb.Command) *failure.Error {
+// principal, except for the nodes' own commands. body is the command's, decoded.
+func (w *Writer) Judge(who fsm.Principal, command *fsmpb.Command, body *fsmpb.Body) *failure.Error {
 	if who.Kind == fsm.ByProcess {
 		return nil
 	}
@@ -318,10 +320,6 @@ func (w *Writer) Judge(who fsm.Principal, command *fsmpb.Command) *failure.Error
 	}
 	if who.Role == fsm.Root {
 		return nil
-	}
-	body, fault := w.decodeCommand(command)
-	if fault != nil {
-		return fault
 	}
 	if who.Scope.User != "" {
 		who.Users = names.Spellings(who.Scope.User)
