@@ -24,6 +24,8 @@ const (
 	// suddenly, that holds until the next look.
 	freeHeap    = 128 << 20
 	quickGrowth = 400
+	// A busy node's heap may grow by the garbage of busyLooks looks, but by busyRoom bytes at most.
+	busyLooks, busyRoom = 4, 256 << 20
 	// heapEvery is how often the heap is looked at.
 	heapEvery = time.Second
 	// heapShare is how much of a container's memory Go may take. The program's code and Raft's mapped file need the rest.
@@ -46,22 +48,24 @@ func boundMemory(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	for growth := usualGrowth; pace.Beat(ctx, heapEvery); {
-		metrics.Read(live)
-		if next := heapGrowth(live[0].Value.Uint64()); next != growth {
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	var allocated uint64
+	for growth := usualGrowth; pace.Beat(ctx, heapEvery); allocated = heap[1].Value.Uint64() {
+		metrics.Read(heap)
+		if next := heapGrowth(heap[0].Value.Uint64(), heap[1].Value.Uint64()-allocated); next != growth {
 			growth = next
 			debug.SetGCPercent(growth)
 		}
 	}
 }
 
-// heapGrowth is how much the heap may grow while so many bytes live.
-func heapGrowth(live uint64) int {
+// heapGrowth is how much the heap may grow while so many bytes live, and so many were allocated since the last look.
+func heapGrowth(live, allocated uint64) int {
+	least := uint64(usualGrowth)
 	if live >= bigHeap {
-		return slowGrowth
+		least = slowGrowth
 	}
+	room := max(freeHeap-min(live, freeHeap), min(busyLooks*allocated, busyRoom))
 	// In steps: each change stops the process for a moment.
-	free := 100 * (freeHeap - min(live, freeHeap)) / max(live, 1) / 50 * 50
-	return int(min(max(free, usualGrowth), quickGrowth))
+	return int(min(max(100*room/max(live, 1)/50*50, least), quickGrowth))
 }

@@ -1,0 +1,42 @@
+//go:build !race
+
+package server
+
+import (
+	"os"
+	"runtime/debug"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// The first hugeHeap bytes of the heap get huge pages, but no more than a quarter of the machine. They are advised in
+// small blocks, because Go clears all of a block that begins in memory which it has used before.
+const hugeHeap, hugeBlock = 1 << 30, 4 << 20
+
+// askForHugePages is for systems that give them only to programs that ask, which Go doesn't do. They save a busy node
+// a tenth of its processor time or more.
+var askForHugePages = sync.OnceFunc(func() {
+	var machine unix.Sysinfo_t
+	mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled") // without the file there are none
+	// Where the system counts untouched memory as used, the blocks could be refused, and Go would end the process.
+	overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
+	if strings.Contains(string(mode), "[madvise]") && !strings.HasPrefix(string(overcommit), "2") &&
+		!strings.Contains(os.Getenv("GODEBUG"), "disablethp=1") && unix.Sysinfo(&machine) == nil {
+		adviseHeap(min(hugeHeap, uint64(machine.Totalram)*uint64(machine.Unit)/4)) //nolint:unconvert // it has 32 bits on some systems
+	}
+})
+
+// adviseHeap allocates blocks, advises them and frees them untouched. Go fills its heap from the lowest address on and
+// never unmaps it, so the advice holds for all that takes their place.
+func adviseHeap(size uint64) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	blocks := make([][]byte, size/hugeBlock)
+	for i := range blocks {
+		blocks[i] = make([]byte, hugeBlock)
+		_ = unix.Madvise(blocks[i], unix.MADV_HUGEPAGE) // the node works without them
+	}
+	clear(blocks)
+	debug.FreeOSMemory()
+}
