@@ -51,7 +51,7 @@ func (x *exchange) Write(p []byte) (int, error) {
 	if x.status == 0 {
 		x.status = http.StatusOK
 	}
-	n, err := x.ResponseWriter.Write(p)
+	n, err := x.ResponseWriter.Write(p) //nolint:gosec // G705: it is JSON or this package's own document, never HTML, and nosniff is set.
 	x.bytes += int64(n)
 	return n, err
 }
@@ -205,7 +205,7 @@ func send(w *exchange, status int, text []byte) {
 	// gofail: var beforeAnswer struct{}
 	w.WriteHeader(status)
 	// Ignore the error: it only means that the client has gone.
-	_, _ = w.Write(text) //nolint:gosec // G705: it is JSON or this package's own document, never HTML, and nosniff is set.
+	_, _ = w.Write(text)
 }
 
 func encode(body any) ([]byte, error) {

@@ -34,6 +34,8 @@ const (
 
 // limitMemory has garbage collected before the limit of the container or service is reached. GOMEMLIMIT is the operator's own choice and stays.
 func limitMemory(ctx context.Context, log hclog.Logger) {
+	// This comes first, because its blocks would count against the limit.
+	askForHugePages()
 	if limit, err := memlimit.Set(memlimit.WithRatio(heapShare), memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
 		log.Debug("no memory limit was found", "reason", err)
 	} else if limit != math.MaxInt64 {

@@ -54,7 +54,6 @@ func (p Process) Run(ctx context.Context, c config.Config) error {
 	log, loggers := p.newLog(c)
 	ctx, left := context.WithCancel(ctx)
 	defer left()
-	askForHugePages()
 	limitMemory(ctx, log)
 	tokens, err := readTokens(c.Auth)
 	if err != nil {
