@@ -15,13 +15,38 @@ import (
 // must also compare the lease.
 type leaseTerm struct{ hash, id uint64 }
 
-func (a leaseTerm) less(b leaseTerm) bool { return a.hash < b.hash || a.hash == b.hash && a.id < b.id }
+// termRun is how many consecutive lease ids are sorted together. New leases thus change a few nodes of the index that
+// are in the processor's cache, and not one each, anywhere. A search looks once into each run that still has a lease.
+const termRun = 2048
 
-// leasesWith yields the leases whose user or project has the same hash as term, starting after the
-// given id.
+func (a leaseTerm) less(b leaseTerm) bool {
+	if a.hash != b.hash && a.id/termRun == b.id/termRun {
+		return a.hash < b.hash
+	}
+	return a.id < b.id
+}
+
+// leasesWith yields the leases whose user or project has the same hash as term, in id order and
+// starting after the given id.
 func (t *tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
-	from := leaseTerm{hash64(term), after + 1}
-	return rowsBy(t.leases, t.leaseTerms, from, func(k leaseTerm) (uint64, bool) { return k.id, k.hash == from.hash })
+	return func(yield func(*Lease) bool) {
+		for want := (leaseTerm{hash64(term), after + 1}); ; {
+			k, found := t.leaseTerms.from(want)
+			switch run := k.id - k.id%termRun; {
+			case !found:
+				return
+			case k.hash == want.hash:
+				if l, _ := t.leases.get(k.id); !yield(l) {
+					return
+				}
+				want.id = k.id + 1
+			case k.hash < want.hash:
+				want.id = run
+			default:
+				want.id = run + termRun
+			}
+		}
+	}
 }
 
 // Term is the attribute by which FindAccounts searches.
