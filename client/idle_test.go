@@ -66,7 +66,10 @@ func TestDeadConnectionsCostOneAttempt(t *testing.T) {
 		var n *network
 		// Only a connection that is made afterwards gets an answer.
 		moved := func(w http.ResponseWriter, r *http.Request) {
-			if n.dials == kept {
+			n.mu.Lock()
+			dead := n.dials == kept
+			n.mu.Unlock()
+			if dead {
 				hang(w, r)
 				return
 			}
