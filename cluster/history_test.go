@@ -167,7 +167,8 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 	}
 	oneCluster(t, list)
 	list[0].propose(putContract(t, 1000))
-	broken := list[2]
+	broken := followers(t, list)[1]
+	others := followersOf(list, broken)
 	dir := audit.Directory(broken.options.DataDir)
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
@@ -175,7 +176,7 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	flood(t, list[:2], 50)
+	flood(t, others, 50)
 	select {
 	case err := <-broken.node.Failed():
 		if !strings.Contains(err.Error(), "the audit trail can't be written") || !strings.Contains(err.Error(), dir) {
@@ -184,13 +185,14 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 	case <-time.After(20 * time.Second):
 		t.Fatal("the node goes on")
 	}
-	if o := list[0].propose(createInstance("after", 1)); o.Refusal != nil {
-		t.Error(fsm.Detail(o.Refusal))
-	}
+	// The program stops a node that has failed. Until then it could lead, and decide nothing.
 	if err := broken.node.Stop(t.Context()); err == nil || !strings.Contains(err.Error(), "the audit trail") {
 		t.Errorf("it stopped with %v", err)
 	}
 	broken.node = nil
+	if o := others[0].propose(createInstance("after", 1)); o.Refusal != nil {
+		t.Error(fsm.Detail(o.Refusal))
+	}
 }
 
 // Rows that the state has dropped are read from the node's files.
