@@ -333,6 +333,9 @@ func (w *world) addMember(f fault, _ *site) {
 }
 
 func (w *world) removeMember(f fault, s *site) {
+	if lost := w.losing.Load(); lost != nil && !w.twoVoteBesides(lost, s) {
+		return
+	}
 	if list := w.members(); len(list) > 3 {
 		_ = w.remove(list[f.other%len(list)], s) // it is noted
 	}

@@ -22,9 +22,11 @@ func (w *world) loseDisk(f fault, s *site) {
 	default:
 		return
 	}
-	if !s.votes() {
+	if !s.votes() || !w.twoVoteBesides(s) {
 		return
 	}
+	w.losing.Store(s)
+	defer w.losing.Store(nil)
 	switch f.kind {
 	case "lose-disk", "lose-member":
 		s.crash(f.by < 0.5)
@@ -45,6 +47,15 @@ func (w *world) loseDisk(f fault, s *site) {
 		w.removeLost(s)
 	}
 	w.replace(s)
+}
+
+// twoVoteBesides reports whether two voters stay without some sites. A cluster of two voters has no majority once one of them loses its
+// disk, and only `licet recover` helps then.
+func (w *world) twoVoteBesides(gone ...*site) bool {
+	staying := slices.DeleteFunc(w.members(), func(s *site) bool {
+		return slices.Contains(gone, s) || s.removed.Load() || !s.votes() && !s.voted.Load()
+	})
+	return len(staying) >= 2
 }
 
 // removeLost removes a site while it asks to join, which nobody allows: it stays out.
@@ -147,6 +158,7 @@ func (s *site) wipe() {
 	s.retired = false
 	s.world.mu.Unlock()
 	s.removed.Store(false)
+	s.voted.Store(false)
 	s.disk.put(newDisk(nil))
 	if err := os.RemoveAll(s.dir); err != nil {
 		s.world.violate("the data directory of %s: %v", s.id, err)

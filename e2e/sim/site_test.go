@@ -37,6 +37,8 @@ type site struct {
 	retired bool
 	// removed: somebody asked for that, and it may have happened.
 	removed atomic.Bool
+	// voted: it was a voter when it last went down.
+	voted atomic.Bool
 	// rejoins: its next start has cluster.rejoin.
 	rejoins atomic.Bool
 	// deliver takes notices to people; nil where nobody is told anything.
@@ -218,6 +220,7 @@ func (s *site) stop() {
 	if p == nil {
 		return
 	}
+	s.voted.Store(p.node.Status().Voter)
 	err := p.node.Stop(context.Background())
 	s.world.network.Lose(s.id, true)
 	s.world.note("%s has stopped: %v", s.id, err)
@@ -234,6 +237,7 @@ func (s *site) crash(power bool) {
 	if p == nil {
 		return
 	}
+	s.voted.Store(p.node.Status().Voter)
 	// First the files: losing its network and its disk wakes the node.
 	kept, err := readFiles(s.dir)
 	s.world.network.Lose(s.id, !power)

@@ -54,6 +54,8 @@ type world struct {
 
 	// repairs is held while a disk is lost.
 	repairs chan struct{}
+	// losing is the site whose disk is lost, until it is back.
+	losing atomic.Pointer[site]
 	// forked is set by a recovery, which the witness can't follow.
 	forked atomic.Bool
 	// jumping is set while most clocks are wrong.
