@@ -89,6 +89,7 @@ type service struct {
 	waiters waiters
 	limits  atomic.Pointer[limits]
 	uses    uses
+	shown   shownPools
 	// backups is a semaphore that limits concurrent backups.
 	backups chan struct{}
 	// readings limits concurrent reports and searches for a person, and serving the requests of hosted customers.
@@ -169,7 +170,7 @@ func New(o Options) (*Handler, error) {
 		o.Log = hclog.NewNullLogger()
 	}
 	s := &service{
-		Options: o, drained: make(chan struct{}), bodies: semaphore.NewWeighted(bodyRoom),
+		Options: o, drained: make(chan struct{}), bodies: semaphore.NewWeighted(bodyRoom), shown: newShownPools(),
 		backups: make(chan struct{}, maxBackups), scrapes: make(chan struct{}, maxScrapes), profiles: make(chan struct{}, 1),
 	}
 	s.maxBody.Store(o.MaxBody)

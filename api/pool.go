@@ -56,16 +56,35 @@ func (s *service) pool(c *call) (*fsm.View, fsm.PoolStatus, error) {
 }
 
 func (s *service) getPool(c *call) (*answer, error) {
-	_, x, err := s.pool(c)
+	name, err := poolName(c)
 	if err != nil {
 		return nil, err
 	}
-	c.header.Set("Etag", etag(x.Revision))
+	v, err := s.view(c)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := s.shown.answer(c, v, name, func() (*shownPool, error) { return s.showPool(c, v, name) })
+	if err != nil {
+		return nil, err
+	}
+	c.header.Set("Etag", shown.etag)
+	return ok(shown.body), nil
+}
+
+func (s *service) showPool(c *call, v *fsm.View, name string) (*shownPool, error) {
+	x, refused := v.Pool(name)
+	if refused != nil {
+		return nil, refusal(refused)
+	}
 	pool := poolStatusOf(x)
 	if c.principal.Lacks(fsm.MayReadUse) != "" {
 		hidePeople(&pool.Definition)
 	}
-	return ok(pool), nil
+	a := ok(pool)
+	s.nameContracts(c, a)
+	text, err := encode(a.body)
+	return &shownPool{etag: etag(x.Revision), body: document{"application/json", text}}, err
 }
 
 // hidePeople removes restrictions, reserved users and the values of seats from a pool's definition.

@@ -55,6 +55,10 @@ func TestWhatADesktopSees(t *testing.T) {
 	if x := into[apiv1.Ticket](f.getAs(desktop, "/v1/tickets/2").want(200)); x.User != "withheld" || x.Client != "withheld" {
 		t.Errorf("%+v", x)
 	}
+	// The node keeps this answer, and must not give it to the desktop.
+	if text := f.get("/v1/pools/listed").want(200).body; !bytes.Contains(text, []byte("quist")) {
+		t.Errorf("%s", text)
+	}
 	if text := f.getAs(desktop, "/v1/pools/listed").want(200).body; bytes.Contains(text, []byte("quist")) {
 		t.Errorf("%s", text)
 	}

@@ -65,8 +65,11 @@ func (s *State) beyondShare(what string, has, asked, most int) *fsmpb.Refusal {
 // Of returns a view whose lists have only what belongs to a customer, and cost no more than that. An empty customer
 // stands for all. Looking something up by its name or number works as before, so rights still have to be checked.
 func (v *View) Of(customer string) *View {
-	if customer == v.customer {
+	switch customer {
+	case v.customer:
 		return v
+	case "":
+		return v.whole
 	}
 	return &View{tables: v.tables, customer: customer, whole: cmp.Or(v.whole, v)}
 }

@@ -1,0 +1,37 @@
+package api
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/licet/licet/fsm"
+)
+
+func TestAPoolIsWorkedOutOnceForEachStateAndCaller(t *testing.T) {
+	kept, state, worked := newShownPools(), fsm.New(), 0
+	v, later := state.View(), state.View()
+	ann := &call{actor: "ann", principal: fsm.Principal{Role: fsm.Root}}
+	ask := func(why string, c *call, v *fsm.View, pool string, size int, anew bool) {
+		t.Helper()
+		before := worked
+		shown, err := kept.answer(c, v, pool, func() (*shownPool, error) {
+			worked++
+			return &shownPool{etag: fmt.Sprint(worked), body: document{text: make([]byte, size)}}, nil
+		})
+		if err != nil || (worked > before) != anew || shown.etag != fmt.Sprint(worked) {
+			t.Errorf("%s: answer %s after %d, error %v", why, shown.etag, before, err)
+		}
+	}
+	ask("at first", ann, v, "lab", 1, true)
+	ask("again", ann, v, "lab", 1, false)
+	ask("in a customer's view of that state", ann, v.Of("acme"), "lab", 1, false)
+	ask("in another state", ann, later, "lab", 1, true)
+	ask("with other rights", &call{actor: "ann", principal: fsm.Principal{Role: fsm.Licensee}}, later, "lab", 1, true)
+	ask("of another pool", ann, later, "design", 1, true)
+	ask("of a large pool", ann, later, "large", maxShownBytes+1, true)
+	ask("of the large pool again", ann, later, "large", maxShownBytes+1, true)
+	for n := range maxShown {
+		ask("of many pools", ann, later, fmt.Sprint(n), 1, true)
+	}
+	ask("of one that has made room", ann, later, "design", 1, true)
+}
