@@ -22,7 +22,7 @@ const module = "github.com/licet/licet/"
 // pure is the part of the standard library that knows neither the machine nor the time (rule D1).
 // TestPure in fsm checks how package time is used.
 const pure = `bufio bytes cmp compress/flate crypto crypto/ed25519 crypto/sha256 crypto/x509 encoding/base64
-	encoding/binary encoding/hex encoding/json encoding/pem errors fmt hash hash/crc32 io iter maps math math/bits
+	encoding/binary encoding/hex encoding/json encoding/pem errors fmt hash hash/crc32 hash/fnv io iter maps math math/bits
 	net/netip regexp slices sort strconv strings sync time unicode unicode/utf8`
 
 // server are the packages that only a node needs.

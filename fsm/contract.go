@@ -381,9 +381,9 @@ func documentFault(err error) string {
 }
 
 func (t *tables) indexContract(d direction, c *Contract) {
-	updateIndex(t.byCustomer, d, ownedName{c.Doc.Customer, c.Key()})
+	updateIndex(&t.byCustomer, d, ownedName{c.Doc.Customer, c.Key()})
 	for _, at := range c.deadlines() {
-		updateIndex(t.due, d, at)
+		updateIndex(&t.due, d, at)
 	}
 }
 

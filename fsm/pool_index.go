@@ -95,7 +95,7 @@ func (t *tables) countPool(p *Pool, sign int64) {
 	}
 	t.setQueues(p, sign > 0 && t.use(p).waiting > 0)
 	if ms := p.Stock.GetDueMs(); ms != 0 {
-		updateIndex(t.due, direction(sign), deadline{ms: ms, kind: stockChanges, name: p.Name})
+		updateIndex(&t.due, direction(sign), deadline{ms: ms, kind: stockChanges, name: p.Name})
 	}
 }
 

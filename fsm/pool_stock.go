@@ -76,7 +76,7 @@ func (p *Pool) promiseIn(contract, line string) uint64 {
 // setQueues notes for each contract of a pool whether tickets wait in it.
 func (t *tables) setQueues(p *Pool, waits bool) {
 	for _, key := range p.Contracts() {
-		updateIndex(t.queues, comesIf(waits), ownedName{key, p.Name})
+		updateIndex(&t.queues, comesIf(waits), ownedName{key, p.Name})
 	}
 }
 

@@ -65,7 +65,7 @@ func (t *tables) indexAnchors(d direction, l *Lease) {
 		if l.withdrawn() {
 			k.running, k.at = false, int64(l.anchorage.Withdrawn) //nolint:gosec // G115: a log index is far below 2^63
 		}
-		updateIndex(t.anchored, d, k)
+		updateIndex(&t.anchored, d, k)
 	}
 }
 

@@ -21,7 +21,7 @@ const (
 
 func (t *tables) indexProducts(d direction, p *Pool) {
 	for _, x := range p.Products {
-		updateIndex(t.byProduct, d, ownedName{x.Name, p.Name})
+		updateIndex(&t.byProduct, d, ownedName{x.Name, p.Name})
 	}
 }
 

@@ -50,9 +50,9 @@ func choosersOf(vendor, product string) string { return vendor + "\x00" + produc
 
 // indexChoice adds a ticket to the queues of its other pools, or removes it from them.
 func (t *tables) indexChoice(d direction, x *Ticket) {
-	updateIndex(t.choosers, d, owned{choosersOf(x.choice.among.GetVendor(), x.Ask.Product), x.ID})
+	updateIndex(&t.choosers, d, owned{choosersOf(x.choice.among.GetVendor(), x.Ask.Product), x.ID})
 	if x.choice.wakeMs != 0 {
-		updateIndex(t.due, d, deadline{ms: x.choice.wakeMs, kind: ticketWakes, id: x.ID})
+		updateIndex(&t.due, d, deadline{ms: x.choice.wakeMs, kind: ticketWakes, id: x.ID})
 	}
 	t.extraPlaces += int(d) * len(x.choice.others)
 	for _, id := range x.choice.others {

@@ -89,6 +89,16 @@ func (u *poolUse) part(product string) *use {
 
 // edit returns a copy of u and of one product's counts in it. The caller may change both.
 func (u *poolUse) edit(product string) (*poolUse, *productUse) {
+	if len(u.products) == 1 && u.products[0].product == product {
+		// Most pools use one product. With several, these blocks would keep each other alive in an endless chain.
+		x := &struct {
+			poolUse
+			own  productUse
+			list [1]*productUse
+		}{poolUse: *u, own: *u.products[0]}
+		x.list[0], x.products = &x.own, x.list[:]
+		return &x.poolUse, &x.own
+	}
 	next := edit(u)
 	i := slices.IndexFunc(u.products, func(x *productUse) bool { return x.product == product })
 	if i < 0 {

@@ -53,12 +53,12 @@ func (l *Lease) setIdleness(to idleness) {
 func (t *tables) indexSession(d direction, l *Lease) {
 	x := l.idleness()
 	if key := l.holdingKey(); key != "" {
-		updateIndex(t.members, d, member{key, x.overdue, l.ID})
+		updateIndex(&t.members, d, member{key, x.overdue, l.ID})
 	}
 	if x.warned {
-		updateIndex(t.idlers, d, poolKey{l.pool, 0, l.ID})
+		updateIndex(&t.idlers, d, poolKey{l.pool, 0, l.ID})
 	} else if x.overdue {
-		updateIndex(t.idlers, d, poolKey{l.pool, 1, l.ID})
+		updateIndex(&t.idlers, d, poolKey{l.pool, 1, l.ID})
 	}
 }
 

@@ -76,10 +76,10 @@ func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 
 // indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
 func (t *tables) indexLease(d direction, l *Lease) {
-	updateIndex(t.leasesByPool, d, l.poolKey())
-	updateIndex(t.leaseTerms, d, leaseTerm{hash64(l.User), l.ID})
+	updateIndex(&t.leasesByPool, d, l.poolKey())
+	updateIndex(&t.leaseTerms, d, termOf(l.User, l.ID))
 	if l.Project != "" {
-		updateIndex(t.leaseTerms, d, leaseTerm{hash64(l.Project), l.ID})
+		updateIndex(&t.leaseTerms, d, termOf(l.Project, l.ID))
 	}
 	if l.Project != "" || l.session != nil {
 		t.indexSession(d, l)
@@ -102,12 +102,12 @@ func (t *tables) indexLease(d direction, l *Lease) {
 // anchors and whether it lingers.
 func (t *tables) indexLeaseEnd(d direction, l *Lease) {
 	if l.Borrow {
-		updateIndex(t.due, d, borrowDeadline(l))
+		updateIndex(&t.due, d, borrowDeadline(l))
 	} else {
-		updateIndex(t.leaseDue, d, l.deadline())
+		updateIndex(&t.leaseDue, d, l.deadline())
 	}
 	if l.Lingering {
-		updateIndex(t.lingering, d, lingerer{l.pool, loginHash(l.User), l.Product, l.ID})
+		updateIndex(&t.lingering, d, lingerer{l.pool, loginHash(l.User), l.Product, l.ID})
 		t.pairLingering(l.pool, loginHash(l.User))
 	}
 	if l.anchorage != nil {
@@ -129,9 +129,9 @@ func (t *tables) indexTicket(d direction, x *Ticket) {
 // indexPlace is the part of indexTicket for one of the pools in which a ticket stands.
 func (t *tables) indexPlace(d direction, pool uint64, x *Ticket) {
 	user := loginHash(x.Ask.User)
-	updateIndex(t.byPool, d, poolKey{pool: pool, id: x.ID})
-	updateIndex(t.ticketUsers, d, ticketKey{pool, user, x.turn()})
-	updateIndex(t.ticketPlaces, d, ticketKey{pool, hash64(placeOf(x.Ask)), x.turn()})
+	updateIndex(&t.byPool, d, poolKey{pool: pool, id: x.ID})
+	updateIndex(&t.ticketUsers, d, ticketKey{pool, user, x.turn()})
+	updateIndex(&t.ticketPlaces, d, ticketKey{pool, hash64(placeOf(x.Ask)), x.turn()})
 	t.pairLingering(pool, user)
 }
 
@@ -148,13 +148,13 @@ func (t *tables) reindexTicket(p *Pool, old, next *Ticket) {
 	switch {
 	case old == nil:
 		t.indexTicket(comes, next)
-		updateIndex(t.leaseDue, comes, next.deadline())
+		updateIndex(&t.leaseDue, comes, next.deadline())
 	case next == nil:
 		t.indexTicket(goes, old)
-		updateIndex(t.leaseDue, goes, old.deadline())
+		updateIndex(&t.leaseDue, goes, old.deadline())
 	case old.EndsMs != next.EndsMs:
-		updateIndex(t.leaseDue, goes, old.deadline())
-		updateIndex(t.leaseDue, comes, next.deadline())
+		updateIndex(&t.leaseDue, goes, old.deadline())
+		updateIndex(&t.leaseDue, comes, next.deadline())
 	}
 	if old.waits() != next.waits() {
 		t.indexWaiting(comesIf(next.waits()), p, cmp.Or(next, old))
@@ -163,14 +163,14 @@ func (t *tables) reindexTicket(p *Pool, old, next *Ticket) {
 
 func (t *tables) indexWaiting(d direction, p *Pool, x *Ticket) {
 	t.indexLane(d, p, x)
-	updateIndex(t.waiting, d, ticketKey{pool: p.ID, turn: x.turn()})
+	updateIndex(&t.waiting, d, ticketKey{pool: p.ID, turn: x.turn()})
 }
 
 func (t *tables) indexLane(d direction, p *Pool, x *Ticket) {
 	w := t.waiter(p, x)
-	if updateIndex(t.waiters, d, w); p.PassFor > 0 {
+	if updateIndex(&t.waiters, d, w); p.PassFor > 0 {
 		w.count = x.Ask.Count
-		updateIndex(t.waiterCounts, d, w)
+		updateIndex(&t.waiterCounts, d, w)
 	}
 }
 

@@ -36,7 +36,7 @@ func (t *tables) pairLingering(pool, user uint64) {
 	}
 	l, _ := t.lingering.from(lingerer{pool: pool, user: user})
 	x, _ := t.ticketUsers.from(ticketKey{pool: pool, user: user})
-	updateIndex(t.lingerWaits, comesIf(l.pool == pool && l.user == user && x.pool == pool && x.user == user), poolKey{pool, user, 0})
+	updateIndex(&t.lingerWaits, comesIf(l.pool == pool && l.user == user && x.pool == pool && x.user == user), poolKey{pool, user, 0})
 }
 
 // retakes reports whether a request passes the queue, because its user's own lease has the seats. A

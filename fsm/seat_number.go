@@ -76,12 +76,12 @@ func (t *tables) lowestFree(pool uint64) uint32 {
 
 // indexNumber marks a number as taken or free. Doing so twice changes nothing.
 func (t *tables) indexNumber(d direction, x seatNumber) {
-	updateIndex(t.numbers, d, x)
+	updateIndex(&t.numbers, d, x)
 	if _, taken := t.holderOfSeat(x.pool, x.n-1); taken {
-		updateIndex(t.gaps, -d, seatNumber{pool: x.pool, n: x.n})
+		updateIndex(&t.gaps, -d, seatNumber{pool: x.pool, n: x.n})
 	}
 	if _, taken := t.holderOfSeat(x.pool, x.n+1); !taken {
-		updateIndex(t.gaps, d, seatNumber{pool: x.pool, n: x.n + 1})
+		updateIndex(&t.gaps, d, seatNumber{pool: x.pool, n: x.n + 1})
 	}
 }
 

@@ -25,7 +25,9 @@ type ordered[K cmp.Ordered, V any] interface {
 type sorted[T any] interface {
 	Get(k T) (T, bool)
 	Set(k T) (T, bool)
+	SetHint(k T, hint *pathHint) (T, bool)
 	Delete(k T) (T, bool)
+	DeleteHint(k T, hint *pathHint) (T, bool)
 	Len() int
 	Min() (T, bool)
 	PopMin() (T, bool)
@@ -34,6 +36,9 @@ type sorted[T any] interface {
 	Ascend(k T, f func(T) bool)
 	Items() []T
 }
+
+// pathHint tells a tree where to begin its search. It has no effect on what the tree holds.
+type pathHint = btree.PathHint
 
 // degree is half the size of a tree's nodes. Each entry of the log copies the nodes that it changes, because a view has
 // the former ones, and that costs more than the depth which larger nodes save.

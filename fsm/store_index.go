@@ -9,6 +9,8 @@ import (
 type index[T any] struct {
 	keys sorted[T]
 	less func(a, b T) bool
+	// last is where the last key went in or out. The next one is mostly beside it, because ids and deadlines ascend.
+	last pathHint
 }
 
 // direction says whether a row is being added or removed, so that one function can handle both.
@@ -27,11 +29,11 @@ func comesIf(wanted bool) direction {
 }
 
 // updateIndex adds a key to an index or removes it.
-func updateIndex[T any](x index[T], d direction, key T) {
+func updateIndex[T any](x *index[T], d direction, key T) {
 	if d == comes {
-		x.keys.Set(key)
+		x.keys.SetHint(key, &x.last)
 	} else {
-		x.keys.Delete(key)
+		x.keys.DeleteHint(key, &x.last)
 	}
 }
 

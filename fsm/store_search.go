@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"hash/fnv"
 	"iter"
 	"slices"
 	"sort"
@@ -14,6 +15,14 @@ import (
 // leaseTerm indexes a lease by the hash of its user or project. Hashes can collide, so a search
 // must also compare the lease.
 type leaseTerm struct{ hash, id uint64 }
+
+// termOf hashes with FNV-1a, which is ten times as fast as hash64. Whoever makes names collide gains nothing: he could as
+// well take all his leases under the name itself.
+func termOf(name string, id uint64) leaseTerm {
+	hash := fnv.New64a()
+	_, _ = hash.Write([]byte(name)) // it never fails
+	return leaseTerm{hash.Sum64(), id}
+}
 
 // termRun is how many consecutive lease ids are sorted together. New leases thus change a few nodes of the index that
 // are in the processor's cache, and not one each, anywhere. A search looks once into each run that still has a lease.
@@ -30,7 +39,7 @@ func (a leaseTerm) less(b leaseTerm) bool {
 // starting after the given id.
 func (t *tables) leasesWith(term string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
-		for want := (leaseTerm{hash64(term), after + 1}); ; {
+		for want := termOf(term, after+1); ; {
 			k, found := t.leaseTerms.from(want)
 			switch run := k.id - k.id%termRun; {
 			case !found:

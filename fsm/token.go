@@ -197,11 +197,11 @@ func (t *tables) indexToken(d direction, x *Token) {
 		return
 	}
 	if x.Scope.Customer != "" {
-		updateIndex(t.tokensOf, d, owned{x.Scope.Customer, x.ID})
+		updateIndex(&t.tokensOf, d, owned{x.Scope.Customer, x.ID})
 		t.countHosted(d, x.Scope)
 	} else {
 		for _, pool := range x.Scope.Pools {
-			updateIndex(t.listedPools, d, owned{pool, x.ID})
+			updateIndex(&t.listedPools, d, owned{pool, x.ID})
 		}
 	}
 	keepIf(d == comes && x.permanent(), t.operators, x.ID, struct{}{})

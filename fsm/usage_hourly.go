@@ -112,7 +112,7 @@ func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
 }
 
 func (t *tables) indexUsage(d direction, row *Usage) {
-	updateIndex(t.usageAge, d, usageAge{row.Hour, row.key()})
+	updateIndex(&t.usageAge, d, usageAge{row.Hour, row.key()})
 	tally(t.usageRows, d, row.Pool, 1)
 }
 

@@ -226,7 +226,7 @@ func (t *tables) settleTrust(spec *fsmpb.Pool, old *Pool) {
 func (t *tables) indexRules(d direction, p *Pool) {
 	t.limits += int(d) * len(p.Limits)
 	for _, name := range p.names.groups {
-		updateIndex(t.groupPools, d, owned{name, p.ID})
+		updateIndex(&t.groupPools, d, owned{name, p.ID})
 	}
 }
 
