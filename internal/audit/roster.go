@@ -66,7 +66,7 @@ func itemBodies(w *fsm.Write) []*fsmpb.Body {
 type roster struct {
 	mu sync.RWMutex
 	// seen has the askers of each pool, and size counts them all.
-	seen map[string]map[uint64]sighting
+	seen map[string]*poolAskers
 	size int
 	// last is the newest row that was taken in. Rows up to unread were passed over. Up to lost, rows are missing or
 	// their askers were too old. crowded has the same for each customer whose askers made room.
@@ -89,7 +89,7 @@ func (r *roster) makeRoom() {
 	for pool, askers := range r.seen {
 		owner := r.ownerOf(pool)
 		pools[owner] = append(pools[owner], pool)
-		if sizes[owner] += len(askers); sizes[owner] > sizes[largest] {
+		if sizes[owner] += len(askers.all); sizes[owner] > sizes[largest] {
 			largest = owner
 		}
 	}
@@ -103,8 +103,21 @@ func (r *roster) makeRoom() {
 // with a secret seed no two of maxRoster have the same 64 bits.
 func (a Asker) key() uint64 { return maphash.Comparable(termSeed, [2]string{a.User, a.Client}) }
 
+// poolAskers has those of one pool. The map has only their places, so that it stays in the processor's cache.
+type poolAskers struct {
+	all    []sighting
+	places map[uint64]int32
+}
+
+func (p *poolAskers) add(x sighting) (place int32) {
+	place = int32(len(p.all)) //nolint:gosec // G115: it is below maxRoster
+	p.all, p.places[x.key] = append(p.all, x), place
+	return place
+}
+
 // sighting has an asker, the number and the time of their last row, and the numbers of earlier ones in ascending order.
 type sighting struct {
+	key          uint64
 	user, client string
 	last         uint64
 	ms           int64
@@ -132,7 +145,7 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.seen == nil {
-		r.seen, r.crowded, r.size = map[string]map[uint64]sighting{}, map[string]uint64{}, 0
+		r.seen, r.crowded, r.size = map[string]*poolAskers{}, map[string]uint64{}, 0
 	}
 	Askers(w, o, func(a Asker) {
 		if r.size >= maxRoster {
@@ -140,16 +153,15 @@ func (r *roster) take(w *fsm.Write, o *fsmpb.Outcome) {
 		}
 		askers := r.seen[a.Pool]
 		if askers == nil {
-			askers = map[uint64]sighting{}
+			askers = &poolAskers{places: map[uint64]int32{}}
 			r.seen[a.Pool] = askers
 		}
 		key := a.key()
-		x, known := askers[key]
+		i, known := askers.places[key]
 		if !known {
-			x.user, x.client, r.size = a.User, a.Client, r.size+1
+			i, r.size = askers.add(sighting{key: key, user: a.User, client: a.Client}), r.size+1
 		}
-		x.take(w)
-		askers[key] = x
+		askers.all[i].take(w)
 	})
 	if w.WallMs-r.prunedMs > (24 * time.Hour).Milliseconds() {
 		r.prunedMs = w.WallMs
@@ -168,8 +180,10 @@ func (r *roster) among(pools []string) []string {
 // each visits the askers of some pools, or of all if pools is nil.
 func (r *roster) each(pools []string, visit func(Asker, sighting)) {
 	for _, pool := range r.among(pools) {
-		for _, x := range r.seen[pool] {
-			visit(Asker{x.user, x.client, pool}, x)
+		if askers := r.seen[pool]; askers != nil {
+			for _, x := range askers.all {
+				visit(Asker{x.user, x.client, pool}, x)
+			}
 		}
 	}
 }
@@ -177,13 +191,18 @@ func (r *roster) each(pools []string, visit func(Asker, sighting)) {
 // prune returns the last row of those that it drops. pools is as for each.
 func (r *roster) prune(pools []string, beforeMs int64) (lost uint64) {
 	for _, pool := range r.among(pools) {
-		maps.DeleteFunc(r.seen[pool], func(_ uint64, x sighting) bool {
-			if x.ms < beforeMs {
+		askers := r.seen[pool]
+		before := askers.all
+		askers.all = before[:0]
+		clear(askers.places)
+		for _, x := range before {
+			if x.ms >= beforeMs {
+				askers.add(x)
+			} else {
 				r.size, lost = r.size-1, max(lost, x.last)
 			}
-			return x.ms < beforeMs
-		})
-		if len(r.seen[pool]) == 0 {
+		}
+		if clear(before[len(askers.all):]); len(askers.all) == 0 {
 			delete(r.seen, pool)
 		}
 	}
