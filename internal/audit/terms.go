@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"slices"
 	"strconv"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -15,6 +16,10 @@ const maxDepth = 16
 
 // LeaseTerm is the term under which a search finds the rows of a lease.
 func LeaseTerm(lease uint64) string { return strconv.FormatUint(lease, 10) }
+
+// unsearched are the fields of most rows for which no search asks. Packed files store their filters, so a search for
+// one of these would have to read all blocks.
+var unsearched = []protoreflect.Name{"product", "client", "contract", "machine", "job"}
 
 // termFields says by field number where a message has terms. The descriptors are too slow to ask for each row.
 type termFields []termField
@@ -38,7 +43,7 @@ func fieldsOf(m protoreflect.MessageDescriptor, known map[protoreflect.FullName]
 	for i := range m.Fields().Len() {
 		f := m.Fields().Get(i)
 		x := termField{
-			text:   f.Kind() == protoreflect.StringKind,
+			text:   f.Kind() == protoreflect.StringKind && !slices.Contains(unsearched, f.Name()),
 			leases: f.Kind() == protoreflect.Uint64Kind && (f.Name() == "id" || f.Name() == "lease" || f.Name() == "leases"),
 		}
 		if f.Kind() == protoreflect.MessageKind {
@@ -51,8 +56,8 @@ func fieldsOf(m protoreflect.MessageDescriptor, known map[protoreflect.FullName]
 }
 
 // eachTerm visits what a search can ask of a row: its request id, actor, kind and outcome, the numbers of leases, and
-// every text in its command or outcome. Taking every text keeps stored filters right when a later search looks for
-// people or pools in further fields. A term is valid during its visit.
+// all texts in its command or outcome but the unsearched ones. That keeps stored filters right when a later search
+// looks for people or pools in further fields. A term is valid during its visit.
 func eachTerm(w *fsm.Write, visit func([]byte)) {
 	t := termWalk{visit, make([]byte, 0, 64)}
 	for _, term := range [...]string{w.RequestID(), w.Actor(), kindOf(w), outcomeOf(w)} {
