@@ -46,6 +46,7 @@ func (x *summary) addEvents(before uint64) error {
 	}
 	x.beginScan(x.call, x.view, scan, x.call.ctx.Err)
 	defer scan.search.Close()
+	scan.search.Expect(scan.sighted)
 	scan.floor = scan.search.RowsBefore(x.Since.UnixMilli())
 	if err := scan.backward(before); err != nil {
 		return err

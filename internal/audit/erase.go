@@ -209,7 +209,7 @@ func (r *rewriting) plain(source *os.File, out io.Writer) error {
 
 // pack keeps the seal, which neither erasing nor cutting breaks.
 func (r *rewriting) pack(source *os.File, out io.Writer) error {
-	p, err := readPack(source)
+	p, err := readPack(source, nil)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ func FoldAway(path string, row uint64, seal Seal) error {
 		return err
 	}
 	defer func() { _ = source.Close() }()
-	p, err := readPack(source)
+	p, err := readPack(source, nil)
 	if err != nil {
 		return err
 	}

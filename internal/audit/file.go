@@ -77,14 +77,14 @@ func (f file) open() (source *os.File, packed bool, err error) {
 }
 
 // begin returns the version of a node's file and the time of its first row; 0 for what it can't tell.
-func (f file) begin() (version int, ms int64) {
+func (f file) begin(known *layouts) (version int, ms int64) {
 	source, packed, err := f.open()
 	if err != nil {
 		return 0, 0
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	if packed {
-		if p, err := readPack(source); err == nil {
+		if p, err := readPack(source, known); err == nil {
 			return p.Version, p.FromMs
 		}
 		return 0, 0
@@ -323,7 +323,7 @@ func (w *walk) file(f file) error {
 }
 
 func (w *walk) pack(source *os.File) error {
-	p, err := readPack(source)
+	p, err := readPack(source, nil)
 	if err != nil {
 		return err
 	}

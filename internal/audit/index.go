@@ -5,6 +5,8 @@ import (
 	"maps"
 	"sync"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"github.com/licet/licet/fsm"
 )
 
@@ -39,7 +41,8 @@ type Index struct {
 	mu  sync.RWMutex
 	dir string
 	// blocks are those of which no row is missing, by number.
-	blocks map[uint64]filter
+	blocks  map[uint64]filter
+	layouts *layouts
 
 	// last is the last row that was taken in. terms are those of its block, of which rows were seen.
 	last  uint64
@@ -124,6 +127,7 @@ func (x *Index) trim(dir string) (plain []file, err error) {
 	defer x.mu.Unlock()
 	if x.dir = dir; x.blocks == nil {
 		x.blocks, x.packedBytes = map[uint64]filter{}, map[uint64]int64{}
+		x.layouts, _ = lru.New[packMark, layout](maxLayouts) // it fails only for a size below 1
 	}
 	if len(plain) > 0 {
 		maps.DeleteFunc(x.blocks, func(n uint64, _ filter) bool { return n*Block+1 < plain[0].first })

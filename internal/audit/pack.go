@@ -52,7 +52,7 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 		return err
 	}
 	return p.packWhile(list[:len(list)-1], yield, func(i int) bool {
-		_, closedMs := list[i+1].begin()
+		_, closedMs := list[i+1].begin(nil)
 		// After the clock was set back, the file seems to be closed in the future.
 		return closedMs != 0 && max(nowMs-closedMs, closedMs-nowMs) >= heartbeatsStay.Milliseconds()
 	})
@@ -227,7 +227,7 @@ func (j *packing) seal(sign Seal) (err error) {
 func folds(list []file) bool {
 	for _, f := range slices.Backward(list) {
 		// The header of the newest file may not be written yet.
-		if version, _ := f.begin(); version != 0 {
+		if version, _ := f.begin(nil); version != 0 {
 			return version >= foldingVersion
 		}
 	}

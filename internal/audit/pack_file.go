@@ -12,6 +12,7 @@ import (
 	"os"
 	"sort"
 
+	lru "github.com/hashicorp/golang-lru/v2"
 	"github.com/klauspost/compress/zstd"
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -146,26 +147,56 @@ func (p *packWriter) close() error {
 
 // pack is a packed file that is open for reading. Not safe for concurrent use.
 type pack struct {
+	layout
+	*unpacker
+	source *os.File
+}
+
+// layout says where a packed file has what.
+type layout struct {
 	contents
-	source  *os.File
-	decoder *zstd.Decoder
 	// starts has the offset of each block, and at last that of the filters.
 	starts      []int64
 	filterBytes int64
-	buffer      []byte
-	list        []packedEntry
 }
 
-// readPack reads the contents of a packed file, which the caller closes.
-func readPack(source *os.File) (*pack, error) {
+// unpacker has the room in which blocks are unpacked. One file after the other can use it.
+type unpacker struct {
+	decoder *zstd.Decoder
+	buffer  []byte
+	list    []packedEntry
+}
+
+// layouts keeps those of the files that were searched last. The busier a cluster is, the more blocks its files list,
+// and a customer's page should not pay for the others' each time. A file is known by its size and its footer, which
+// has the checksum of its contents.
+type layouts = lru.Cache[packMark, layout]
+
+type packMark struct {
+	size   int64
+	footer [footerBytes]byte
+}
+
+// maxLayouts is more than the days that a person's page looks back.
+const maxLayouts = 64
+
+// readPack reads the contents of a packed file, which the caller closes. known may be nil.
+func readPack(source *os.File, known *layouts) (*pack, error) {
 	info, err := source.Stat()
 	if err != nil {
 		return nil, err
 	}
-	p := &pack{source: source, starts: []int64{0}}
+	p := &pack{layout{starts: []int64{0}}, new(unpacker), source}
 	footer, err := p.read(info.Size()-footerBytes, footerBytes)
 	if err != nil {
 		return nil, err
+	}
+	mark := packMark{info.Size(), [footerBytes]byte(footer)}
+	if known != nil {
+		if l, ok := known.Get(mark); ok {
+			p.layout = l
+			return p, nil
+		}
 	}
 	size := int64(binary.BigEndian.Uint32(footer))
 	start := info.Size() - footerBytes - size
@@ -185,6 +216,9 @@ func readPack(source *os.File) (*pack, error) {
 	if p.First == 0 || p.starts[len(p.Blocks)]+p.filterBytes != start {
 		return nil, errDamaged
 	}
+	if known != nil {
+		known.Add(mark, p.layout)
+	}
 	return p, nil
 }
 
@@ -195,7 +229,7 @@ func readContents(path string) (contents, error) {
 		return contents{}, err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	p, err := readPack(source)
+	p, err := readPack(source, nil)
 	if err != nil {
 		return contents{}, err
 	}

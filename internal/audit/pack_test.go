@@ -331,6 +331,34 @@ func TestSearchPassesOverPackedRows(t *testing.T) {
 	}
 }
 
+// A search keeps what it knows of a packed file, and erasing writes that file anew under its name.
+func TestSearchAfterErasing(t *testing.T) {
+	o, options := newOffice(t, fsm.Rules), packing(t, 64<<10)
+	o.work(400)
+	o.packAll(options)
+	var index audit.Index
+	if err := index.Update(options.Dir, nil, uint64(len(o.rows)), t.Context().Err); err != nil {
+		t.Fatal(err)
+	}
+	count := func() (all, named int) {
+		search := index.Search()
+		defer search.Close()
+		for part := search.Part(1); part.Rows != nil; part = search.Part(part.To + 1) {
+			rows, _ := part.Rows(part.From, part.To)
+			all += len(rows)
+			named += len(slices.DeleteFunc(rows, func(w *fsm.Write) bool { return !bytes.Contains(w.Body(), []byte("script")) }))
+		}
+		return all, named
+	}
+	before, named := count()
+	if _, err := audit.Erase(options.Dir, audit.Erasure{Names: fsm.EraserOf([]string{"script"}, nil), Key: clusterKey, Keys: anchors().Keys, Yield: t.Context().Err}); err != nil {
+		t.Fatal(err)
+	}
+	if after, left := count(); named == 0 || left > 0 || after != before {
+		t.Errorf("%d of %d rows had the name, and now %d of %d have it", named, before, left, after)
+	}
+}
+
 func TestSavesAreThinned(t *testing.T) {
 	o, options := newOffice(t, fsm.Rules), packing(t, 1<<20)
 	days := map[int64]uint64{}

@@ -37,7 +37,7 @@ func (x *Index) Reach(o Options, nowMs int64) (Reach, error) {
 		return Reach{Expected: maxReach, Folds: true}, err
 	}
 	r := Reach{Folds: folds(list)}
-	if _, ms := list[0].begin(); ms != 0 {
+	if _, ms := list[0].begin(nil); ms != 0 {
 		r.Since = time.UnixMilli(ms).UTC()
 	}
 	grown, waiting, span := x.growth(list, r.Folds, nowMs)
@@ -55,7 +55,7 @@ func (x *Index) Reach(o Options, nowMs int64) (Reach, error) {
 // among them take until they are packed, and which time they span.
 func (x *Index) growth(list []file, folding bool, nowMs int64) (grown, waiting int64, span time.Duration) {
 	for i, f := range slices.Backward(list) {
-		version, fromMs := f.begin()
+		version, fromMs := f.begin(nil)
 		if fromMs == 0 {
 			continue
 		}

@@ -261,7 +261,7 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 		return err
 	}
 	var stopped error
-	last := rowsBefore(list, nowMs-Recent.Milliseconds())
+	last := rowsBefore(list, nowMs-Recent.Milliseconds(), nil)
 	err = Walk(dir, last, func(w *fsm.Write, _ *Hash) bool {
 		x.roster.follows(last, w)
 		if last = w.Seq; !Heartbeat(w) {
@@ -278,9 +278,9 @@ func (x *Index) Recall(dir string, nowMs int64, yield func() error) error {
 }
 
 // rowsBefore returns the last row of the files that were closed before a time, or 0.
-func rowsBefore(list []file, ms int64) uint64 {
+func rowsBefore(list []file, ms int64, known *layouts) uint64 {
 	later, _ := slices.BinarySearchFunc(list, ms, func(f file, ms int64) int {
-		if _, began := f.begin(); began != 0 && began < ms {
+		if _, began := f.begin(known); began != 0 && began < ms {
 			return -1
 		}
 		return 1
@@ -293,7 +293,7 @@ func rowsBefore(list []file, ms int64) uint64 {
 
 // RowsBefore returns a row up to which all rows are older than a time; some later ones are, too. It
 // reads only the beginnings of a few files.
-func (s *Search) RowsBefore(ms int64) uint64 { return rowsBefore(s.list, ms) }
+func (s *Search) RowsBefore(ms int64) uint64 { return rowsBefore(s.list, ms, s.layouts) }
 
 // Sighted lists all recent rows of one person in some pools, between two rows. The filters can't tell them from those
 // of a namesake in other pools. The zero value knows nothing.
@@ -322,6 +322,9 @@ func (x *Index) Sighted(pools []string, user string) Sighted {
 	slices.Sort(s.rows)
 	return s
 }
+
+// Expect tells a search about rows that have its terms, so that it needs no filters for them.
+func (s *Search) Expect(x Sighted) { s.expected = x.rows }
 
 // Part narrows the part that holds a row, for a search that goes backwards.
 func (s Sighted) Part(row uint64, partOf func(uint64) Part) Part {

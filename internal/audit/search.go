@@ -3,6 +3,7 @@ package audit
 import (
 	"errors"
 	"io/fs"
+	"slices"
 	"sort"
 	"strings"
 
@@ -15,10 +16,14 @@ type Search struct {
 	index *Index
 	// probes are for packed files, and quick has the same terms for the index.
 	probes, quick []probe
+	expected      []uint64
 	list          []file
+	layouts       *layouts
+	room          unpacker
 	// open is the file list[at]; nil if that is not packed or cannot be read.
-	open    *pack
-	at      int
+	open *pack
+	at   int
+	// filters are those of open, nil until they are needed.
 	filters []filter
 }
 
@@ -43,6 +48,7 @@ func (x *Index) Search(terms ...string) *Search {
 	}
 	x.mu.RLock()
 	dir := x.dir
+	s.layouts = x.layouts
 	x.mu.RUnlock()
 	s.list, _, _ = files(dir) // whoever reads the rows reports what is wrong with the directory
 	return s
@@ -54,7 +60,7 @@ func (s *Search) Part(row uint64) Part {
 	if p := s.open; p != nil {
 		if i := p.find(row); i < len(p.Blocks) && p.span(i).From <= row {
 			return Part{
-				From: p.span(i).From, To: p.span(i).To, Lacks: i < len(s.filters) && s.filters[i].lacks(s.probes),
+				From: p.span(i).From, To: p.span(i).To, Lacks: s.lacks(i, row),
 				Rows: func(from, to uint64) ([]*fsm.Write, error) { return p.rows(i, from, to) },
 			}
 		}
@@ -67,6 +73,20 @@ func (s *Search) Part(row uint64) Part {
 	s.index.mu.RLock()
 	defer s.index.mu.RUnlock()
 	return Part{From: from, To: (n + 1) * Block, Lacks: s.index.blocks[n].lacks(s.quick)}
+}
+
+// lacks asks the filter of the open file's block that holds a row.
+func (s *Search) lacks(block int, row uint64) bool {
+	if _, expected := slices.BinarySearch(s.expected, row); expected || len(s.probes) == 0 {
+		return false
+	}
+	if s.filters == nil {
+		var err error
+		if s.filters, err = s.open.filters(); err != nil {
+			s.filters = make([]filter, len(s.open.Blocks)) // without them, every block is read
+		}
+	}
+	return s.filters[block].lacks(s.probes)
 }
 
 // move opens another file if it is packed.
@@ -83,12 +103,12 @@ func (s *Search) move(to int) {
 		return
 	}
 	if packed {
-		s.open, _ = readPack(source)
+		s.open, _ = readPack(source, s.layouts)
 	}
 	if s.open == nil {
 		_ = source.Close() // it was only read
-	} else if len(s.probes) > 0 {
-		s.filters, _ = s.open.filters() // without them, every block is read
+	} else {
+		s.open.unpacker = &s.room
 	}
 }
 

@@ -18,7 +18,7 @@ type sealed struct {
 // pack checks each row of a packed file against the chain before it, and all of them against the seal.
 func (v *verifier) pack(source *os.File, f file) error {
 	v.line = 0
-	p, err := readPack(source)
+	p, err := readPack(source, nil)
 	if errors.Is(err, errDamaged) {
 		v.fault(f.first, "the file can't be read; it began with row %d", f.first)
 		return nil
