@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // The node stores its figures without being asked for a report.
@@ -33,6 +35,31 @@ func TestUpkeepStoresFigures(t *testing.T) {
 		k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), View: func() *fsm.View { return v }, Stopping: func() bool { return false }})
 		if _, err := os.Stat(filepath.Join(k.dir, "figures", w.now.UTC().Format(time.DateOnly)+".zip")); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// In a rush, outcomes would pile up in memory until the next second's round.
+func TestUpkeepHurriesInARush(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k, w, _ := idleKeeper(t)
+		defer k.files.Close()
+		k.key = func(*fsm.View) ed25519.PrivateKey { return nil }
+		v := w.entry(time.Second, 1)
+		if err := k.Keep(v, slices.Repeat([]*fsmpb.Outcome{{}}, busyOutcomes)...); err != nil {
+			t.Fatal(err)
+		}
+		k.write()
+		ctx, cancel := context.WithTimeout(t.Context(), 5*historyTick+busyTick)
+		defer cancel()
+		begun, rounds := time.Now(), map[time.Duration]int{}
+		view := func() *fsm.View {
+			rounds[time.Since(begun)/historyTick]++
+			return v
+		}
+		k.Maintain(ctx, Node{Log: hclog.NewNullLogger(), View: view, Stopping: func() bool { return false }})
+		if rounds[1] != int(historyTick/busyTick) || rounds[3] != 1 || rounds[4] != 1 {
+			t.Errorf("rounds in each second: %v", rounds)
 		}
 	})
 }
