@@ -111,11 +111,14 @@ func (c *caller) checkout(pool string, n int) error {
 	return c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, n, false), nil)
 }
 
+// people is how many take seats in turn: those of the largest company that licet is measured with.
+const people = 50_000
+
 func appendCheckout(b []byte, pool string, n int, queue bool) []byte {
 	b = append(b, `{"pool":"`...)
 	b = append(b, pool...)
 	b = append(b, `","product":"cad","user":"user-`...)
-	b = strconv.AppendInt(b, int64(n), 10)
+	b = strconv.AppendInt(b, int64(n%people), 10)
 	b = append(b, `","client":"workstation-17"`...)
 	if queue {
 		b = append(b, `,"queue":true`...)

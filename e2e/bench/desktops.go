@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// desktops are programs that each have a client and a connection of their own, over TLS. Each holds one lease, which its
-// client renews by itself.
+// desktops are programs that each have a client and a connection of their own, over TLS. Each holds one lease, which
+// its client renews by itself.
 type desktops interface {
 	// join starts desktop n at node n modulo nodes. It is safe for concurrent use.
 	join(ctx context.Context, n int) error
@@ -28,7 +28,8 @@ type desktops interface {
 	leave() error
 }
 
-// desktopsRound measures the desktops of all systems at the same time: they leave the machine mostly idle, and take minutes.
+// desktopsRound measures the desktops of all systems at the same time: they leave the machine mostly idle, and take
+// minutes.
 func (s settings) desktopsRound(ctx context.Context, round int, into *results) error {
 	names := slices.DeleteFunc([]string{licetName, etcdName}, func(name string) bool { return len(s.chosen(name, morning, day)) == 0 })
 	errs, mornings, days := make([]error, len(names)), make([]sample, len(names)), make([]sample, len(names))
@@ -64,7 +65,8 @@ func (s settings) desktopsRound(ctx context.Context, round int, into *results) e
 	return errors.Join(errs...)
 }
 
-// measureDesktops has desktops arrive within a fifth of their lease time. Their day is the next third of it, in which each renews.
+// measureDesktops has desktops arrive within a fifth of their lease time. Their day is the next third of it, in which
+// each renews.
 func measureDesktops(ctx context.Context, sys system, all desktops, count int, ttl time.Duration) (arrived, held sample, err error) {
 	arrivals := load{Callers: min(count, 256), Rate: float64(count) / (ttl / 5).Seconds(), For: ttl, Most: count}
 	arrived, err = metered(sys, func() (sample, error) {

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// licet is three nodes of the built program with its default configuration: mutual TLS between nodes, and the audit trail
-// on every node. `licet dev` does not start them, because its nodes spend time on watching for a cut.
+// licet is three nodes of the built program with its default configuration: mutual TLS between nodes, and the audit
+// trail on every node. `licet dev` does not start them, because its nodes spend time on watching for a cut.
 type licet struct {
 	nodes  []*process
 	client *client.Client

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// operation does one thing and returns when its outcome is known. Its caller's number is from 0; n is from 0 too, and no
-// two operations of a load have the same.
+// operation does one thing and returns when its outcome is known. Its caller's number is from 0; n is from 0 too, and
+// no two operations of a load have the same.
 type operation func(ctx context.Context, caller, n int) error
 
 // load is how operations are asked for.
@@ -37,7 +37,8 @@ type sample struct {
 	// Processor is the time that all nodes took, Written the bytes that they gave to the disk.
 	Processor time.Duration
 	Written   int64
-	// Resident is the most memory that a node has had so far. Heap is by how much a node's live heap grew, if it was weighed.
+	// Resident is the most memory that a node has had so far. Heap is by how much a node's live heap grew, if it was
+	// weighed.
 	Resident, Heap int64
 }
 

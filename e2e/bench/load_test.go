@@ -3,13 +3,16 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// A closed loop asks when it has the answer: a stall of one second is the wait of who was asked then, and of nobody else.
+// A closed loop asks when it has the answer: a stall of one second is the wait of who was asked then, and of nobody
+// else.
 func TestClosedLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := load{Callers: 1, For: 10 * time.Second}.run(t.Context(), stallsOnce(time.Second))
@@ -103,6 +106,32 @@ func TestLoadPaysForWhatWasPutOff(t *testing.T) {
 	if s.rate() != 100 || s.Processor != 19*time.Second {
 		t.Errorf("%v a second for %s, want 100 for 19s", s.rate(), s.Processor)
 	}
+}
+
+// noNodes is a system that uses nothing.
+type noNodes struct{ system }
+
+func (noNodes) pids() []int { return nil }
+
+// An operation with the number of an earlier one would be answered as a repeat, which costs less.
+func TestWarmUpUsesNoNumberTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var used sync.Map
+		l := load{Callers: 4, For: time.Second}
+		do, err := warmUp(t.Context(), noNodes{}, l, func(_ context.Context, _, n int) error {
+			time.Sleep(time.Millisecond)
+			if _, again := used.LoadOrStore(n, true); again {
+				return fmt.Errorf("%d was used before", n)
+			}
+			return nil
+		})
+		if _, ran := used.Load(0); err != nil || !ran {
+			t.Fatalf("it ran: %t, error %v", ran, err)
+		}
+		if _, err := l.run(t.Context(), do); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestMedian(t *testing.T) {

@@ -43,7 +43,8 @@ func startProcess(dir, name string, argv ...string) (*process, error) {
 
 func (p *process) pid() int { return p.command.Process.Pid }
 
-// stop kills processes. Their data is of no more use, and a leader that stops in order waits for seconds for a successor.
+// stop kills processes. Their data is of no more use, and a leader that stops in order waits for seconds for a
+// successor.
 func stop(processes []*process) {
 	for _, p := range processes {
 		_ = p.command.Process.Kill() // it may have ended

@@ -15,7 +15,8 @@ type side struct {
 	by     func(sample) float64
 }
 
-// ratio compares two sides round by round, or shows one where there is no other. What is wanted is the least it should be, or the most.
+// ratio compares two sides round by round, or shows one where there is no other. What is wanted is the least it should
+// be, or the most.
 type ratio struct {
 	what        string
 	of, to      side

@@ -123,6 +123,11 @@ func measure(ctx context.Context, sys system, of loadName, l load) (sample, erro
 	if err != nil {
 		return sample{}, err
 	}
+	if leavesNothing(of) {
+		if do, err = warmUp(ctx, sys, l, do); err != nil {
+			return sample{}, err
+		}
+	}
 	take := func() (sample, error) {
 		got, err := metered(sys, func() (sample, error) { return l.run(ctx, do) })
 		if err != nil || of.what == read || of.what == staleRead {
@@ -141,6 +146,34 @@ func measure(ctx context.Context, sys system, of loadName, l load) (sample, erro
 		return sample{}, err
 	}
 	return got, account(ctx, sys, of, got.Done)
+}
+
+// leavesNothing says whether a load leaves as many seats out as it found. The others never get steady.
+func leavesNothing(of loadName) bool {
+	return slices.Contains([]kind{read, staleRead, renewal, renewals, turn, visit, bulkVisit}, of.what)
+}
+
+// warmUp runs a load in short stretches until the nodes' memory has stopped growing, but for four times its length at
+// most. Fresh memory is a tenth of the first seconds' cost, and a node pays for it once. The operation that warmUp
+// returns goes on with the next numbers.
+func warmUp(ctx context.Context, sys system, l load, do operation) (operation, error) {
+	const stretches, steady = 16, 1.02
+	from, resident, pause := 0, int64(0), min(l.For, resumeTime)
+	next := func(ctx context.Context, caller, n int) error { return do(ctx, caller, from+n) }
+	l.For /= 4
+	for range stretches {
+		got, err := metered(sys, func() (sample, error) { return l.run(ctx, next) })
+		if err != nil {
+			return nil, err
+		}
+		// Each caller may have drawn a number that it didn't use.
+		if from += got.Done + l.Callers; float64(got.Resident) < steady*float64(resident) {
+			break
+		}
+		resident = got.Resident
+	}
+	_, err := settle(ctx, sys, pause)
+	return next, err
 }
 
 // resumeTime is how long after a rush a node may begin the work that it has put off.
@@ -191,7 +224,8 @@ func metered(sys system, take func() (sample, error)) (sample, error) {
 	return got, err
 }
 
-// account holds what was acknowledged against what is there: a rate is worth nothing if anything was lost or done twice.
+// account holds what was acknowledged against what is there: a rate is worth nothing if anything was lost or done
+// twice.
 func account(ctx context.Context, sys system, of loadName, done int) error {
 	want := done
 	switch of.what {
