@@ -58,6 +58,15 @@ func TestLoads(t *testing.T) {
 		n.load("new-instance", operations, func(i int) exchange {
 			return n.prepare(operator, "POST", "/v1/instances", apiv1.InstanceCreation{Contract: "acme", Name: fmt.Sprint("i", i), Allocation: apiv1.Quantities{"primary": 1}})
 		})
+		// These are more pools than a node keeps answers of, so it works each one out.
+		const pools = 128
+		for i := range pools {
+			n.ask("POST", "/v1/pools", apiv1.PoolDefinition{Name: fmt.Sprint("pool-", i), Contract: "acme", Size: 1, Shared: true, Products: map[string]apiv1.PoolProduct{"cad": {}}})
+		}
+		pace.Sleep(t.Context(), upkeep)
+		n.load("first-read", operations, func(i int) exchange {
+			return n.prepare(operator, "GET", fmt.Sprintf("/v1/pools/pool-%d?consistency=stale", i%pools), nil)
+		})
 	})
 }
 
