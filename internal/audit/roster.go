@@ -130,8 +130,11 @@ func (x *sighting) take(w *fsm.Write) {
 	if x.ms = max(x.ms, w.WallMs); x.last == w.Seq {
 		return
 	}
-	x.last = max(x.last, w.Seq)
-	switch i, known := slices.BinarySearch(x.earlier, row); {
+	i, known := len(x.earlier), false
+	if w.Seq < x.last {
+		i, known = slices.BinarySearch(x.earlier, row)
+	}
+	switch x.last = max(x.last, w.Seq); {
 	case known, row == 0:
 	case len(x.earlier) < maxSighted-1:
 		x.earlier = slices.Insert(x.earlier, i, row)

@@ -59,7 +59,7 @@ func fieldsOf(m protoreflect.MessageDescriptor, known map[protoreflect.FullName]
 // all texts in its command or outcome but the unsearched ones. That keeps stored filters right when a later search
 // looks for people or pools in further fields. A term is valid during its visit.
 func eachTerm(w *fsm.Write, visit func([]byte)) {
-	t := termWalk{visit, make([]byte, 0, 64)}
+	t := termWalk{visit: visit, room: make([]byte, 0, 64)}
 	for _, term := range [...]string{w.RequestID(), w.Actor(), kindOf(w), outcomeOf(w)} {
 		visit(append(t.room, term...))
 	}
@@ -70,6 +70,8 @@ func eachTerm(w *fsm.Write, visit func([]byte)) {
 type termWalk struct {
 	visit func([]byte)
 	room  []byte
+	// number is the last one that was visited. An outcome names its lease several times in a row.
+	number uint64
 }
 
 // message reads the wire format, which is several times faster than reflection on a decoded row.
@@ -106,7 +108,9 @@ func (t *termWalk) message(b []byte, fields termFields, depth int) {
 
 func (t *termWalk) numbers(b []byte) {
 	for n, size := protowire.ConsumeVarint(b); size > 0; n, size = protowire.ConsumeVarint(b) {
-		t.visit(strconv.AppendUint(t.room, n, 10))
-		b = b[size:]
+		if b = b[size:]; n != t.number {
+			t.number = n
+			t.visit(strconv.AppendUint(t.room, n, 10))
+		}
 	}
 }
