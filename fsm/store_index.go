@@ -9,8 +9,8 @@ import (
 type index[T any] struct {
 	keys sorted[T]
 	less func(a, b T) bool
-	// last is where the last key went in or out. The next one is mostly beside it, because ids and deadlines ascend.
-	last pathHint
+	// hint is where the last key went in or out. The next one is mostly beside it, because ids and deadlines ascend.
+	hint pathHint
 }
 
 // direction says whether a row is being added or removed, so that one function can handle both.
@@ -31,9 +31,9 @@ func comesIf(wanted bool) direction {
 // updateIndex adds a key to an index or removes it.
 func updateIndex[T any](x *index[T], d direction, key T) {
 	if d == comes {
-		x.keys.SetHint(key, &x.last)
+		x.keys.SetHint(key, &x.hint)
 	} else {
-		x.keys.DeleteHint(key, &x.last)
+		x.keys.DeleteHint(key, &x.hint)
 	}
 }
 
