@@ -352,7 +352,10 @@ func (x *mixedStep) losses() string {
 		return ""
 	}
 	x.reached("ended with its contract", true)
-	from := x.contract(l.held.charge.Contracts[0].Name)
+	// A lease can have seats of several contracts, and a revision may have made them differ since.
+	charged := l.held.charge.Contracts
+	ended := slices.IndexFunc(charged, func(q *fsmpb.Quantity) bool { return x.now.contractNamed(q.Name).ended(x.now.clock) })
+	from := x.contract(charged[max(ended, 0)].Name)
 	for _, id := range x.serving(p, x.asks[l.ID]) {
 		if sameSeat(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
 			return fmt.Sprintf("lease %d has ended, and %s has room", l.ID, id)
