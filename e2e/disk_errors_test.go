@@ -85,6 +85,20 @@ func (n *Node) ends(from int, reasons ...string) {
 	}
 }
 
+// startsOrEnds starts a node, and reports whether it has got ready. Otherwise it has ended.
+func (n *Node) startsOrEnds() bool {
+	n.c.t.Helper()
+	n.Start()
+	var unready error
+	eventually(n.c.t, n.id+" is ready, or has ended", func() error {
+		if _, unready = n.probe.Ready(n.c.t.Context()); !n.alive() {
+			return nil
+		}
+		return unready
+	})
+	return unready == nil
+}
+
 // TestFaultDiskReadOnly: the kernel makes a node's disk read-only, a follower's and then the leader's. The node ends, the others
 // go on. If nothing was lost on the way to the disk, the node comes back with its data once the disk is mended; otherwise it says
 // that another one has to take its place, and that is done. A node does not start on a disk that was mounted read-only.
@@ -99,8 +113,11 @@ func TestFaultDiskReadOnly(t *testing.T) {
 		n.mendDisk()
 		switch said := grep(n.log()[from:], "licet: "); {
 		case contains(said, "read-only file system; the data directory can't be written: see to the disk and its mount, then start the node again"):
-			n.Start()
-			u.c.WaitReady(n)
+			// While the file system gives up, it can lose a page that it has confirmed. Only the next start finds that out.
+			if from = len(n.log()); !n.startsOrEnds() {
+				n.ends(from, "raft.db: it is damaged", "wipe the data directory, start the node and run `licet cluster replace`")
+				u.replaceNode(n, u.c.nodes[3+i])
+			}
 		case contains(said, "input/output error; wipe the data directory, start the node and run `licet cluster replace`"):
 			u.replaceNode(n, u.c.nodes[3+i])
 		default:
@@ -137,15 +154,7 @@ func TestFaultDiskFillsDuringStart(t *testing.T) {
 		from := len(n.log())
 		disk.set(func(d *fuseDisk) { d.writes, d.torn, d.spared = syscall.ENOSPC, writes%2 == 1, writes })
 		defer disk.asUsual()
-		n.Start()
-		var unready error
-		eventually(t, n.id+" is ready, or has ended", func() error {
-			if _, unready = n.probe.Ready(t.Context()); !n.alive() {
-				return nil
-			}
-			return unready
-		})
-		if unready == nil {
+		if n.startsOrEnds() {
 			n.Kill()
 			return true
 		}

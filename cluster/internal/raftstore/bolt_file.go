@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -30,6 +31,22 @@ func (f *boltFile) open() error {
 		f.db = db
 	}
 	return err
+}
+
+// touchPages visits each page of a database, and panics at a damaged one. Opening it for writing does the same in a
+// goroutine of bbolt's own, where nobody can recover. That opening reports all other errors.
+func touchPages(path string) {
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
+	if err != nil {
+		return
+	}
+	defer func() { _ = db.Close() }() // it was only read
+	// A damaged page can point beyond the file.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	_ = db.View(func(tx *bbolt.Tx) error {
+		tx.Cursor().Bucket().Stats()
+		return nil
+	})
 }
 
 // rewrite compacts the database into a new file, and blocks Raft meanwhile. A crash leaves either

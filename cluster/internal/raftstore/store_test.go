@@ -79,6 +79,44 @@ func TestDamagedStoreIsAnError(t *testing.T) {
 	}
 }
 
+// A file system that fails can lose a page although it keeps those that point to it.
+func TestLostPageIsAnError(t *testing.T) {
+	dir := t.TempDir()
+	s, err := Open(dir, func(error) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var entries []*raft.Log
+	for i := range uint64(40) {
+		entries = append(entries, &raft.Log{Index: i + 1, Term: 1, Data: make([]byte, 500)})
+	}
+	if err := errors.Join(s.bolt.StoreLogs(entries), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	path, size, refused := filepath.Join(dir, File), os.Getpagesize(), 0
+	whole, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for page := 2; page < len(whole)/size; page++ {
+		text := slices.Clone(whole)
+		clear(text[page*size:][:size])
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		// A page that is not in use does no harm.
+		s, err := Open(dir, func(error) {})
+		if err = errors.Join(err, s.Close()); errors.Is(err, errDamaged) && strings.Contains(err.Error(), replace) {
+			refused++
+		} else if err != nil {
+			t.Errorf("without page %d: %v", page, err)
+		}
+	}
+	if refused < 2 {
+		t.Errorf("only %d lost pages were noticed", refused)
+	}
+}
+
 // Compaction deletes in parts. A truncation at the end of the log happens in one piece.
 func TestDeletions(t *testing.T) {
 	const n = deleteAtOnce
