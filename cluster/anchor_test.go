@@ -44,65 +44,66 @@ func (s *site) anchor(body *fsmpb.Body) *fsmpb.LeaseStatus {
 // S2, S3: a node without a majority extends its leases, also after a restart, when Raft has applied
 // nothing. It never extends one whose end it has confirmed.
 func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
-	t.Parallel()
-	list, clock := sites(t, 3), new(hurriedClock)
-	for _, s := range list {
-		s.options.Clock = clock
-		s.start()
-	}
-	lyon := list[1]
-	lyon.ready()
-	lyon.putSeats()
-	pool := &fsmpb.Pool{Name: "far", Contract: "seats", Size: 2, TtlDefault: 120, RideOut: 3600, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}
-	lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
-	lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "far", Active: true}}})
-	renewal := func(user string) *fsmpb.Renew {
-		return &fsmpb.Renew{Lease: lyon.anchor(seat("far", user)).Lease.Id, Holder: make([]byte, fsm.HolderSize)}
-	}
-	revoked := renewal("bob")
-	lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: revoked.Lease}}})
-	gone := func(id uint64) func() error {
-		return func() error {
-			// A follower answers before it has applied the entry, so its own view may lack a lease that is yet to come.
-			v, _, err := lyon.node.Read(t.Context(), cluster.Read{})
-			if err != nil {
-				return err
+	virtually(t, func(t *testing.T) {
+		list, clock := sites(t, 3), new(hurriedClock)
+		for _, s := range list {
+			s.options.Clock = clock
+			s.start()
+		}
+		lyon := list[1]
+		lyon.ready()
+		lyon.putSeats()
+		pool := &fsmpb.Pool{Name: "far", Contract: "seats", Size: 2, TtlDefault: 120, RideOut: 3600, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}
+		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
+		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "far", Active: true}}})
+		renewal := func(user string) *fsmpb.Renew {
+			return &fsmpb.Renew{Lease: lyon.anchor(seat("far", user)).Lease.Id, Holder: make([]byte, fsm.HolderSize)}
+		}
+		revoked := renewal("bob")
+		lyon.propose(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: revoked.Lease}}})
+		gone := func(id uint64) func() error {
+			return func() error {
+				// A follower answers before it has applied the entry, so its own view may lack a lease that is yet to come.
+				v, _, err := lyon.node.Read(t.Context(), cluster.Read{})
+				if err != nil {
+					return err
+				}
+				if v.Holder(id, 0) != nil || v.LeaseCount() > 1 {
+					return errors.New("the lease is there")
+				}
+				return nil
 			}
-			if v.Holder(id, 0) != nil || v.LeaseCount() > 1 {
-				return errors.New("the lease is there")
+		}
+		ann := renewal("ann")
+		eventually(t, "Lyon confirms the revocation", gone(revoked.Lease))
+
+		list[0].stop()
+		list[2].stop()
+		extend := func(when string) {
+			t.Helper()
+			if x := lyon.node.Extend(ann).GetLease(); x.GetLease().GetTtl() != 120 {
+				t.Fatalf("%s, the extension is %v", when, x)
 			}
-			return nil
+			if o := lyon.node.Extend(revoked); o.GetLease() != nil {
+				t.Fatalf("%s, a lease is extended whose end was confirmed", when)
+			}
 		}
-	}
-	ann := renewal("ann")
-	eventually(t, "Lyon confirms the revocation", gone(revoked.Lease))
+		for minute := range 5 {
+			clock.ahead.Add(int64(time.Minute))
+			extend(fmt.Sprint("in minute ", minute))
+		}
+		lyon.stop()
+		lyon.start()
+		extend("after a restart")
+		if sites, here := lyon.node.Riding(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 || !here {
+			t.Errorf("Lyon shows %+v, %t", sites, here)
+		}
 
-	list[0].stop()
-	list[2].stop()
-	extend := func(when string) {
-		t.Helper()
-		if x := lyon.node.Extend(ann).GetLease(); x.GetLease().GetTtl() != 120 {
-			t.Fatalf("%s, the extension is %v", when, x)
-		}
-		if o := lyon.node.Extend(revoked); o.GetLease() != nil {
-			t.Fatalf("%s, a lease is extended whose end was confirmed", when)
-		}
-	}
-	for minute := range 5 {
-		clock.ahead.Add(int64(time.Minute))
-		extend(fmt.Sprint("in minute ", minute))
-	}
-	lyon.stop()
-	lyon.start()
-	extend("after a restart")
-	if sites, here := lyon.node.Riding(); len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 || !here {
-		t.Errorf("Lyon shows %+v, %t", sites, here)
-	}
-
-	list[0].start()
-	list[2].start()
-	lyon.anchor(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: ann}})
-	sameDigests(t, list)
-	clock.ahead.Add(int64(5 * time.Minute))
-	eventually(t, "the seat of a crashed program comes back", gone(ann.Lease))
+		list[0].start()
+		list[2].start()
+		lyon.anchor(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: ann}})
+		sameDigests(t, list)
+		clock.ahead.Add(int64(5 * time.Minute))
+		eventually(t, "the seat of a crashed program comes back", gone(ann.Lease))
+	})
 }

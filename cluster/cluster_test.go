@@ -5,11 +5,9 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -65,7 +63,7 @@ func sites(t testing.TB, n int) []*site {
 		addresses = append(addresses, address)
 		list[i] = &site{t: t, listen: address, files: files, options: cluster.Options{
 			ID: names[i], Site: names[i], Version: "test", DataDir: filepath.Join(dir, names[i]), Advertise: address,
-			HTTPAdvertise: "http://" + names[i], Expect: n,
+			HTTPAdvertise: "http://" + names[i], Expect: n, Dial: dialFrom(t, address),
 			VendorKeys:       []ed25519.PublicKey{vendor.Public().(ed25519.PublicKey)},
 			HeartbeatTimeout: time.Second, ElectionTimeout: time.Second,
 			SnapshotThreshold: 8192, TrailingLogs: 10240, SnapshotInterval: 30 * time.Second,
@@ -89,38 +87,6 @@ func testLog(name string) hclog.Logger {
 	return hclog.New(&hclog.LoggerOptions{Name: name, Level: level, Output: os.Stderr, IndependentLevels: true})
 }
 
-// lastPort is the port that freeAddress tried last, as an offset from firstPort.
-var lastPort atomic.Uint32
-
-func init() { lastPort.Store(rand.Uint32N(portCount)) }
-
-// Test ports lie below the system's ephemeral range, and each is used only once per run. So a
-// stopped node finds its port still free when it restarts.
-const (
-	firstPort = 10000
-	portCount = 8000
-)
-
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	for range portCount {
-		address := fmt.Sprintf("127.0.0.1:%d", firstPort+lastPort.Add(1)%portCount)
-		tcp, err := net.Listen("tcp", address)
-		if err != nil {
-			continue
-		}
-		udp, err := net.ListenPacket("udp", address)
-		if err == nil {
-			err = udp.Close()
-		}
-		if errors.Join(err, tcp.Close()) == nil {
-			return address
-		}
-	}
-	t.Fatalf("no port is free from %d on", firstPort)
-	return ""
-}
-
 func (s *site) start() {
 	s.t.Helper()
 	var err error
@@ -140,15 +106,6 @@ func (s *site) open() (*cluster.Node, error) {
 	port := openPort(s.t, s.listen, transport.Options{Certificates: certificates, Rejected: s.rejected})
 	s.options.Port, s.options.Certificates = port, certificates
 	return cluster.Start(s.options)
-}
-
-func openPort(t testing.TB, address string, options transport.Options) *transport.Port {
-	t.Helper()
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return transport.NewPort(listener, options)
 }
 
 func (s *site) stop() {
@@ -272,22 +229,23 @@ func sameDigests(t testing.TB, list []*site) {
 }
 
 func TestThreeNodesFormOneClusterAndServeOnAll(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	if o := list[0].propose(putContract(t, 30)); o.Refusal != nil {
-		t.Fatal(o.Refusal)
-	}
-	for i, s := range list {
-		if o := s.propose(createInstance(s.options.ID, 10)); o.Refusal != nil {
-			t.Fatal(fsm.Detail(o.Refusal))
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		if o := list[0].propose(putContract(t, 30)); o.Refusal != nil {
+			t.Fatal(o.Refusal)
 		}
-		view, _, err := list[(i+1)%3].node.Read(t.Context(), cluster.Read{})
-		if err != nil {
-			t.Fatal(err)
+		for i, s := range list {
+			if o := s.propose(createInstance(s.options.ID, 10)); o.Refusal != nil {
+				t.Fatal(fsm.Detail(o.Refusal))
+			}
+			view, _, err := list[(i+1)%3].node.Read(t.Context(), cluster.Read{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if n := len(view.Instances("themis", 0, 10)); n != i+1 {
+				t.Fatalf("a linearizable read right after write %d shows %d instances", i+1, n)
+			}
 		}
-		if n := len(view.Instances("themis", 0, 10)); n != i+1 {
-			t.Fatalf("a linearizable read right after write %d shows %d instances", i+1, n)
-		}
-	}
-	sameDigests(t, list)
+		sameDigests(t, list)
+	})
 }

@@ -33,43 +33,45 @@ func oneCluster(t *testing.T, list []*site) {
 }
 
 func TestNodesThatStartAtOddTimesFormOneCluster(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	list[2].start()
-	list[0].start()
-	// The founder waits, because the missing third peer might already belong to a cluster.
-	eventually(t, "bordeaux and paris see each other", func() error {
-		if list[0].node.Status().LastIndex != 0 {
-			t.Fatal("two of three expected nodes formed a cluster")
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		list[2].start()
+		list[0].start()
+		// The founder waits, because the missing third peer might already belong to a cluster.
+		eventually(t, "bordeaux and paris see each other", func() error {
+			if list[0].node.Status().LastIndex != 0 {
+				t.Fatal("two of three expected nodes formed a cluster")
+			}
+			return nil
+		})
+		list[2].stop()
+		list[2].start()
+		list[1].start()
+		oneCluster(t, list)
+		for _, s := range list {
+			s.stop()
 		}
-		return nil
+		for _, s := range list {
+			s.start()
+		}
+		oneCluster(t, list)
+		sameDigests(t, list)
 	})
-	list[2].stop()
-	list[2].start()
-	list[1].start()
-	oneCluster(t, list)
-	for _, s := range list {
-		s.stop()
-	}
-	for _, s := range list {
-		s.start()
-	}
-	oneCluster(t, list)
-	sameDigests(t, list)
 }
 
 // A founder knows the others' versions before it leads. Otherwise one missed probe would start the
 // cluster with the first rules.
 func TestFoundersKnowEachOthersVersions(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	list[0].start()
-	list[1].start()
-	eventually(t, "the founder knows the second node", func() error {
-		if got := list[0].node.VersionOf(list[1].options.ID); got != list[1].options.Version {
-			return fmt.Errorf("its version is %q", got)
-		}
-		return nil
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		list[0].start()
+		list[1].start()
+		eventually(t, "the founder knows the second node", func() error {
+			if got := list[0].node.VersionOf(list[1].options.ID); got != list[1].options.Version {
+				return fmt.Errorf("its version is %q", got)
+			}
+			return nil
+		})
 	})
 }
 
@@ -133,24 +135,25 @@ func TestFourthNodeJoinsAndIsPromotedOnceItHasCaughtUp(t *testing.T) {
 // A leader sends entries to a joining node, and dies before the admission is committed. The node
 // has a log, but the others don't know it. It must join again.
 func TestNodeJoinsAgainWhoseAdmissionWasLost(t *testing.T) {
-	t.Parallel()
-	list, later := joiners(t, 3, 4)
-	first, err := list[0].node.Entry(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	memory := memoryStore{raft.NewInmemStore()}
-	if err := errors.Join(memory.StoreLog(first), memory.SetUint64([]byte("CurrentTerm"), first.Term)); err != nil {
-		t.Fatal(err)
-	}
-	fourth := later[0]
-	fourth.options.OpenStore = func() (cluster.Store, error) { return memory, nil }
-	fourth.start()
-	eventually(t, "the fourth node is a voter", fourth.voter)
-	if o := fourth.propose(putContract(t, 30)); o.Refusal != nil {
-		t.Fatal(fsm.Detail(o.Refusal))
-	}
-	sameDigests(t, append(list, fourth))
+	virtually(t, func(t *testing.T) {
+		list, later := joiners(t, 3, 4)
+		first, err := list[0].node.Entry(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		memory := memoryStore{raft.NewInmemStore()}
+		if err := errors.Join(memory.StoreLog(first), memory.SetUint64([]byte("CurrentTerm"), first.Term)); err != nil {
+			t.Fatal(err)
+		}
+		fourth := later[0]
+		fourth.options.OpenStore = func() (cluster.Store, error) { return memory, nil }
+		fourth.start()
+		eventually(t, "the fourth node is a voter", fourth.voter)
+		if o := fourth.propose(putContract(t, 30)); o.Refusal != nil {
+			t.Fatal(fsm.Detail(o.Refusal))
+		}
+		sameDigests(t, append(list, fourth))
+	})
 }
 
 // A leader commits an admission and sends entries, but dies before it replies to the join request.
@@ -206,66 +209,69 @@ func (s *site) tryStart() error {
 }
 
 func TestLeaderLeavesAfterHandingOver(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	leader := leaderOf(t, list)
-	if err := leader.node.Leave(t.Context(), byOperator); err != nil {
-		t.Fatal(err)
-	}
-	leader.stop()
-	for _, s := range list {
-		if s != leader {
-			s.propose(putContract(t, 30))
-			members, err := s.node.Members(t.Context())
-			if err != nil || len(members) != 2 {
-				t.Fatalf("%d members, error %v", len(members), err)
-			}
-			return
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		leader := leaderOf(t, list)
+		if err := leader.node.Leave(t.Context(), byOperator); err != nil {
+			t.Fatal(err)
 		}
-	}
+		leader.stop()
+		for _, s := range list {
+			if s != leader {
+				s.propose(putContract(t, 30))
+				members, err := s.node.Members(t.Context())
+				if err != nil || len(members) != 2 {
+					t.Fatalf("%d members, error %v", len(members), err)
+				}
+				return
+			}
+		}
+	})
 }
 
 func TestRemovedNodeStopsItself(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	leader := leaderOf(t, list)
-	for _, s := range list {
-		if s == leader {
-			continue
-		}
-		if err := leader.node.Remove(t.Context(), s.options.ID, byOperator); err != nil {
-			t.Fatal(err)
-		}
-		select {
-		case err := <-s.node.Failed():
-			if !strings.Contains(err.Error(), "was removed from the cluster") {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		leader := leaderOf(t, list)
+		for _, s := range list {
+			if s == leader {
+				continue
+			}
+			if err := leader.node.Remove(t.Context(), s.options.ID, byOperator); err != nil {
 				t.Fatal(err)
 			}
-		case <-t.Context().Done():
+			select {
+			case err := <-s.node.Failed():
+				if !strings.Contains(err.Error(), "was removed from the cluster") {
+					t.Fatal(err)
+				}
+			case <-t.Context().Done():
+			}
+			return
 		}
-		return
-	}
+	})
 }
 
 func TestLeaderRefusesImpossibleChanges(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	leader := leaderOf(t, list)
-	for name, c := range map[string]struct {
-		do   func(*cluster.Node) error
-		code cluster.Code
-	}{
-		"remove a stranger":         {func(n *cluster.Node) error { return n.Remove(t.Context(), "nobody", byOperator) }, cluster.MemberNotFound},
-		"remove the leader":         {func(n *cluster.Node) error { return n.Remove(t.Context(), leader.options.ID, byOperator) }, cluster.MemberRefused},
-		"lead through a stranger":   {func(n *cluster.Node) error { return n.Transfer(t.Context(), "nobody", byOperator) }, cluster.MemberNotFound},
-		"the present leader is one": {func(n *cluster.Node) error { return n.Transfer(t.Context(), leader.options.ID, byOperator) }, ""},
-	} {
-		for _, s := range list {
-			if got := codeOf(c.do(s.node)); got != c.code {
-				t.Errorf("%s, asked of %s: code %q, want %q", name, s.options.ID, got, c.code)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		leader := leaderOf(t, list)
+		for name, c := range map[string]struct {
+			do   func(*cluster.Node) error
+			code cluster.Code
+		}{
+			"remove a stranger":         {func(n *cluster.Node) error { return n.Remove(t.Context(), "nobody", byOperator) }, cluster.MemberNotFound},
+			"remove the leader":         {func(n *cluster.Node) error { return n.Remove(t.Context(), leader.options.ID, byOperator) }, cluster.MemberRefused},
+			"lead through a stranger":   {func(n *cluster.Node) error { return n.Transfer(t.Context(), "nobody", byOperator) }, cluster.MemberNotFound},
+			"the present leader is one": {func(n *cluster.Node) error { return n.Transfer(t.Context(), leader.options.ID, byOperator) }, ""},
+		} {
+			for _, s := range list {
+				if got := codeOf(c.do(s.node)); got != c.code {
+					t.Errorf("%s, asked of %s: code %q, want %q", name, s.options.ID, got, c.code)
+				}
 			}
 		}
-	}
+	})
 }
 
 func codeOf(err error) cluster.Code {
@@ -330,37 +336,38 @@ func TestDataDirectoryIsRefused(t *testing.T) {
 
 // Nodes with certificates from different authorities never connect, and each logs the reason once.
 func TestForeignPeersAreToldWhy(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 2)
-	list[1].files = sites(t, 2)[1].files
-	logs := []*lines{new(lines), new(lines)}
-	var refused [2]atomic.Int64
-	for i, s := range list {
-		s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Output: logs[i], IndependentLevels: true})
-		s.rejected = func(net.Addr, error) { refused[i].Add(1) }
-		s.start()
-	}
-	for i, s := range list {
-		other := list[1-i].listen
-		foreign := []string{s.options.ID + ".cluster", "no connection to node", other, "does not lead to the cluster's authority", "x509: certificate signed by unknown authority"}
-		eventually(t, s.options.ID+" says why", func() error {
-			if len(logs[i].with(foreign...)) == 0 {
-				return fmt.Errorf("it logs %q", logs[i].with("no connection"))
-			}
-			return nil
-		})
-		before := refused[i].Load()
-		eventually(t, other+" is asked again and again", func() error {
-			if n := refused[i].Load() - before; n < 5 {
-				return fmt.Errorf("%d times", n)
-			}
-			return nil
-		})
-		if told := logs[i].with("[WARN]", "no connection to node"); len(told) != 1 {
-			t.Errorf("%s tells it %d times: %q", s.options.ID, len(told), told)
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 2)
+		list[1].files = sites(t, 2)[1].files
+		logs := []*lines{new(lines), new(lines)}
+		var refused [2]atomic.Int64
+		for i, s := range list {
+			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Output: logs[i], IndependentLevels: true})
+			s.rejected = func(net.Addr, error) { refused[i].Add(1) }
+			s.start()
 		}
-		if told := logs[i].with("forming", "0 of 1 peers answer", other); len(told) != 1 {
-			t.Errorf("%s tells that it waits %d times: %q", s.options.ID, len(told), told)
+		for i, s := range list {
+			other := list[1-i].listen
+			foreign := []string{s.options.ID + ".cluster", "no connection to node", other, "does not lead to the cluster's authority", "x509: certificate signed by unknown authority"}
+			eventually(t, s.options.ID+" says why", func() error {
+				if len(logs[i].with(foreign...)) == 0 {
+					return fmt.Errorf("it logs %q", logs[i].with("no connection"))
+				}
+				return nil
+			})
+			before := refused[i].Load()
+			eventually(t, other+" is asked again and again", func() error {
+				if n := refused[i].Load() - before; n < 5 {
+					return fmt.Errorf("%d times", n)
+				}
+				return nil
+			})
+			if told := logs[i].with("[WARN]", "no connection to node"); len(told) != 1 {
+				t.Errorf("%s tells it %d times: %q", s.options.ID, len(told), told)
+			}
+			if told := logs[i].with("forming", "0 of 1 peers answer", other); len(told) != 1 {
+				t.Errorf("%s tells that it waits %d times: %q", s.options.ID, len(told), told)
+			}
 		}
-	}
+	})
 }

@@ -62,168 +62,172 @@ func sameFiles(t *testing.T, list []*site) *audit.Sum {
 }
 
 func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	for _, s := range list {
-		s.options.TrailFileBytes = 8 << 10
-		s.start()
-	}
-	oneCluster(t, list)
-	list[0].propose(putContract(t, 1000))
-	flood(t, list, 50)
-	leader := leaderOf(t, list)
-	leader.stop()
-	var survivors []*site
-	for _, s := range list {
-		if s != leader {
-			survivors = append(survivors, s)
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		for _, s := range list {
+			s.options.TrailFileBytes = 8 << 10
+			s.start()
 		}
-	}
-	flood(t, survivors, 50)
-	leader.start()
-	flood(t, survivors, 20)
-	sum := sameFiles(t, list)
-	for _, r := range sum.Reports {
-		if len(r.Gaps) > 0 || r.Rows != r.Last || r.Last < 122 {
-			t.Errorf("%+v", r)
+		oneCluster(t, list)
+		list[0].propose(putContract(t, 1000))
+		flood(t, list, 50)
+		leader := leaderOf(t, list)
+		leader.stop()
+		var survivors []*site
+		for _, s := range list {
+			if s != leader {
+				survivors = append(survivors, s)
+			}
 		}
-	}
-	// After a restart, all nodes continue their files without duplicate rows.
-	for _, s := range list {
-		s.start()
-	}
-	flood(t, list, 10)
-	if sum := sameFiles(t, list); sum.Incomplete() || sum.Last < 132 {
-		t.Errorf("%+v", sum)
-	}
+		flood(t, survivors, 50)
+		leader.start()
+		flood(t, survivors, 20)
+		sum := sameFiles(t, list)
+		for _, r := range sum.Reports {
+			if len(r.Gaps) > 0 || r.Rows != r.Last || r.Last < 122 {
+				t.Errorf("%+v", r)
+			}
+		}
+		// After a restart, all nodes continue their files without duplicate rows.
+		for _, s := range list {
+			s.start()
+		}
+		flood(t, list, 10)
+		if sum := sameFiles(t, list); sum.Incomplete() || sum.Last < 132 {
+			t.Errorf("%+v", sum)
+		}
+	})
 }
 
 // A node that catches up from a snapshot has a gap in its audit files. The other nodes still have
 // those rows.
 func TestTrailAfterASnapshotHasAGap(t *testing.T) {
-	t.Parallel()
-	list, log := sites(t, 3), new(lines)
-	for _, s := range list {
-		s.options.SnapshotThreshold, s.options.TrailingLogs, s.options.SnapshotInterval = 5, 2, 50*time.Millisecond
-		s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Warn, Output: log, IndependentLevels: true})
-		s.start()
-	}
-	oneCluster(t, list)
-	list[0].propose(putContract(t, 10_000))
-	lagging := list[2]
-	if leaderOf(t, list) == lagging {
-		if err := lagging.node.Transfer(t.Context(), list[0].options.ID, byOperator); err != nil {
-			t.Fatal(err)
+	virtually(t, func(t *testing.T) {
+		list, log := sites(t, 3), new(lines)
+		for _, s := range list {
+			s.options.SnapshotThreshold, s.options.TrailingLogs, s.options.SnapshotInterval = 5, 2, 50*time.Millisecond
+			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Warn, Output: log, IndependentLevels: true})
+			s.start()
 		}
-	}
-	sameDigests(t, list)
-	had, _, _ := lagging.node.Status().View.Chain()
-	missed := lagging.node.Status().LastIndex + 1
-	lagging.stop()
-	list[0].propose(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestLimit: fsm.MinRequestLimit}}}})
-	flood(t, list[:2], 1500)
-	forgotten := max(list[0].node.Status().LastIndex, list[1].node.Status().LastIndex)
-	eventually(t, "a snapshot that has forgotten rows", func() error {
-		list[0].propose(createInstance(ulid.Make().String(), 1))
-		for _, s := range list[:2] {
-			status := s.node.Status()
-			// An entry has many rows, so a snapshot from a few entries earlier may still contain
-			// all of them.
-			if status.SnapshotIndex < forgotten {
-				return fmt.Errorf("%s has one of index %d, not of %d", s.options.ID, status.SnapshotIndex, forgotten)
-			}
-			// The log is compacted some time after the snapshot is written.
-			first, err := s.node.FirstIndex()
-			if err == nil && first <= missed {
-				err = fmt.Errorf("the log of %s begins at %d", s.options.ID, first)
-			}
-			if err != nil {
-				return err
+		oneCluster(t, list)
+		list[0].propose(putContract(t, 10_000))
+		lagging := list[2]
+		if leaderOf(t, list) == lagging {
+			if err := lagging.node.Transfer(t.Context(), list[0].options.ID, byOperator); err != nil {
+				t.Fatal(err)
 			}
 		}
-		return nil
+		sameDigests(t, list)
+		had, _, _ := lagging.node.Status().View.Chain()
+		missed := lagging.node.Status().LastIndex + 1
+		lagging.stop()
+		list[0].propose(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestLimit: fsm.MinRequestLimit}}}})
+		flood(t, list[:2], 1500)
+		forgotten := max(list[0].node.Status().LastIndex, list[1].node.Status().LastIndex)
+		eventually(t, "a snapshot that has forgotten rows", func() error {
+			list[0].propose(createInstance(ulid.Make().String(), 1))
+			for _, s := range list[:2] {
+				status := s.node.Status()
+				// An entry has many rows, so a snapshot from a few entries earlier may still contain
+				// all of them.
+				if status.SnapshotIndex < forgotten {
+					return fmt.Errorf("%s has one of index %d, not of %d", s.options.ID, status.SnapshotIndex, forgotten)
+				}
+				// The log is compacted some time after the snapshot is written.
+				first, err := s.node.FirstIndex()
+				if err == nil && first <= missed {
+					err = fmt.Errorf("the log of %s begins at %d", s.options.ID, first)
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		lagging.start()
+		sum := sameFiles(t, list)
+		if sum.Incomplete() {
+			t.Errorf("the others do not fill the gap: %+v", sum)
+		}
+		r := sum.Reports[2]
+		if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.Rows != r.Last-(r.Gaps[0].To-had) {
+			t.Errorf("%+v, and it had %d rows", r, had)
+		}
+		if told := log.with("never had a part of the audit trail"); len(told) != 1 {
+			t.Errorf("told %d times: %v", len(told), told)
+		}
 	})
-	lagging.start()
-	sum := sameFiles(t, list)
-	if sum.Incomplete() {
-		t.Errorf("the others do not fill the gap: %+v", sum)
-	}
-	r := sum.Reports[2]
-	if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.Rows != r.Last-(r.Gaps[0].To-had) {
-		t.Errorf("%+v, and it had %d rows", r, had)
-	}
-	if told := log.with("never had a part of the audit trail"); len(told) != 1 {
-		t.Errorf("told %d times: %v", len(told), told)
-	}
 }
 
 // A node stops if it can't write its audit trail. The others keep working.
 func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	for _, s := range list {
-		s.options.TrailFileBytes = 4 << 10
-		s.start()
-	}
-	oneCluster(t, list)
-	list[0].propose(putContract(t, 1000))
-	broken := followers(t, list)[1]
-	others := followersOf(list, broken)
-	dir := audit.Directory(broken.options.DataDir)
-	if err := os.RemoveAll(dir); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(dir, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	flood(t, others, 50)
-	select {
-	case err := <-broken.node.Failed():
-		if !strings.Contains(err.Error(), "the audit trail can't be written") || !strings.Contains(err.Error(), dir) {
-			t.Errorf("%v", err)
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		for _, s := range list {
+			s.options.TrailFileBytes = 4 << 10
+			s.start()
 		}
-	case <-time.After(20 * time.Second):
-		t.Fatal("the node goes on")
-	}
-	// The program stops a node that has failed. Until then it could lead, and decide nothing.
-	if err := broken.node.Stop(t.Context()); err == nil || !strings.Contains(err.Error(), "the audit trail") {
-		t.Errorf("it stopped with %v", err)
-	}
-	broken.node = nil
-	if o := others[0].propose(createInstance("after", 1)); o.Refusal != nil {
-		t.Error(fsm.Detail(o.Refusal))
-	}
+		oneCluster(t, list)
+		list[0].propose(putContract(t, 1000))
+		broken := followers(t, list)[1]
+		others := followersOf(list, broken)
+		dir := audit.Directory(broken.options.DataDir)
+		if err := os.RemoveAll(dir); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(dir, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		flood(t, others, 50)
+		select {
+		case err := <-broken.node.Failed():
+			if !strings.Contains(err.Error(), "the audit trail can't be written") || !strings.Contains(err.Error(), dir) {
+				t.Errorf("%v", err)
+			}
+		case <-time.After(20 * time.Second):
+			t.Fatal("the node goes on")
+		}
+		// The program stops a node that has failed. Until then it could lead, and decide nothing.
+		if err := broken.node.Stop(t.Context()); err == nil || !strings.Contains(err.Error(), "the audit trail") {
+			t.Errorf("it stopped with %v", err)
+		}
+		broken.node = nil
+		if o := others[0].propose(createInstance("after", 1)); o.Refusal != nil {
+			t.Error(fsm.Detail(o.Refusal))
+		}
+	})
 }
 
 // Rows that the state has dropped are read from the node's files.
 func TestTrailIsReadFromStateAndFiles(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 1)
-	list[0].propose(putContract(t, 10_000))
-	list[0].propose(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestLimit: fsm.MinRequestLimit}}}})
-	flood(t, list, 1500)
-	view, _, err := list[0].node.Read(t.Context(), cluster.Read{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if view.OldestWrite() < 100 {
-		t.Fatalf("the state has all from row %d on", view.OldestWrite())
-	}
-	last, _, _ := view.Chain()
-	after := uint64(0)
-	for after < last {
-		rows, err := list[0].node.Trail(t.Context(), view, after, 333)
-		if err != nil || len(rows) == 0 {
-			t.Fatalf("after row %d: %v", after, err)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 1)
+		list[0].propose(putContract(t, 10_000))
+		list[0].propose(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: &fsmpb.Settings{RequestLimit: fsm.MinRequestLimit}}}})
+		flood(t, list, 1500)
+		view, _, err := list[0].node.Read(t.Context(), cluster.Read{})
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, row := range rows {
-			if row.Seq != after+1 {
-				t.Fatalf("row %d comes after row %d", row.Seq, after)
+		if view.OldestWrite() < 100 {
+			t.Fatalf("the state has all from row %d on", view.OldestWrite())
+		}
+		last, _, _ := view.Chain()
+		after := uint64(0)
+		for after < last {
+			rows, err := list[0].node.Trail(t.Context(), view, after, 333)
+			if err != nil || len(rows) == 0 {
+				t.Fatalf("after row %d: %v", after, err)
 			}
-			after++
+			for _, row := range rows {
+				if row.Seq != after+1 {
+					t.Fatalf("row %d comes after row %d", row.Seq, after)
+				}
+				after++
+			}
 		}
-	}
-	if rows, err := list[0].node.Trail(t.Context(), view, last, 10); err != nil || len(rows) > 0 {
-		t.Errorf("%d rows after the last: %v", len(rows), err)
-	}
+		if rows, err := list[0].node.Trail(t.Context(), view, last, 10); err != nil || len(rows) > 0 {
+			t.Errorf("%d rows after the last: %v", len(rows), err)
+		}
+	})
 }

@@ -113,274 +113,278 @@ func (s *site) derived() string {
 // across restarts. Old signatures still verify, and a retried request gets the same handle and
 // token (rule E1).
 func TestSigningKeyRotates(t *testing.T) {
-	t.Parallel()
-	all := sites(t, 4)
-	list := all[:3]
-	for _, s := range all {
-		s.options.Expect, s.options.Peers = 3, s.options.Peers[:3]
-	}
-	for _, s := range list {
-		s.start()
-	}
-	oneCluster(t, list)
-	list[0].propose(putContract(t, 1000))
-	list[0].propose(createInstance("first", 1))
-	leader := leaderOf(t, list)
-	before, first, err := leader.license()
-	if err != nil {
-		t.Fatal(err)
-	}
-	secrets := leader.derived()
+	virtually(t, func(t *testing.T) {
+		all := sites(t, 4)
+		list := all[:3]
+		for _, s := range all {
+			s.options.Expect, s.options.Peers = 3, s.options.Peers[:3]
+		}
+		for _, s := range list {
+			s.start()
+		}
+		oneCluster(t, list)
+		list[0].propose(putContract(t, 1000))
+		list[0].propose(createInstance("first", 1))
+		leader := leaderOf(t, list)
+		before, first, err := leader.license()
+		if err != nil {
+			t.Fatal(err)
+		}
+		secrets := leader.derived()
 
-	rotated := otherThan(list, leader).rotated()
-	if rotated.ID == first || len(rotated.Reached) != 3 || len(rotated.Missed) != 0 {
-		t.Fatalf("%+v", rotated)
-	}
-	signWith(t, list, rotated.ID)
-	verifies(t, list, before)
+		rotated := otherThan(list, leader).rotated()
+		if rotated.ID == first || len(rotated.Reached) != 3 || len(rotated.Missed) != 0 {
+			t.Fatalf("%+v", rotated)
+		}
+		signWith(t, list, rotated.ID)
+		verifies(t, list, before)
 
-	away := otherThan(list, leader)
-	away.stop()
-	second, err := leader.rotate()
-	if err != nil || len(second.Missed) != 1 || second.Missed[away.options.ID] == "" {
-		t.Fatalf("%+v, %v", second, err)
-	}
-	away.start()
-	away.ready()
-	signWith(t, list, second.ID)
-	holders, err := away.node.SigningKeyHolders(t.Context())
-	if err != nil || len(holders) != 3 {
-		t.Fatal(holders, err)
-	}
-	for _, h := range holders {
-		if !h.Answered || !slices.Contains(h.Keys, second.ID) {
-			t.Errorf("%+v", h)
+		away := otherThan(list, leader)
+		away.stop()
+		second, err := leader.rotate()
+		if err != nil || len(second.Missed) != 1 || second.Missed[away.options.ID] == "" {
+			t.Fatalf("%+v, %v", second, err)
 		}
-	}
+		away.start()
+		away.ready()
+		signWith(t, list, second.ID)
+		holders, err := away.node.SigningKeyHolders(t.Context())
+		if err != nil || len(holders) != 3 {
+			t.Fatal(holders, err)
+		}
+		for _, h := range holders {
+			if !h.Answered || !slices.Contains(h.Keys, second.ID) {
+				t.Errorf("%+v", h)
+			}
+		}
 
-	all[3].start()
-	oneCluster(t, all)
-	signWith(t, all, second.ID)
-	for _, s := range all {
-		s.stop()
-	}
-	for _, s := range all {
-		s.start()
-	}
-	oneCluster(t, all)
-	signWith(t, all, second.ID)
-	verifies(t, all, before)
-	for _, s := range all {
-		if got := s.derived(); got != secrets {
-			t.Errorf("%s derives %s instead of %s", s.options.ID, got, secrets)
+		all[3].start()
+		oneCluster(t, all)
+		signWith(t, all, second.ID)
+		for _, s := range all {
+			s.stop()
 		}
-	}
-	// A leader that missed the rotation gets the key from the others.
-	late := otherThan(all, leaderOf(t, all), all[3])
-	late.stop()
-	third := leaderOf(t, all).rotated()
-	late.start()
-	late.ready()
-	eventually(t, late.options.ID+" leads", func() error {
-		if err := late.node.Transfer(t.Context(), late.options.ID, byOperator); err != nil {
-			return err
+		for _, s := range all {
+			s.start()
 		}
-		if late.node.Status().Role != cluster.Leader {
-			return errors.New("it does not")
+		oneCluster(t, all)
+		signWith(t, all, second.ID)
+		verifies(t, all, before)
+		for _, s := range all {
+			if got := s.derived(); got != secrets {
+				t.Errorf("%s derives %s instead of %s", s.options.ID, got, secrets)
+			}
 		}
-		return nil
+		// A leader that missed the rotation gets the key from the others.
+		late := otherThan(all, leaderOf(t, all), all[3])
+		late.stop()
+		third := leaderOf(t, all).rotated()
+		late.start()
+		late.ready()
+		eventually(t, late.options.ID+" leads", func() error {
+			if err := late.node.Transfer(t.Context(), late.options.ID, byOperator); err != nil {
+				return err
+			}
+			if late.node.Status().Role != cluster.Leader {
+				return errors.New("it does not")
+			}
+			return nil
+		})
+		signWith(t, all, third.ID)
+		sameDigests(t, all)
 	})
-	signWith(t, all, third.ID)
-	sameDigests(t, all)
 }
 
 // A leader that dies in mid-rotation leaves an unused key on the members. That does no harm, and
 // the next rotation succeeds.
 func TestLeaderEndsWithinARotation(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	list[0].propose(putContract(t, 1000))
-	list[0].propose(createInstance("first", 1))
-	leader := leaderOf(t, list)
-	for _, s := range list {
-		eventually(t, s.options.ID+" has heard of all", func() error {
-			if !s.node.KnowsAll() {
-				return errors.New("not yet")
-			}
-			return nil
-		})
-	}
-	before, first, err := leader.license()
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, orphan, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := leader.node.ShareSigningKey(t.Context(), orphan); err != nil {
-		t.Fatal(err)
-	}
-	leader.stop()
-	rest := followersOf(list, leader)
-	for _, s := range rest {
-		if _, by, err := s.license(); err != nil || by != first {
-			t.Errorf("%s signs with %s: %v", s.options.ID, by, err)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 1000))
+		list[0].propose(createInstance("first", 1))
+		leader := leaderOf(t, list)
+		for _, s := range list {
+			eventually(t, s.options.ID+" has heard of all", func() error {
+				if !s.node.KnowsAll() {
+					return errors.New("not yet")
+				}
+				return nil
+			})
 		}
-	}
-	rotated := rest[0].rotated()
-	if rotated.ID == signed.KeyID(orphan.Public().(ed25519.PublicKey)) {
-		t.Fatalf("%+v", rotated)
-	}
-	leader.start()
-	leader.ready()
-	signWith(t, list, rotated.ID)
-	verifies(t, list, before)
+		before, first, err := leader.license()
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, orphan, err := ed25519.GenerateKey(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := leader.node.ShareSigningKey(t.Context(), orphan); err != nil {
+			t.Fatal(err)
+		}
+		leader.stop()
+		rest := followersOf(list, leader)
+		for _, s := range rest {
+			if _, by, err := s.license(); err != nil || by != first {
+				t.Errorf("%s signs with %s: %v", s.options.ID, by, err)
+			}
+		}
+		rotated := rest[0].rotated()
+		if rotated.ID == signed.KeyID(orphan.Public().(ed25519.PublicKey)) {
+			t.Fatalf("%+v", rotated)
+		}
+		leader.start()
+		leader.ready()
+		signWith(t, list, rotated.ID)
+		verifies(t, list, before)
 
-	// Keep rotating while one leader after another stops, at any point in a rotation.
-	stop, done := make(chan struct{}), make(chan int)
-	through := list[0]
-	go func() {
-		n := 0
-		for {
-			select {
-			case <-stop:
-				done <- n
-				return
-			default:
+		// Keep rotating while one leader after another stops, at any point in a rotation.
+		stop, done := make(chan struct{}), make(chan int)
+		through := list[0]
+		go func() {
+			n := 0
+			for {
+				select {
+				case <-stop:
+					done <- n
+					return
+				default:
+				}
+				if _, err := through.node.RotateSigningKey(t.Context(), byOperator, fmt.Sprint("under-load-", n)); err == nil {
+					n++
+				}
 			}
-			if _, err := through.node.RotateSigningKey(t.Context(), byOperator, fmt.Sprint("under-load-", n)); err == nil {
-				n++
+		}()
+		for range 3 {
+			killed := leaderOf(t, list)
+			if killed == through {
+				if err := through.node.Transfer(t.Context(), "", byOperator); err != nil {
+					t.Log(err)
+				}
+				continue
 			}
+			killed.stop()
+			killed.start()
+			killed.ready()
 		}
-	}()
-	for range 3 {
-		killed := leaderOf(t, list)
-		if killed == through {
-			if err := through.node.Transfer(t.Context(), "", byOperator); err != nil {
-				t.Log(err)
-			}
-			continue
+		close(stop)
+		if n := <-done; n == 0 {
+			t.Error("no rotation came to its end")
 		}
-		killed.stop()
-		killed.start()
-		killed.ready()
-	}
-	close(stop)
-	if n := <-done; n == 0 {
-		t.Error("no rotation came to its end")
-	}
-	v, _, err := through.node.Read(t.Context(), cluster.Read{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	signWith(t, list, signed.KeyID(v.SigningKeys()[0]))
-	verifies(t, list, before)
-	sameDigests(t, list)
+		v, _, err := through.node.Read(t.Context(), cluster.Read{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		signWith(t, list, signed.KeyID(v.SigningKeys()[0]))
+		verifies(t, list, before)
+		sameDigests(t, list)
+	})
 }
 
 // Rotation is refused for a caller without the right to administer, whatever the forwarding node
 // claims. It is also refused without a majority, and if a member's version doesn't support it.
 func TestRotationsThatAreRefused(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	list[0].propose(putContract(t, 30))
-	list[0].propose(createToken("reader", fsm.Auditor, fsm.Scope{}))
-	list[0].propose(createToken("op", fsm.Operator, fsm.Scope{}))
-	leader := leaderOf(t, list)
-	follower := followersOf(list, leader)[0]
-	for name, who := range map[string]fsm.Principal{
-		"an auditor who is said to be an operator": {Kind: fsm.ByToken, ID: "1", Role: fsm.Operator},
-		"a token that never was":                   {Kind: fsm.ByToken, ID: "99", Role: fsm.Operator},
-		"a vendor's certificate":                   {Kind: fsm.ByCertificate, ID: "v", Role: fsm.Vendor},
-		"a certificate with every right":           {Kind: fsm.ByCertificate, ID: "v", Role: fsm.Root},
-		"nobody":                                   {},
-	} {
-		for _, s := range []*site{leader, follower} {
-			if _, err := s.node.RotateSigningKey(t.Context(), who, "id"); codeOf(err) != cluster.Forbidden {
-				t.Errorf("%s, through %s: %v", name, s.options.ID, err)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 30))
+		list[0].propose(createToken("reader", fsm.Auditor, fsm.Scope{}))
+		list[0].propose(createToken("op", fsm.Operator, fsm.Scope{}))
+		leader := leaderOf(t, list)
+		follower := followersOf(list, leader)[0]
+		for name, who := range map[string]fsm.Principal{
+			"an auditor who is said to be an operator": {Kind: fsm.ByToken, ID: "1", Role: fsm.Operator},
+			"a token that never was":                   {Kind: fsm.ByToken, ID: "99", Role: fsm.Operator},
+			"a vendor's certificate":                   {Kind: fsm.ByCertificate, ID: "v", Role: fsm.Vendor},
+			"a certificate with every right":           {Kind: fsm.ByCertificate, ID: "v", Role: fsm.Root},
+			"nobody":                                   {},
+		} {
+			for _, s := range []*site{leader, follower} {
+				if _, err := s.node.RotateSigningKey(t.Context(), who, "id"); codeOf(err) != cluster.Forbidden {
+					t.Errorf("%s, through %s: %v", name, s.options.ID, err)
+				}
 			}
 		}
-	}
-	eventually(t, "an operator's token rotates", func() error {
-		_, err := follower.node.RotateSigningKey(t.Context(), fsm.Principal{Kind: fsm.ByToken, ID: "2", Role: fsm.Operator}, "by-token")
-		return err
-	})
-	rows := leader.node.View().WritesAfter(0, 100)
-	if last := rows[len(rows)-1]; last.KindName() != "add_signing_key" || last.Actor() != "token-2" || last.RequestID() != "by-token" {
-		t.Errorf("the trail tells of %s by %s", last.KindName(), last.Actor())
-	}
-	old := followersOf(list, leader)[1]
-	old.node.Announce([]int32{64}, nil, fsm.SnapshotVersion)
-	eventually(t, "the leader heard of it", func() error {
-		if _, err := leader.rotate(); codeOf(err) != cluster.Unsupported {
-			return fmt.Errorf("a rotation that %s would not understand: %w", old.options.ID, err)
+		eventually(t, "an operator's token rotates", func() error {
+			_, err := follower.node.RotateSigningKey(t.Context(), fsm.Principal{Kind: fsm.ByToken, ID: "2", Role: fsm.Operator}, "by-token")
+			return err
+		})
+		rows := leader.node.View().WritesAfter(0, 100)
+		if last := rows[len(rows)-1]; last.KindName() != "add_signing_key" || last.Actor() != "token-2" || last.RequestID() != "by-token" {
+			t.Errorf("the trail tells of %s by %s", last.KindName(), last.Actor())
 		}
-		return nil
+		old := followersOf(list, leader)[1]
+		old.node.Announce([]int32{64}, nil, fsm.SnapshotVersion)
+		eventually(t, "the leader heard of it", func() error {
+			if _, err := leader.rotate(); codeOf(err) != cluster.Unsupported {
+				return fmt.Errorf("a rotation that %s would not understand: %w", old.options.ID, err)
+			}
+			return nil
+		})
+		old.stop()
+		follower.stop()
+		if _, err := leader.rotate(); err == nil {
+			t.Error("one of three rotates")
+		}
 	})
-	old.stop()
-	follower.stop()
-	if _, err := leader.rotate(); err == nil {
-		t.Error("one of three rotates")
-	}
 }
 
 // A backup contains the private key only on request. With that key, another cluster can sign as the
 // first one did.
 func TestBackupWithTheSigningKey(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	list[0].propose(putContract(t, 30))
-	list[0].propose(createInstance("first", 1))
-	leader := leaderOf(t, list)
-	signWith(t, list, leader.rotated().ID)
-	before, id, err := leader.license()
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(filepath.Join(leader.options.DataDir, "signing.key"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	key, err := signed.ParsePrivateKey(text[:bytes.Index(text, []byte("-----BEGIN LICET"))])
-	if err != nil {
-		t.Fatal(err)
-	}
-	plain := leader.backup()
-	for _, secret := range [][]byte{key.Seed(), []byte("PRIVATE KEY"), bytes.Split(text, []byte("\n"))[1]} {
-		if bytes.Contains(plain, secret) {
-			t.Errorf("a backup holds %.12q", secret)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 30))
+		list[0].propose(createInstance("first", 1))
+		leader := leaderOf(t, list)
+		signWith(t, list, leader.rotated().ID)
+		before, id, err := leader.license()
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	v, _, err := leader.node.Read(t.Context(), cluster.Read{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var with bytes.Buffer
-	if err := leader.node.Backup(&with, v, true); err != nil {
-		t.Fatal(err)
-	}
-	if b, err := backup.Read(bytes.NewReader(with.Bytes())); err != nil || !b.SigningKey.Equal(key) {
-		t.Fatalf("with the key: %v", err)
-	}
-	// Restoring the backup into its own cluster doesn't bring the old key back.
-	newer, err := leader.rotate()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := leader.restore(with.Bytes(), ""); err != nil {
-		t.Fatal(err)
-	}
-	signWith(t, list, newer.ID)
+		text, err := os.ReadFile(filepath.Join(leader.options.DataDir, "signing.key"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		key, err := signed.ParsePrivateKey(text[:bytes.Index(text, []byte("-----BEGIN LICET"))])
+		if err != nil {
+			t.Fatal(err)
+		}
+		plain := leader.backup()
+		for _, secret := range [][]byte{key.Seed(), []byte("PRIVATE KEY"), bytes.Split(text, []byte("\n"))[1]} {
+			if bytes.Contains(plain, secret) {
+				t.Errorf("a backup holds %.12q", secret)
+			}
+		}
+		v, _, err := leader.node.Read(t.Context(), cluster.Read{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var with bytes.Buffer
+		if err := leader.node.Backup(&with, v, true); err != nil {
+			t.Fatal(err)
+		}
+		if b, err := backup.Read(bytes.NewReader(with.Bytes())); err != nil || !b.SigningKey.Equal(key) {
+			t.Fatalf("with the key: %v", err)
+		}
+		// Restoring the backup into its own cluster doesn't bring the old key back.
+		newer, err := leader.rotate()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := leader.restore(with.Bytes(), ""); err != nil {
+			t.Fatal(err)
+		}
+		signWith(t, list, newer.ID)
 
-	others := startAll(t, 3)
-	head := leaderOf(t, others)
-	if _, err := head.restore(with.Bytes(), v.ClusterID()); err != nil {
-		t.Fatal(err)
-	}
-	signWith(t, others, id)
-	verifies(t, others, before)
-	sameDigests(t, others)
+		others := startAll(t, 3)
+		head := leaderOf(t, others)
+		if _, err := head.restore(with.Bytes(), v.ClusterID()); err != nil {
+			t.Fatal(err)
+		}
+		signWith(t, others, id)
+		verifies(t, others, before)
+		sameDigests(t, others)
+	})
 }
 
 // A non-member can neither fetch a signing key nor supply one.

@@ -51,28 +51,29 @@ func (s *site) putSeats() {
 // D4, K2: an idle cluster with leases writes nothing until one is due. A single entry then reclaims
 // that lease and offers the seat to a waiting ticket, within a second on the state's clock.
 func TestD4LeasesAreQuietUntilOneIsDue(t *testing.T) {
-	t.Parallel()
-	// An election writes an entry of its own, which spoils the check. In that case, try again with
-	// a new cluster.
-	for round := range 10 {
-		list := startAll(t, 3)
-		leader := leaderOf(t, list)
-		leader.putSeats()
-		for i := range 20 {
-			pool := fmt.Sprint("quiet-", i)
-			leader.putPool(pool, 3600)
-			leader.propose(seat(pool, "ann"))
+	virtually(t, func(t *testing.T) {
+		// An election writes an entry of its own, which spoils the check. In that case, try again with
+		// a new cluster.
+		for round := range 10 {
+			list := startAll(t, 3)
+			leader := leaderOf(t, list)
+			leader.putSeats()
+			for i := range 20 {
+				pool := fmt.Sprint("quiet-", i)
+				leader.putPool(pool, 3600)
+				leader.propose(seat(pool, "ann"))
+			}
+			if leader.ending("due", list) {
+				sameDigests(t, list)
+				return
+			}
+			t.Logf("round %d: another node was elected", round)
+			for _, s := range list {
+				s.stop()
+			}
 		}
-		if leader.ending("due", list) {
-			sameDigests(t, list)
-			return
-		}
-		t.Logf("round %d: another node was elected", round)
-		for _, s := range list {
-			s.stop()
-		}
-	}
-	t.Fatal("no leader lasted as long as the shortest lease")
+		t.Fatal("no leader lasted as long as the shortest lease")
+	})
 }
 
 // ending lets a lease expire while another user waits, and watches all nodes. It returns false if

@@ -15,47 +15,49 @@ func TestDirectoryTurnedBackIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
-			list := startAll(t, 3)
-			list[0].propose(putContract(t, 1000))
-			victim := leaderOf(t, list)
-			if role == "follower" {
-				victim = list[(at(list, victim)+1)%3]
-			}
-			victim.stop()
-			older := files(t, victim.options.DataDir)
-			victim.start()
-			victim.ready()
-			for n := range 20 {
-				victim.propose(createInstance(fmt.Sprintf("instance-%d", n), 1))
-			}
-			if role == "leader" {
-				eventually(t, "it leads again", func() error { return victim.node.Transfer(t.Context(), victim.options.ID, byOperator) })
-			}
-			others := []*site{list[(at(list, victim)+1)%3], list[(at(list, victim)+2)%3]}
-			index := victim.node.Status().View.Index()
-			eventually(t, "one of the others knows how far it is", func() error {
-				for _, s := range others {
-					if s.node.Seen(victim.options.ID) >= index {
-						return nil
-					}
+			virtually(t, func(t *testing.T) {
+				list := startAll(t, 3)
+				list[0].propose(putContract(t, 1000))
+				victim := leaderOf(t, list)
+				if role == "follower" {
+					victim = list[(at(list, victim)+1)%3]
 				}
-				return fmt.Errorf("neither saw it at %d", index)
-			})
-			victim.stop()
-			own := files(t, victim.options.DataDir)
+				victim.stop()
+				older := files(t, victim.options.DataDir)
+				victim.start()
+				victim.ready()
+				for n := range 20 {
+					victim.propose(createInstance(fmt.Sprintf("instance-%d", n), 1))
+				}
+				if role == "leader" {
+					eventually(t, "it leads again", func() error { return victim.node.Transfer(t.Context(), victim.options.ID, byOperator) })
+				}
+				others := []*site{list[(at(list, victim)+1)%3], list[(at(list, victim)+2)%3]}
+				index := victim.node.Status().View.Index()
+				eventually(t, "one of the others knows how far it is", func() error {
+					for _, s := range others {
+						if s.node.Seen(victim.options.ID) >= index {
+							return nil
+						}
+					}
+					return fmt.Errorf("neither saw it at %d", index)
+				})
+				victim.stop()
+				own := files(t, victim.options.DataDir)
 
-			put(t, victim.options.DataDir, older)
-			_, err := victim.open()
-			if err == nil || !strings.Contains(err.Error(), "turned back in time") || !strings.Contains(err.Error(), "licet cluster replace "+victim.options.ID) {
-				t.Fatalf("with an older copy in its place: %v", err)
-			}
-			if o := others[0].propose(createInstance("without-it", 1)); o.Refusal != nil {
-				t.Fatal(o.Refusal)
-			}
-			put(t, victim.options.DataDir, own)
-			victim.start()
-			victim.ready()
-			sameDigests(t, list)
+				put(t, victim.options.DataDir, older)
+				_, err := victim.open()
+				if err == nil || !strings.Contains(err.Error(), "turned back in time") || !strings.Contains(err.Error(), "licet cluster replace "+victim.options.ID) {
+					t.Fatalf("with an older copy in its place: %v", err)
+				}
+				if o := others[0].propose(createInstance("without-it", 1)); o.Refusal != nil {
+					t.Fatal(o.Refusal)
+				}
+				put(t, victim.options.DataDir, own)
+				victim.start()
+				victim.ready()
+				sameDigests(t, list)
+			})
 		})
 	}
 }

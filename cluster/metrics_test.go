@@ -125,59 +125,60 @@ func TestMetricsOfACluster(t *testing.T) {
 // Only the leader counts an offer, when it commits it. Followers, log replays and snapshot restores
 // don't count it again.
 func TestTicketWaitIsCountedOnce(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	for _, s := range list {
-		s.options.Metrics, s.options.TrailingLogs = metrics.New(), 1
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-	}
-	leader := leaderOf(t, list)
-	leader.putSeats()
-	leader.putPool("lab", 3600)
-	first := leader.propose(seat("lab", "ann")).GetLease().GetLease().GetId()
-	if o := leader.propose(seat("lab", "bob")); o.GetTicket() == nil {
-		t.Fatalf("nobody waits: %v", o)
-	}
-	counted := func() (n float64) {
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
 		for _, s := range list {
-			n += value(t, s.options.Metrics, "licet_ticket_wait_seconds")
+			s.options.Metrics, s.options.TrailingLogs = metrics.New(), 1
+			s.start()
 		}
-		return n
-	}
-	if n := counted(); n != 0 {
-		t.Fatalf("%v offers before there was one", n)
-	}
-	// Send the request through a follower. The leader must still be the one that counts it.
-	follower := another(list, leader)
-	if o := follower.propose(checkIn(first)); o.Refusal != nil {
-		t.Fatal(fsm.Detail(o.Refusal))
-	}
-	sameDigests(t, list)
-	if n, there := counted(), value(t, leader.options.Metrics, "licet_ticket_wait_seconds"); n != 1 || there != 1 {
-		t.Fatalf("%v offers were counted, %v of them on the leader", n, there)
-	}
-	if err := follower.node.Raft().Snapshot().Error(); err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range list {
-		s.stop()
-		s.options.Metrics = metrics.New()
-	}
-	for _, s := range list {
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-		if _, _, err := s.node.Read(t.Context(), cluster.Read{}); err != nil {
+		for _, s := range list {
+			s.ready()
+		}
+		leader := leaderOf(t, list)
+		leader.putSeats()
+		leader.putPool("lab", 3600)
+		first := leader.propose(seat("lab", "ann")).GetLease().GetLease().GetId()
+		if o := leader.propose(seat("lab", "bob")); o.GetTicket() == nil {
+			t.Fatalf("nobody waits: %v", o)
+		}
+		counted := func() (n float64) {
+			for _, s := range list {
+				n += value(t, s.options.Metrics, "licet_ticket_wait_seconds")
+			}
+			return n
+		}
+		if n := counted(); n != 0 {
+			t.Fatalf("%v offers before there was one", n)
+		}
+		// Send the request through a follower. The leader must still be the one that counts it.
+		follower := another(list, leader)
+		if o := follower.propose(checkIn(first)); o.Refusal != nil {
+			t.Fatal(fsm.Detail(o.Refusal))
+		}
+		sameDigests(t, list)
+		if n, there := counted(), value(t, leader.options.Metrics, "licet_ticket_wait_seconds"); n != 1 || there != 1 {
+			t.Fatalf("%v offers were counted, %v of them on the leader", n, there)
+		}
+		if err := follower.node.Raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if n := counted(); n != 0 {
-		t.Errorf("after a restart of all %v offers were counted anew", n)
-	}
+		for _, s := range list {
+			s.stop()
+			s.options.Metrics = metrics.New()
+		}
+		for _, s := range list {
+			s.start()
+		}
+		for _, s := range list {
+			s.ready()
+			if _, _, err := s.node.Read(t.Context(), cluster.Read{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := counted(); n != 0 {
+			t.Errorf("after a restart of all %v offers were counted anew", n)
+		}
+	})
 }
 
 func checkIn(lease uint64) *fsmpb.Body {

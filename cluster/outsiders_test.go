@@ -44,11 +44,12 @@ func (s *site) yields(words string) {
 
 // dialUnless fails all connections that a node opens while cut is set.
 func (s *site) dialUnless(cut *atomic.Bool) {
+	dial := dialFrom(s.t, s.listen)
 	s.options.Dial = func(ctx context.Context, to string) (net.Conn, error) {
 		if cut.Load() {
 			return nil, errors.New("cut")
 		}
-		return new(net.Dialer).DialContext(ctx, "tcp", to)
+		return dial(ctx, to)
 	}
 }
 
@@ -74,94 +75,98 @@ func grown(t *testing.T, founders, all int) []*site {
 // The founders lose their disks, and their configurations don't list the node that has the data.
 // They must not found a second cluster.
 func TestFoundersDoNotFoundAgain(t *testing.T) {
-	t.Parallel()
-	list := grown(t, 3, 4)
-	founders, survivor := list[:3], list[3]
-	for _, s := range list {
-		s.stop()
-	}
-	if _, err := cluster.Recover(survivor.options); err != nil {
-		t.Fatal(err)
-	}
-	survivor.options.Peers = nil // it must remember their addresses itself
-	survivor.start()
-	survivor.ready()
-	for _, s := range founders {
-		s.wipe()
-		s.options.FoundAfter = 10 * time.Second
-		s.start()
-	}
-	for _, s := range founders {
-		eventually(t, s.options.ID+" waits to be taken in", s.saysLost)
-	}
-	for _, s := range founders {
-		s.bringBack(survivor)
-	}
-	oneCluster(t, list)
-	sameDigests(t, list)
+	virtually(t, func(t *testing.T) {
+		list := grown(t, 3, 4)
+		founders, survivor := list[:3], list[3]
+		for _, s := range list {
+			s.stop()
+		}
+		if _, err := cluster.Recover(survivor.options); err != nil {
+			t.Fatal(err)
+		}
+		survivor.options.Peers = nil // it must remember their addresses itself
+		survivor.start()
+		survivor.ready()
+		for _, s := range founders {
+			s.wipe()
+			s.options.FoundAfter = 10 * time.Second
+			s.start()
+		}
+		for _, s := range founders {
+			eventually(t, s.options.ID+" waits to be taken in", s.saysLost)
+		}
+		for _, s := range founders {
+			s.bringBack(survivor)
+		}
+		oneCluster(t, list)
+		sameDigests(t, list)
+	})
 }
 
 // A cluster grew from one node, so that node expects no peers. It then loses its disk.
 func TestFirstNodeLosesItsDisk(t *testing.T) {
 	t.Parallel()
 	t.Run("while the others run", func(t *testing.T) {
-		t.Parallel()
-		list := grown(t, 1, 3)
-		first := list[0]
-		first.stop()
-		first.wipe()
-		first.options.FoundAfter = 10 * time.Second
-		first.start()
-		eventually(t, "it waits to be taken in", first.saysLost)
-		first.bringBack(list[1])
-		sameDigests(t, list)
+		virtually(t, func(t *testing.T) {
+			list := grown(t, 1, 3)
+			first := list[0]
+			first.stop()
+			first.wipe()
+			first.options.FoundAfter = 10 * time.Second
+			first.start()
+			eventually(t, "it waits to be taken in", first.saysLost)
+			first.bringBack(list[1])
+			sameDigests(t, list)
+		})
 	})
 	t.Run("while they are off", func(t *testing.T) {
-		t.Parallel()
-		list := grown(t, 1, 3)
-		first := list[0]
-		for _, s := range list {
-			s.stop()
-		}
-		first.wipe()
-		first.start()
-		first.ready()
-		list[1].start()
-		list[2].start()
-		first.yields("the older cluster")
+		virtually(t, func(t *testing.T) {
+			list := grown(t, 1, 3)
+			first := list[0]
+			for _, s := range list {
+				s.stop()
+			}
+			first.wipe()
+			first.start()
+			first.ready()
+			list[1].start()
+			list[2].start()
+			first.yields("the older cluster")
+		})
 	})
 	t.Run("and gets a contract", func(t *testing.T) {
-		t.Parallel()
-		list := grown(t, 1, 3)
-		first := list[0]
-		for _, s := range list {
-			s.stop()
-		}
-		first.wipe()
-		var cut atomic.Bool
-		cut.Store(true)
-		first.dialUnless(&cut)
-		first.start()
-		first.ready()
-		first.propose(putContract(t, 7))
-		own := first.node.Status()
-		list[1].start()
-		list[2].start()
-		list[1].ready()
-		list[1].propose(createInstance("only-in-the-first", 1))
-		if m, err := memberOf(t, list[1], first); err != nil || !m.Differs {
-			t.Errorf("the members: %+v, %v", m, err)
-		}
-		if err := list[1].node.Replace(t.Context(), first.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
-			t.Errorf("replacing it: %v", err)
-		}
-		if now := first.node.Status(); now.Term != own.Term || now.Leader != first.options.ID {
-			t.Errorf("it follows %s in term %d", now.Leader, now.Term)
-		}
-		cut.Store(false)
-		if err := first.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "licet cluster remove") {
-			t.Error(err)
-		}
+		virtually(t, func(t *testing.T) {
+			list := grown(t, 1, 3)
+			first := list[0]
+			for _, s := range list {
+				s.stop()
+			}
+			first.wipe()
+			var cut atomic.Bool
+			cut.Store(true)
+			first.dialUnless(&cut)
+			first.start()
+			first.ready()
+			first.propose(putContract(t, 7))
+			own := first.node.Status()
+			list[1].start()
+			list[2].start()
+			list[1].ready()
+			list[1].propose(createInstance("only-in-the-first", 1))
+			if m, err := memberOf(t, list[1], first); err != nil || !m.Differs {
+				t.Errorf("the members: %+v, %v", m, err)
+			}
+			if err := list[1].node.Replace(t.Context(), first.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+				t.Errorf("replacing it: %v", err)
+			}
+			if now := first.node.Status(); now.Term != own.Term || now.Leader != first.options.ID {
+				t.Errorf("it follows %s in term %d", now.Leader, now.Term)
+			}
+			cut.Store(false)
+			if err := first.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "licet cluster remove") {
+				t.Error(err)
+			}
+		})
 	})
 }
 
@@ -196,39 +201,40 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 	t.Parallel()
 	for name, place := range map[string]int{"a follower": 0, "the leader": 2} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			list := startAll(t, 3)
-			allVote(t, list)
-			order := followers(t, list)
-			odd, good := order[place], order[1]
-			odd.node.Diverge()
-			good.propose(createInstance("a", 1))
-			eventually(t, "it stops serving, and the others agree", func() error {
-				if err := odd.node.Ready(); err == nil || !strings.Contains(err.Error(), "has another state") || odd.node.Status().Role == cluster.Leader {
-					return fmt.Errorf("it is %s and says %w", odd.node.Status().Role, err)
-				}
-				for _, s := range list {
-					m, err := memberOf(t, good, s)
-					if err != nil || m.Differs != (s == odd) || s != odd && s.node.Ready() != nil {
-						return fmt.Errorf("%+v: %w", m, errors.Join(err, s.node.Ready()))
+			virtually(t, func(t *testing.T) {
+				list := startAll(t, 3)
+				allVote(t, list)
+				order := followers(t, list)
+				odd, good := order[place], order[1]
+				odd.node.Diverge()
+				good.propose(createInstance("a", 1))
+				eventually(t, "it stops serving, and the others agree", func() error {
+					if err := odd.node.Ready(); err == nil || !strings.Contains(err.Error(), "has another state") || odd.node.Status().Role == cluster.Leader {
+						return fmt.Errorf("it is %s and says %w", odd.node.Status().Role, err)
 					}
+					for _, s := range list {
+						m, err := memberOf(t, good, s)
+						if err != nil || m.Differs != (s == odd) || s != odd && s.node.Ready() != nil {
+							return fmt.Errorf("%+v: %w", m, errors.Join(err, s.node.Ready()))
+						}
+					}
+					return nil
+				})
+				if _, _, err := odd.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
+					t.Errorf("a read through it: %v", err)
 				}
-				return nil
+				if _, err := odd.node.Propose(t.Context(), command(t, createInstance("b", 1))); codeOf(err) != cluster.NotReady {
+					t.Errorf("a write through it: %v", err)
+				}
+				if err := good.node.Replace(t.Context(), odd.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
+					t.Errorf("replacing it while it runs: %v", err)
+				}
+				odd.stop()
+				odd.wipe()
+				odd.start()
+				odd.bringBack(good)
+				sameDigests(t, list)
 			})
-			if _, _, err := odd.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
-				t.Errorf("a read through it: %v", err)
-			}
-			if _, err := odd.node.Propose(t.Context(), command(t, createInstance("b", 1))); codeOf(err) != cluster.NotReady {
-				t.Errorf("a write through it: %v", err)
-			}
-			if err := good.node.Replace(t.Context(), odd.options.ID, byOperator); codeOf(err) != cluster.MemberRefused {
-				t.Errorf("replacing it while it runs: %v", err)
-			}
-			odd.stop()
-			odd.wipe()
-			odd.start()
-			odd.bringBack(good)
-			sameDigests(t, list)
 		})
 	}
 }

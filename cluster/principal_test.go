@@ -25,89 +25,90 @@ func createToken(name string, role fsm.Role, scope fsm.Scope) *fsmpb.Body {
 
 // The leader checks rights again, whatever the forwarding node claims. A follower may lag, or lie.
 func TestLeaderJudgesAgain(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	list[0].propose(putContract(t, 30))
-	ours := createInstance("ours", 1)
-	ours.GetCreateInstance().Site = "lyon"
-	list[0].propose(ours)
-	list[0].propose(createInstance("other", 1))
-	for _, body := range []*fsmpb.Body{
-		createToken("op", fsm.Operator, fsm.Scope{}), createToken("reader", fsm.Auditor, fsm.Scope{}),
-		createToken("site", fsm.SiteOperator, fsm.Scope{Site: "lyon"}), createToken("gone", fsm.Operator, fsm.Scope{}),
-		{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}},
-	} {
-		if o := list[0].propose(body); o.Refusal != nil {
-			t.Fatal(o.Refusal)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 30))
+		ours := createInstance("ours", 1)
+		ours.GetCreateInstance().Site = "lyon"
+		list[0].propose(ours)
+		list[0].propose(createInstance("other", 1))
+		for _, body := range []*fsmpb.Body{
+			createToken("op", fsm.Operator, fsm.Scope{}), createToken("reader", fsm.Auditor, fsm.Scope{}),
+			createToken("site", fsm.SiteOperator, fsm.Scope{Site: "lyon"}), createToken("gone", fsm.Operator, fsm.Scope{}),
+			{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 4}}},
+		} {
+			if o := list[0].propose(body); o.Refusal != nil {
+				t.Fatal(o.Refusal)
+			}
 		}
-	}
-	leader := leaderOf(t, list)
-	follower := list[0]
-	if follower == leader {
-		follower = list[1]
-	}
-	resize := func(serial uint64) *fsmpb.Body {
-		return &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: &fsmpb.ResizeInstance{Serial: serial, Allocation: []*fsmpb.Quantity{{Name: "primary", N: 2}}}}}
-	}
-	token := func(id string, role fsm.Role) fsm.Principal {
-		return fsm.Principal{Kind: fsm.ByToken, ID: id, Role: role}
-	}
-	for _, c := range []struct {
-		what string
-		who  fsm.Principal
-		body *fsmpb.Body
-		may  bool
-	}{
-		{"an operator", token("1", fsm.Operator), resize(1), true},
-		{"an auditor who is said to be an operator", token("2", fsm.Operator), resize(1), false},
-		{"an operator who is said to be an auditor", token("1", fsm.Auditor), resize(1), true},
-		{"a token that was revoked", token("4", fsm.Operator), resize(1), false},
-		{"a token that never was", token("99", fsm.Operator), resize(1), false},
-		{"a token that is none", token("x", fsm.Operator), resize(1), false},
-		{"a token with a role that none has", token("1", fsm.Root), resize(1), false},
-		{"a certificate with it", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Root}, resize(1), false},
-		{"an operator's certificate", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Operator}, resize(1), true},
-		{"an auditor's certificate", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Auditor}, resize(1), false},
-		{"an unknown proof", fsm.Principal{Kind: "whatever", ID: "a", Role: fsm.Root}, resize(1), false},
-		{"an unknown proof of less", fsm.Principal{Kind: "whatever", ID: "a", Role: fsm.Operator}, resize(1), false},
-		{"an operator of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Operator}, resize(1), true},
-		{"an auditor of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Auditor}, resize(1), false},
-		{"an issuer's root", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Root}, resize(1), false},
-		{"an issuer's site", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "lyon"}}, resize(1), true},
-		{"another site of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "lyon"}}, resize(2), false},
-		{"a scope that is not the role's", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Operator, Scope: fsm.Scope{User: "ann"}}, resize(1), false},
-		{"an issuer's without a subject", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example", Role: fsm.Operator}, resize(1), false},
-		{"nobody", fsm.Principal{}, resize(1), false},
-		{"its own site", token("3", fsm.SiteOperator), resize(1), true},
-		{"a site that it says is its own", fsm.Principal{Kind: fsm.ByToken, ID: "3", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "paris"}}, resize(2), false},
-		{"what is not there", token("3", fsm.SiteOperator), resize(9), false},
-		{"an operator with a vendor's key", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: new(fsmpb.ChangeVendorKeys)}}, false},
-		{"an operator who notes uses", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}}}, false},
-	} {
+		leader := leaderOf(t, list)
+		follower := list[0]
+		if follower == leader {
+			follower = list[1]
+		}
+		resize := func(serial uint64) *fsmpb.Body {
+			return &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: &fsmpb.ResizeInstance{Serial: serial, Allocation: []*fsmpb.Quantity{{Name: "primary", N: 2}}}}}
+		}
+		token := func(id string, role fsm.Role) fsm.Principal {
+			return fsm.Principal{Kind: fsm.ByToken, ID: id, Role: role}
+		}
+		for _, c := range []struct {
+			what string
+			who  fsm.Principal
+			body *fsmpb.Body
+			may  bool
+		}{
+			{"an operator", token("1", fsm.Operator), resize(1), true},
+			{"an auditor who is said to be an operator", token("2", fsm.Operator), resize(1), false},
+			{"an operator who is said to be an auditor", token("1", fsm.Auditor), resize(1), true},
+			{"a token that was revoked", token("4", fsm.Operator), resize(1), false},
+			{"a token that never was", token("99", fsm.Operator), resize(1), false},
+			{"a token that is none", token("x", fsm.Operator), resize(1), false},
+			{"a token with a role that none has", token("1", fsm.Root), resize(1), false},
+			{"a certificate with it", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Root}, resize(1), false},
+			{"an operator's certificate", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Operator}, resize(1), true},
+			{"an auditor's certificate", fsm.Principal{Kind: fsm.ByCertificate, ID: "a", Role: fsm.Auditor}, resize(1), false},
+			{"an unknown proof", fsm.Principal{Kind: "whatever", ID: "a", Role: fsm.Root}, resize(1), false},
+			{"an unknown proof of less", fsm.Principal{Kind: "whatever", ID: "a", Role: fsm.Operator}, resize(1), false},
+			{"an operator of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Operator}, resize(1), true},
+			{"an auditor of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Auditor}, resize(1), false},
+			{"an issuer's root", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Root}, resize(1), false},
+			{"an issuer's site", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "lyon"}}, resize(1), true},
+			{"another site of an issuer", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "lyon"}}, resize(2), false},
+			{"a scope that is not the role's", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example#ann", Role: fsm.Operator, Scope: fsm.Scope{User: "ann"}}, resize(1), false},
+			{"an issuer's without a subject", fsm.Principal{Kind: fsm.ByIssuer, ID: "https://id.example", Role: fsm.Operator}, resize(1), false},
+			{"nobody", fsm.Principal{}, resize(1), false},
+			{"its own site", token("3", fsm.SiteOperator), resize(1), true},
+			{"a site that it says is its own", fsm.Principal{Kind: fsm.ByToken, ID: "3", Role: fsm.SiteOperator, Scope: fsm.Scope{Site: "paris"}}, resize(2), false},
+			{"what is not there", token("3", fsm.SiteOperator), resize(9), false},
+			{"an operator with a vendor's key", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: new(fsmpb.ChangeVendorKeys)}}, false},
+			{"an operator who notes uses", token("1", fsm.Operator), &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}}}, false},
+		} {
+			for _, s := range []*site{leader, follower} {
+				command, err := fsm.NewCommand(c.who.Actor(), ulid.Make().String(), c.body)
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, err = s.node.ProposeFor(t.Context(), c.who, command)
+				if c.may && err != nil || !c.may && codeOf(err) != cluster.Forbidden {
+					t.Errorf("%s, through %s: %v", c.what, s.options.ID, err)
+				}
+			}
+		}
+		// A command's actor must match its principal.
+		command, err := fsm.NewCommand("operator", ulid.Make().String(), resize(1))
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, s := range []*site{leader, follower} {
-			command, err := fsm.NewCommand(c.who.Actor(), ulid.Make().String(), c.body)
-			if err != nil {
-				t.Fatal(err)
+			if _, err := s.node.ProposeFor(t.Context(), token("1", fsm.Operator), command); codeOf(err) != cluster.Forbidden {
+				t.Errorf("under another's name: %v", err)
 			}
-			_, err = s.node.ProposeFor(t.Context(), c.who, command)
-			if c.may && err != nil || !c.may && codeOf(err) != cluster.Forbidden {
-				t.Errorf("%s, through %s: %v", c.what, s.options.ID, err)
+			if err := s.node.Note(t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}}}); err != nil {
+				t.Errorf("a node itself: %v", err)
 			}
 		}
-	}
-	// A command's actor must match its principal.
-	command, err := fsm.NewCommand("operator", ulid.Make().String(), resize(1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range []*site{leader, follower} {
-		if _, err := s.node.ProposeFor(t.Context(), token("1", fsm.Operator), command); codeOf(err) != cluster.Forbidden {
-			t.Errorf("under another's name: %v", err)
-		}
-		if err := s.node.Note(t.Context(), &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: []uint64{1}}}}); err != nil {
-			t.Errorf("a node itself: %v", err)
-		}
-	}
+	})
 }
 
 // Changes of members, leadership and gossip keys are not commands, but the leader still checks the
@@ -215,22 +216,23 @@ func TestFramesWithoutAPrincipal(t *testing.T) {
 // A token's secret is the same on all nodes. It differs from that of any other request, and from
 // any handle.
 func TestTokenSecrets(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	list[0].propose(putContract(t, 30))
-	var first []byte
-	for _, s := range list {
-		secret, err := s.node.TokenSecret("operator", "one")
-		if err != nil || len(secret) != connection.TokenSecret {
-			t.Fatalf("%d bytes, %v", len(secret), err)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 30))
+		var first []byte
+		for _, s := range list {
+			secret, err := s.node.TokenSecret("operator", "one")
+			if err != nil || len(secret) != connection.TokenSecret {
+				t.Fatalf("%d bytes, %v", len(secret), err)
+			}
+			if first == nil {
+				first = secret
+			}
+			other, _ := s.node.TokenSecret("operator", "two")
+			stranger, _ := s.node.TokenSecret("token-1", "one")
+			if !bytes.Equal(secret, first) || bytes.Equal(secret, other) || bytes.Equal(secret, stranger) {
+				t.Errorf("%s: the secrets are not each request's own", s.options.ID)
+			}
 		}
-		if first == nil {
-			first = secret
-		}
-		other, _ := s.node.TokenSecret("operator", "two")
-		stranger, _ := s.node.TokenSecret("token-1", "one")
-		if !bytes.Equal(secret, first) || bytes.Equal(secret, other) || bytes.Equal(secret, stranger) {
-			t.Errorf("%s: the secrets are not each request's own", s.options.ID)
-		}
-	}
+	})
 }

@@ -92,86 +92,89 @@ func awaitRecount(t *testing.T, list []*site) {
 // D6: beside an older version, nodes keep its wrong counts, also across a restart, and tell of them.
 // The last node's upgrade mends them.
 func TestWrongCountsAreMendedByTheUpgrade(t *testing.T) {
-	t.Parallel()
-	list, old := underRevisionFour(t)
-	restarted := list[1]
-	restarted.propose(limitOfTwo())
-	sameDigests(t, list)
-	if err := restarted.node.Raft().Snapshot().Error(); err == nil || !strings.Contains(err.Error(), "tallies") {
-		t.Fatalf("a snapshot of wrong counts came to %v", err)
-	}
-	eventually(t, "the metric counts the finding", func() error {
-		if n := value(t, restarted.options.Metrics, "licet_miscounts_total"); n != 1 {
-			return fmt.Errorf("it stands at %v", n)
+	virtually(t, func(t *testing.T) {
+		list, old := underRevisionFour(t)
+		restarted := list[1]
+		restarted.propose(limitOfTwo())
+		sameDigests(t, list)
+		if err := restarted.node.Raft().Snapshot().Error(); err == nil || !strings.Contains(err.Error(), "tallies") {
+			t.Fatalf("a snapshot of wrong counts came to %v", err)
 		}
-		return nil
-	})
-	restarted.stop()
-	restarted.options.Metrics = metrics.New()
-	restarted.start()
-	restarted.ready()
-	if o := restarted.propose(seatForAnn()); o.Refusal != nil {
-		t.Fatalf("the older version would have lent a third seat: %s", fsm.Detail(o.Refusal))
-	}
-	sameDigests(t, list)
-	eventually(t, "the node has found its wrong counts by itself", func() error {
-		members, err := old.node.Members(t.Context())
-		for _, m := range members {
-			if m.ID == restarted.options.ID && fmt.Sprint(m.Miscounted) == "[tallies]" {
-				return nil
+		eventually(t, "the metric counts the finding", func() error {
+			if n := value(t, restarted.options.Metrics, "licet_miscounts_total"); n != 1 {
+				return fmt.Errorf("it stands at %v", n)
 			}
+			return nil
+		})
+		restarted.stop()
+		restarted.options.Metrics = metrics.New()
+		restarted.start()
+		restarted.ready()
+		if o := restarted.propose(seatForAnn()); o.Refusal != nil {
+			t.Fatalf("the older version would have lent a third seat: %s", fsm.Detail(o.Refusal))
 		}
-		return fmt.Errorf("%+v: %w", members, err)
-	})
+		sameDigests(t, list)
+		eventually(t, "the node has found its wrong counts by itself", func() error {
+			members, err := old.node.Members(t.Context())
+			for _, m := range members {
+				if m.ID == restarted.options.ID && fmt.Sprint(m.Miscounted) == "[tallies]" {
+					return nil
+				}
+			}
+			return fmt.Errorf("%+v: %w", members, err)
+		})
 
-	old.stop()
-	old.options.Metrics = metrics.New()
-	old.start()
-	old.ready()
-	awaitRecount(t, list)
-	wantAnnAtHerLimit(t, old)
-	sameDigests(t, list)
-	if err := restarted.node.Raft().Snapshot().Error(); err != nil {
-		t.Error(err)
-	}
+		old.stop()
+		old.options.Metrics = metrics.New()
+		old.start()
+		old.ready()
+		awaitRecount(t, list)
+		wantAnnAtHerLimit(t, old)
+		sameDigests(t, list)
+		if err := restarted.node.Raft().Snapshot().Error(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // D6: the leader mends what only a follower has wrong.
 func TestFollowerAloneHasWrongCounts(t *testing.T) {
-	t.Parallel()
-	list, old := underRevisionFour(t)
-	old.propose(limitOfTwo())
-	sameDigests(t, list)
-	leader := leaderOf(t, list)
-	if err := leader.node.StartFromOwnSnapshot(); err != nil {
-		t.Fatal(err)
-	}
-	// A snapshot has it check now. On a busy machine, the pause until its next check can be long.
-	if err := followersOf(list, leader)[0].node.Raft().Snapshot().Error(); err == nil {
-		t.Fatal("the follower has written a snapshot of wrong counts")
-	}
-	old.node.Announce(nil, nil, fsm.SnapshotVersion)
-	awaitRecount(t, list)
-	wantAnnAtHerLimit(t, leader)
-	sameDigests(t, list)
+	virtually(t, func(t *testing.T) {
+		list, old := underRevisionFour(t)
+		old.propose(limitOfTwo())
+		sameDigests(t, list)
+		leader := leaderOf(t, list)
+		if err := leader.node.StartFromOwnSnapshot(); err != nil {
+			t.Fatal(err)
+		}
+		// A snapshot has it check now. On a busy machine, the pause until its next check can be long.
+		if err := followersOf(list, leader)[0].node.Raft().Snapshot().Error(); err == nil {
+			t.Fatal("the follower has written a snapshot of wrong counts")
+		}
+		old.node.Announce(nil, nil, fsm.SnapshotVersion)
+		awaitRecount(t, list)
+		wantAnnAtHerLimit(t, leader)
+		sameDigests(t, list)
+	})
 }
 
 // Once all nodes are upgraded, a new limit counts at once, and not only a day later.
 func TestLimitAdoptsTheRulesThatItNeeds(t *testing.T) {
-	t.Parallel()
-	list, old := underRevisionFour(t)
-	old.node.Announce(nil, nil, fsm.SnapshotVersion)
-	eventually(t, "all know of the upgrade", func() error {
-		for _, s := range list {
-			if !s.node.AwaitsRules() {
-				return errors.New(s.options.ID + " does not")
+	virtually(t, func(t *testing.T) {
+		list, old := underRevisionFour(t)
+		old.node.Announce(nil, nil, fsm.SnapshotVersion)
+		eventually(t, "all know of the upgrade", func() error {
+			for _, s := range list {
+				if !s.node.AwaitsRules() {
+					return errors.New(s.options.ID + " does not")
+				}
 			}
+			return nil
+		})
+		if o := old.propose(limitOfTwo()); o.Rules != fsm.RulesOfCounts {
+			t.Errorf("the limit was set under revision %d", o.Rules)
 		}
-		return nil
+		wantAnnAtHerLimit(t, old)
+		sameDigests(t, list)
 	})
-	if o := old.propose(limitOfTwo()); o.Rules != fsm.RulesOfCounts {
-		t.Errorf("the limit was set under revision %d", o.Rules)
-	}
-	wantAnnAtHerLimit(t, old)
-	sameDigests(t, list)
 }

@@ -1,10 +1,8 @@
 package cluster_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -38,63 +36,64 @@ func (s *site) saysLost() error {
 // operator's permission, and then rejoins as a new member with the same id. The old disk is refused
 // from then on.
 func TestLostDiskIsReplacedInOneStep(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	order := followers(t, list)
-	lyon, other, leader := order[0], order[1], order[2]
-	leader.propose(putContract(t, 30))
-	lyon.stop()
-	former := lyon.wipe()
-	lyon.start()
-	eventually(t, "it says what to do", lyon.saysLost)
-	if _, err := lyon.node.Propose(t.Context(), command(t, createInstance("a", 1))); codeOf(err) != cluster.NotReady || !strings.Contains(err.Error(), "has lost its data") {
-		t.Errorf("a write through it: %v", err)
-	}
-	if _, _, err := lyon.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
-		t.Errorf("a read through it: %v", err)
-	}
-	if _, err := lyon.node.Handle("ann", "r", 0); err == nil || !strings.Contains(err.Error(), "has lost its data") {
-		t.Errorf("a checkout through it: %v", err)
-	}
-	if err := other.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it votes again", lyon.voter)
-	lyon.propose(createInstance("b", 1))
-	sameDigests(t, list)
-	if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it can lead", func() error {
-		if role := lyon.node.Status().Role; role != cluster.Leader {
-			return fmt.Errorf("it is %s", role)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		order := followers(t, list)
+		lyon, other, leader := order[0], order[1], order[2]
+		leader.propose(putContract(t, 30))
+		lyon.stop()
+		former := lyon.wipe()
+		lyon.start()
+		eventually(t, "it says what to do", lyon.saysLost)
+		if _, err := lyon.node.Propose(t.Context(), command(t, createInstance("a", 1))); codeOf(err) != cluster.NotReady || !strings.Contains(err.Error(), "has lost its data") {
+			t.Errorf("a write through it: %v", err)
 		}
-		return nil
-	})
-	other.propose(createInstance("c", 1))
-	index := lyon.node.Status().View.Index()
-	lyon.stop()
-	lyon.start()
-	lyon.ready()
-	if now := lyon.node.Status().View.Index(); now < index {
-		t.Errorf("it had come to %d and is at %d", index, now)
-	}
+		if _, _, err := lyon.node.Read(t.Context(), cluster.Read{Stale: true}); codeOf(err) != cluster.NotReady {
+			t.Errorf("a read through it: %v", err)
+		}
+		if _, err := lyon.node.Handle("ann", "r", 0); err == nil || !strings.Contains(err.Error(), "has lost its data") {
+			t.Errorf("a checkout through it: %v", err)
+		}
+		if err := other.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it votes again", lyon.voter)
+		lyon.propose(createInstance("b", 1))
+		sameDigests(t, list)
+		if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it can lead", func() error {
+			if role := lyon.node.Status().Role; role != cluster.Leader {
+				return fmt.Errorf("it is %s", role)
+			}
+			return nil
+		})
+		other.propose(createInstance("c", 1))
+		index := lyon.node.Status().View.Index()
+		lyon.stop()
+		lyon.start()
+		lyon.ready()
+		if now := lyon.node.Status().View.Index(); now < index {
+			t.Errorf("it had come to %d and is at %d", index, now)
+		}
 
-	lyon.stop()
-	later := lyon.insert(former)
-	if _, err := lyon.open(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
-		t.Errorf("with the former disk: %v", err)
-	}
-	if err := os.RemoveAll(lyon.options.DataDir); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(later, lyon.options.DataDir); err != nil {
-		t.Fatal(err)
-	}
-	lyon.start()
-	lyon.ready()
-	lyon.propose(createInstance("d", 1))
-	sameDigests(t, list)
+		lyon.stop()
+		later := lyon.insert(former)
+		if _, err := lyon.open(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
+			t.Errorf("with the former disk: %v", err)
+		}
+		if err := os.RemoveAll(lyon.options.DataDir); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Rename(later, lyon.options.DataDir); err != nil {
+			t.Fatal(err)
+		}
+		lyon.start()
+		lyon.ready()
+		lyon.propose(createInstance("d", 1))
+		sameDigests(t, list)
+	})
 }
 
 // insert swaps another disk in as the data directory, and returns the path of the previous one.
@@ -110,167 +109,166 @@ func (s *site) insert(disk string) string {
 // A node starts on a replaced disk while no other node is reachable. It must not vote or
 // acknowledge entries for its replacement, and it stops as soon as it learns of it.
 func TestFormerDiskIsNotHeard(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	var alone atomic.Bool
-	for _, s := range list {
-		s.start()
-	}
-	oneCluster(t, list)
-	order := followers(t, list)
-	lyon, behind, leader := order[0], order[1], order[2]
-	leader.propose(putContract(t, 30))
-	lyon.stop()
-	former := lyon.wipe()
-	lyon.start()
-	if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it votes again", lyon.voter)
-	sameDigests(t, list)
-	behind.stop()
-	leader.ready()
-	leader.propose(createInstance("acknowledged", 1))
-	lyon.stop()
-	leader.stop()
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		var alone atomic.Bool
+		for _, s := range list {
+			s.start()
+		}
+		oneCluster(t, list)
+		order := followers(t, list)
+		lyon, behind, leader := order[0], order[1], order[2]
+		leader.propose(putContract(t, 30))
+		lyon.stop()
+		former := lyon.wipe()
+		lyon.start()
+		if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it votes again", lyon.voter)
+		allVote(t, list)
+		behind.stop()
+		leader.ready()
+		leader.propose(createInstance("acknowledged", 1))
+		lyon.stop()
+		leader.stop()
 
-	lyon.insert(former)
-	log := new(lines)
-	lyon.options.Log = debugLog(log)
-	alone.Store(true)
-	lyon.options.Dial = func(ctx context.Context, to string) (net.Conn, error) {
-		if alone.Load() {
-			return nil, errors.New("cut")
+		lyon.insert(former)
+		log := new(lines)
+		lyon.options.Log = debugLog(log)
+		alone.Store(true)
+		lyon.dialUnless(&alone)
+		lyon.start()
+		behind.start()
+		eventually(t, "it is asked for votes", func() error {
+			if behind.node.Status().Leader != "" {
+				t.Fatal("a former disk helped to elect a leader")
+			}
+			if n := len(log.with("for another admission")); n < 4 {
+				return fmt.Errorf("%d times", n)
+			}
+			return nil
+		})
+		alone.Store(false)
+		if err := lyon.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
+			t.Error(err)
 		}
-		return (&net.Dialer{}).DialContext(ctx, "tcp", to)
-	}
-	lyon.start()
-	behind.start()
-	eventually(t, "it is asked for votes", func() error {
-		if behind.node.Status().Leader != "" {
-			t.Fatal("a former disk helped to elect a leader")
+		lyon.stop()
+		leader.start()
+		leader.ready()
+		behind.ready()
+		if names := behind.names(); len(names) != 1 {
+			t.Errorf("there are %q", names)
 		}
-		if n := len(log.with("for another admission")); n < 4 {
-			return fmt.Errorf("%d times", n)
-		}
-		return nil
 	})
-	alone.Store(false)
-	if err := lyon.failed(); !errors.Is(err, cluster.ErrNotMember) || !strings.Contains(err.Error(), "was replaced") {
-		t.Error(err)
-	}
-	lyon.stop()
-	leader.start()
-	leader.ready()
-	behind.ready()
-	if names := behind.names(); len(names) != 1 {
-		t.Errorf("there are %q", names)
-	}
 }
 
 // An empty node with its own join token rejoins by itself, even after a removal. So a group of
 // machines can shrink and grow with the same ids.
 func TestTokenBringsANodeBack(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	order := followers(t, list)
-	lyon, other, leader := order[0], order[1], order[2]
-	leader.propose(putContract(t, 30))
-	for _, lost := range []func(){
-		func() { lyon.stop() },
-		func() {
-			if err := lyon.node.Leave(t.Context(), byOperator); err != nil {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		order := followers(t, list)
+		lyon, other, leader := order[0], order[1], order[2]
+		leader.propose(putContract(t, 30))
+		for _, lost := range []func(){
+			func() { lyon.stop() },
+			func() {
+				if err := lyon.node.Leave(t.Context(), byOperator); err != nil {
+					t.Fatal(err)
+				}
+				lyon.stop()
+			},
+		} {
+			lost()
+			if err := os.RemoveAll(lyon.options.DataDir); err != nil {
 				t.Fatal(err)
 			}
+			lyon.options.JoinToken = ""
+			lyon.start()
+			eventually(t, "without a token it waits", lyon.saysLost)
 			lyon.stop()
-		},
-	} {
-		lost()
-		if err := os.RemoveAll(lyon.options.DataDir); err != nil {
-			t.Fatal(err)
+			token, _, err := other.node.SignJoinToken(lyon.options.ID, time.Hour)
+			if err != nil {
+				t.Fatal(err)
+			}
+			lyon.options.JoinToken = token
+			lyon.start()
+			eventually(t, "with it, it votes again", lyon.voter)
+			lyon.propose(createInstance("a", 0))
+			sameDigests(t, list)
 		}
-		lyon.options.JoinToken = ""
-		lyon.start()
-		eventually(t, "without a token it waits", lyon.saysLost)
-		lyon.stop()
-		token, _, err := other.node.SignJoinToken(lyon.options.ID, time.Hour)
-		if err != nil {
-			t.Fatal(err)
-		}
-		lyon.options.JoinToken = token
-		lyon.start()
-		eventually(t, "with it, it votes again", lyon.voter)
-		lyon.propose(createInstance("a", 0))
-		sameDigests(t, list)
-	}
+	})
 }
 
 // A node that was down when a member rejoined still accepts that member, because the others report
 // it. The rejoined member may be the leader.
 func TestNodeThatWasDownHearsWhoCameBack(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 5)
-	order := followers(t, list)
-	lyon, down, leader := order[0], order[1], order[4]
-	leader.propose(putContract(t, 30))
-	if err := leader.node.Remove(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	endsAsNoMember(t, lyon)
-	sameDigests(t, order[1:])
-	eventually(t, "all know of the removal", func() error {
-		if !down.node.Bars(lyon.options.ID) {
-			return errors.New("not yet")
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 5)
+		order := followers(t, list)
+		lyon, down, leader := order[0], order[1], order[4]
+		leader.propose(putContract(t, 30))
+		if err := leader.node.Remove(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
 		}
-		return nil
-	})
-	down.stop()
-	if err := os.RemoveAll(lyon.options.DataDir); err != nil {
-		t.Fatal(err)
-	}
-	lyon.start()
-	if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it votes again", lyon.voter)
-	if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it leads", func() error {
-		if role := lyon.node.Status().Role; role != cluster.Leader {
-			return fmt.Errorf("it is %s", role)
+		endsAsNoMember(t, lyon)
+		sameDigests(t, order[1:])
+		eventually(t, "all know of the removal", func() error {
+			if !down.node.Bars(lyon.options.ID) {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		down.stop()
+		if err := os.RemoveAll(lyon.options.DataDir); err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		lyon.start()
+		if err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it votes again", lyon.voter)
+		if err := leader.node.Transfer(t.Context(), lyon.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "it leads", func() error {
+			if role := lyon.node.Status().Role; role != cluster.Leader {
+				return fmt.Errorf("it is %s", role)
+			}
+			return nil
+		})
+		down.start()
+		down.ready()
+		down.propose(createInstance("a", 1))
+		sameDigests(t, list)
 	})
-	down.start()
-	down.ready()
-	down.propose(createInstance("a", 1))
-	sameDigests(t, list)
 }
 
 // No node id can be reused while a voter runs a version that can't tell the new node from the old.
 func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	order := followers(t, list)
-	lyon, old, leader := order[0], order[1], order[2]
-	leader.propose(putContract(t, 30))
-	old.node.Announce(nil, nil, fsm.SnapshotVersion)
-	lyon.stop()
-	lyon.wipe()
-	lyon.start()
-	eventually(t, "the leader says who is to be upgraded", func() error {
-		err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator)
-		if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "to be upgraded: "+old.options.ID+" (version 0.0.1-old)") {
-			return fmt.Errorf("it says %w", err)
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		order := followers(t, list)
+		lyon, old, leader := order[0], order[1], order[2]
+		leader.propose(putContract(t, 30))
+		old.node.Announce(nil, nil, fsm.SnapshotVersion)
+		lyon.stop()
+		lyon.wipe()
+		lyon.start()
+		eventually(t, "the leader says who is to be upgraded", func() error {
+			err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator)
+			if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "to be upgraded: "+old.options.ID+" (version 0.0.1-old)") {
+				return fmt.Errorf("it says %w", err)
+			}
+			return nil
+		})
+		old.stop()
+		old.start()
+		eventually(t, "then it is taken in", func() error { return leader.node.Replace(t.Context(), lyon.options.ID, byOperator) })
+		eventually(t, "it votes again", lyon.voter)
+		if err := leader.node.Replace(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
+			t.Errorf("a name that nobody had: %v", err)
 		}
-		return nil
 	})
-	old.stop()
-	old.start()
-	eventually(t, "then it is taken in", func() error { return leader.node.Replace(t.Context(), lyon.options.ID, byOperator) })
-	eventually(t, "it votes again", lyon.voter)
-	if err := leader.node.Replace(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
-		t.Errorf("a name that nobody had: %v", err)
-	}
 }

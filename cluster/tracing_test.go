@@ -85,43 +85,44 @@ func value64(x tracetest.SpanStub, name attribute.Key) int64 {
 // A write through a follower is one trace across two nodes. It shows where the write waited, and
 // for how long.
 func TestTraceOfAForwardedWrite(t *testing.T) {
-	t.Parallel()
-	list, spans := tracedSites(t, 3)
-	leader := leaderOf(t, list)
-	leader.propose(putContract(t, 30))
-	follower := another(list, leader)
-	asked, err := follower.proposeTraced("lyon")
-	if err != nil {
-		t.Fatal(err)
-	}
-	in := asked.TraceID()
-	forward := find(t, spans[follower], in, "forward")
-	batch, entry := find(t, spans[leader], in, "batch"), find(t, spans[leader], in, "entry")
-	replicate, apply := find(t, spans[leader], in, "replicate"), find(t, spans[leader], in, "apply")
-	for child, parent := range map[*tracetest.SpanStub]trace.SpanID{
-		&forward: asked.SpanID(), &batch: forward.SpanContext.SpanID(), &entry: forward.SpanContext.SpanID(),
-		&replicate: entry.SpanContext.SpanID(), &apply: entry.SpanContext.SpanID(),
-	} {
-		if child.Parent.SpanID() != parent {
-			t.Errorf("%s has the parent %s, not %s", child.Name, child.Parent.SpanID(), parent)
+	virtually(t, func(t *testing.T) {
+		list, spans := tracedSites(t, 3)
+		leader := leaderOf(t, list)
+		leader.propose(putContract(t, 30))
+		follower := another(list, leader)
+		asked, err := follower.proposeTraced("lyon")
+		if err != nil {
+			t.Fatal(err)
 		}
-		if child.EndTime.Before(child.StartTime) {
-			t.Errorf("%s ends before it begins", child.Name)
+		in := asked.TraceID()
+		forward := find(t, spans[follower], in, "forward")
+		batch, entry := find(t, spans[leader], in, "batch"), find(t, spans[leader], in, "entry")
+		replicate, apply := find(t, spans[leader], in, "replicate"), find(t, spans[leader], in, "apply")
+		for child, parent := range map[*tracetest.SpanStub]trace.SpanID{
+			&forward: asked.SpanID(), &batch: forward.SpanContext.SpanID(), &entry: forward.SpanContext.SpanID(),
+			&replicate: entry.SpanContext.SpanID(), &apply: entry.SpanContext.SpanID(),
+		} {
+			if child.Parent.SpanID() != parent {
+				t.Errorf("%s has the parent %s, not %s", child.Name, child.Parent.SpanID(), parent)
+			}
+			if child.EndTime.Before(child.StartTime) {
+				t.Errorf("%s ends before it begins", child.Name)
+			}
 		}
-	}
-	if forward.SpanKind != trace.SpanKindClient || !batch.Parent.IsRemote() || len(forward.Events) != 1 || forward.Events[0].Name != "sent" {
-		t.Errorf("forward is of kind %s and has the events %v; the parent of batch is remote: %v", forward.SpanKind, forward.Events, batch.Parent.IsRemote())
-	}
-	view := leader.node.Status().View
-	if index, term := value64(entry, "licet.entry.index"), value64(entry, "licet.entry.term"); index != int64(view.Index()) || term != int64(view.Term()) {
-		t.Errorf("the entry is said to be %d of term %d; it is %d of %d", index, term, view.Index(), view.Term())
-	}
-	if replicate.EndTime != apply.StartTime || apply.EndTime.After(entry.EndTime) {
-		t.Error("the entry's parts do not follow on each other")
-	}
-	if n := len(spans[follower].GetSpans()) + len(spans[leader].GetSpans()); n != 6 {
-		t.Errorf("%d spans; nothing but this write is traced", n)
-	}
+		if forward.SpanKind != trace.SpanKindClient || !batch.Parent.IsRemote() || len(forward.Events) != 1 || forward.Events[0].Name != "sent" {
+			t.Errorf("forward is of kind %s and has the events %v; the parent of batch is remote: %v", forward.SpanKind, forward.Events, batch.Parent.IsRemote())
+		}
+		view := leader.node.Status().View
+		if index, term := value64(entry, "licet.entry.index"), value64(entry, "licet.entry.term"); index != int64(view.Index()) || term != int64(view.Term()) {
+			t.Errorf("the entry is said to be %d of term %d; it is %d of %d", index, term, view.Index(), view.Term())
+		}
+		if replicate.EndTime != apply.StartTime || apply.EndTime.After(entry.EndTime) {
+			t.Error("the entry's parts do not follow on each other")
+		}
+		if n := len(spans[follower].GetSpans()) + len(spans[leader].GetSpans()); n != 6 {
+			t.Errorf("%d spans; nothing but this write is traced", n)
+		}
+	})
 }
 
 // The commands of one entry share their replicate and apply spans. The first command has them, and
@@ -195,48 +196,50 @@ func TestTraceOfASharedEntry(t *testing.T) {
 
 // A write produces no spans if it has no trace, or its trace is not sampled.
 func TestNobodyIsTracedUnasked(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	spans := list[0].traced(0)
-	// The others have no tracer.
-	for _, s := range list {
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-	}
-	list[0].propose(putContract(t, 30))
-	if _, err := list[0].proposeTraced("lyon"); err != nil {
-		t.Fatal(err)
-	}
-	if n := len(spans.GetSpans()); n != 0 {
-		t.Errorf("%d spans", n)
-	}
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		spans := list[0].traced(0)
+		// The others have no tracer.
+		for _, s := range list {
+			s.start()
+		}
+		for _, s := range list {
+			s.ready()
+		}
+		list[0].propose(putContract(t, 30))
+		if _, err := list[0].proposeTraced("lyon"); err != nil {
+			t.Fatal(err)
+		}
+		if n := len(spans.GetSpans()); n != 0 {
+			t.Errorf("%d spans", n)
+		}
+	})
 }
 
 // A node that traces works with one that does not, in both directions.
 func TestTraceEndsAtANodeWithoutTracing(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	spans := map[*site]*tracetest.InMemoryExporter{}
-	for _, s := range list {
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-	}
-	leader := leaderOf(t, list)
-	follower := another(list, leader)
-	follower.stop()
-	spans[follower] = follower.traced(1)
-	follower.start()
-	follower.ready()
-	leaderOf(t, list).propose(putContract(t, 30))
-	asked, err := follower.proposeTraced("lyon")
-	if err != nil {
-		t.Fatal(err)
-	}
-	find(t, spans[follower], asked.TraceID(), "forward")
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		spans := map[*site]*tracetest.InMemoryExporter{}
+		for _, s := range list {
+			s.start()
+		}
+		for _, s := range list {
+			s.ready()
+		}
+		leader := leaderOf(t, list)
+		follower := another(list, leader)
+		follower.stop()
+		spans[follower] = follower.traced(1)
+		follower.start()
+		follower.ready()
+		leaderOf(t, list).propose(putContract(t, 30))
+		asked, err := follower.proposeTraced("lyon")
+		if err != nil {
+			t.Fatal(err)
+		}
+		find(t, spans[follower], asked.TraceID(), "forward")
+	})
 }
 
 // If a forward gets no answer, its span has the error's code.

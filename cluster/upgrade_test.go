@@ -119,83 +119,85 @@ func TestUpgradeGate(t *testing.T) {
 // A cluster that had an older member keeps the old rules until all members have been upgraded for a
 // day. The count survives leader changes and restarts, and a wall clock jump can't shorten it.
 func TestRulesAreAdoptedLater(t *testing.T) {
-	t.Parallel()
-	list := sites(t, 3)
-	clock := new(wrongClock)
-	for _, s := range list {
-		s.options.Clock = clock
-	}
-	old := list[0]
-	old.start()
-	old.node.Announce([]int32{90}, nil, fsm.SnapshotVersion)
-	for _, s := range list[1:] {
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-	}
-	notYet := func(why string) {
-		t.Helper()
-		eventually(t, "the leader asks the members", func() error { return leaderOf(t, list).node.AdoptRulesIfDue() })
-		if got := leaderOf(t, list).node.View().Rules(); got != 0 {
-			t.Fatalf("rules %d were adopted %s", got, why)
-		}
-	}
-	saved := func(least time.Duration) {
-		t.Helper()
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		clock := new(wrongClock)
 		for _, s := range list {
-			eventually(t, s.options.ID+" has counted", func() error {
-				if known := cluster.SavedRulesWait(s.options.DataDir); known < least {
-					return fmt.Errorf("only %s", known)
-				}
-				return nil
-			})
+			s.options.Clock = clock
 		}
-	}
-	clock.skipped.Add(int64(25 * time.Hour))
-	notYet("that a voter does not know")
-	old.stop()
-	old.start()
-	old.ready()
-	saved(time.Millisecond)
-	clock.skipped.Add(int64(23 * time.Hour))
-	saved(23 * time.Hour)
-	for _, s := range list {
-		s.stop()
-	}
-	clock.ahead.Store(int64(48 * time.Hour))
-	for _, s := range list {
-		s.start()
-	}
-	for _, s := range list {
-		s.ready()
-	}
-	notYet("after 23 hours and a jump of the wall clocks")
-	for _, s := range list {
-		eventually(t, s.options.ID+" counts again", func() error { return s.node.CountsRulesWait() })
-	}
-	clock.skipped.Add(int64(time.Hour))
-	eventually(t, "the rules are adopted", func() error {
-		if list[0].node.View().Rules() != fsm.Rules {
-			return errors.New("they are not")
+		old := list[0]
+		old.start()
+		old.node.Announce([]int32{90}, nil, fsm.SnapshotVersion)
+		for _, s := range list[1:] {
+			s.start()
 		}
-		return nil
+		for _, s := range list {
+			s.ready()
+		}
+		notYet := func(why string) {
+			t.Helper()
+			eventually(t, "the leader asks the members", func() error { return leaderOf(t, list).node.AdoptRulesIfDue() })
+			if got := leaderOf(t, list).node.View().Rules(); got != 0 {
+				t.Fatalf("rules %d were adopted %s", got, why)
+			}
+		}
+		saved := func(least time.Duration) {
+			t.Helper()
+			for _, s := range list {
+				eventually(t, s.options.ID+" has counted", func() error {
+					if known := cluster.SavedRulesWait(s.options.DataDir); known < least {
+						return fmt.Errorf("only %s", known)
+					}
+					return nil
+				})
+			}
+		}
+		clock.skipped.Add(int64(25 * time.Hour))
+		notYet("that a voter does not know")
+		old.stop()
+		old.start()
+		old.ready()
+		saved(time.Millisecond)
+		clock.skipped.Add(int64(23 * time.Hour))
+		saved(23 * time.Hour)
+		for _, s := range list {
+			s.stop()
+		}
+		clock.ahead.Store(int64(48 * time.Hour))
+		for _, s := range list {
+			s.start()
+		}
+		for _, s := range list {
+			s.ready()
+		}
+		notYet("after 23 hours and a jump of the wall clocks")
+		for _, s := range list {
+			eventually(t, s.options.ID+" counts again", func() error { return s.node.CountsRulesWait() })
+		}
+		clock.skipped.Add(int64(time.Hour))
+		eventually(t, "the rules are adopted", func() error {
+			if list[0].node.View().Rules() != fsm.Rules {
+				return errors.New("they are not")
+			}
+			return nil
+		})
+		sameDigests(t, list)
 	})
-	sameDigests(t, list)
 }
 
 // Only voters hold commands back. A non-voter stops by itself when it meets an unknown command.
 func TestNonvoterHoldsNothingBack(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 1)
-	list[0].propose(putContract(t, 1000))
-	if err := list[0].node.Raft().AddNonvoter("quimper", "127.0.0.1:1", 0, 0).Error(); err != nil {
-		t.Fatal(err)
-	}
-	list[0].node.Hear("quimper", []int32{createKind})
-	if o := list[0].propose(createInstance("a", 1)); o.Refusal != nil {
-		t.Error(fsm.Detail(o.Refusal))
-	}
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 1)
+		list[0].propose(putContract(t, 1000))
+		if err := list[0].node.Raft().AddNonvoter("quimper", "127.0.0.1:1", 0, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		list[0].node.Hear("quimper", []int32{createKind})
+		if o := list[0].propose(createInstance("a", 1)); o.Refusal != nil {
+			t.Error(fsm.Detail(o.Refusal))
+		}
+	})
 }
 
 func followersOf(list []*site, leader *site) []*site {
@@ -245,35 +247,36 @@ func wantUnsupported(s *site, body *fsmpb.Body, words ...string) error {
 // After an upgrade, the members say whether it can be undone, and which command closed the way
 // back. They still know after a restart.
 func TestWayBack(t *testing.T) {
-	t.Parallel()
-	list := startAll(t, 3)
-	leader := leaderOf(t, list)
-	old := followersOf(list, leader)[0]
-	closedBy := func(want string) {
-		t.Helper()
-		eventually(t, "the way back is closed by "+want, func() error {
-			members, err := old.node.Members(t.Context())
-			for _, m := range members {
-				if r := m.Rollback; m.ID == leader.options.ID && r != nil && r.Version == "0.0.1-old" && r.ClosedBy == want {
-					return nil
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		leader := leaderOf(t, list)
+		old := followersOf(list, leader)[0]
+		closedBy := func(want string) {
+			t.Helper()
+			eventually(t, "the way back is closed by "+want, func() error {
+				members, err := old.node.Members(t.Context())
+				for _, m := range members {
+					if r := m.Rollback; m.ID == leader.options.ID && r != nil && r.Version == "0.0.1-old" && r.ClosedBy == want {
+						return nil
+					}
 				}
-			}
-			return fmt.Errorf("%+v: %w", members, err)
+				return fmt.Errorf("%+v: %w", members, err)
+			})
+		}
+		old.node.Announce(nil, []string{newField}, fsm.SnapshotVersion)
+		closedBy("")
+		old.stop()
+		old.start()
+		leader.propose(putContract(t, 1000))
+		closedBy("")
+		eventually(t, "the new field can be used", func() error {
+			_, err := leader.node.Propose(t.Context(), command(t, putSettings(200_000)))
+			return err
 		})
-	}
-	old.node.Announce(nil, []string{newField}, fsm.SnapshotVersion)
-	closedBy("")
-	old.stop()
-	old.start()
-	leader.propose(putContract(t, 1000))
-	closedBy("")
-	eventually(t, "the new field can be used", func() error {
-		_, err := leader.node.Propose(t.Context(), command(t, putSettings(200_000)))
-		return err
+		const reason = "a command put_settings used Settings.usage_limit, which that version does not know"
+		closedBy(reason)
+		leader.stop()
+		leader.start()
+		closedBy(reason)
 	})
-	const reason = "a command put_settings used Settings.usage_limit, which that version does not know"
-	closedBy(reason)
-	leader.stop()
-	leader.start()
-	closedBy(reason)
 }
