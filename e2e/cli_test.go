@@ -234,9 +234,8 @@ var badCalls = map[string][]badCall{
 
 // TestBadCalls: every verb refuses wrong input with the documented exit code, one
 // line that says why and nothing on its output, and changes nothing.
-func TestBadCalls(t *testing.T) { early(t, makeBadCalls) }
-
-func makeBadCalls(t *testing.T) {
+func TestBadCalls(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, setup{})
 	c.putContract("load", 30)
 	a, err := c.http.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3})
@@ -272,7 +271,7 @@ func makeBadCalls(t *testing.T) {
 				}
 				for _, args := range forms {
 					words := append(strings.Fields(verb), files.words(args)...)
-					code, out, errs := runLicet(t, env, words...)
+					code, out, errs := runHere(env, words...)
 					shown := verb + " " + args
 					switch {
 					case code != call.code:
@@ -297,7 +296,7 @@ func makeBadCalls(t *testing.T) {
 func verbsOf(t *testing.T) []string {
 	t.Helper()
 	listed := func(path ...string) []string {
-		_, list, ok := strings.Cut(helpOf(t, strings.Join(path, " ")), "Commands:\n")
+		_, list, ok := strings.Cut(helpOf(strings.Join(path, " ")), "Commands:\n")
 		if !ok {
 			return nil
 		}

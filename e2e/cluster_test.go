@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -205,59 +204,6 @@ func (c *Cluster) writeSecrets() {
 	by := c.setup.edition.executable()
 	mustRunBy(c.t, by, append([]string{"tls", "init", "--dir", c.dir, "--nodes", strings.Join(c.setup.nodes, ",")}, c.setup.tlsFlags...)...)
 	mustRunBy(c.t, by, "vendor", "keygen", "--dir", c.dir)
-}
-
-// initTLS makes an authority and the nodes' certificates in a directory.
-func initTLS(t testing.TB, dir string, nodes ...string) {
-	t.Helper()
-	initTLSIn(t, dir, "--nodes", strings.Join(nodes, ","))
-}
-
-func initTLSIn(t testing.TB, dir string, flags ...string) {
-	t.Helper()
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	mustRun(t, append([]string{"tls", "init", "--dir", dir}, flags...)...)
-}
-
-// mustRun runs the binary to its end and returns its output.
-func mustRun(t testing.TB, args ...string) string {
-	t.Helper()
-	return mustRunBy(t, program, args...)
-}
-
-func mustRunBy(t testing.TB, program string, args ...string) string {
-	t.Helper()
-	code, out, errs := runBy(t, program, nil, args...)
-	if code != 0 {
-		t.Fatalf("licet %s: exit code %d\n%s%s", strings.Join(args, " "), code, out, errs)
-	}
-	return out
-}
-
-// briefGC spares a command the collection of garbage that it would make just before it ends. Tests run thousands.
-const briefGC = "GOGC=400"
-
-// runLicet runs the binary to its end.
-func runLicet(t testing.TB, env []string, args ...string) (code int, out, errs string) {
-	t.Helper()
-	return runBy(t, program, env, args...)
-}
-
-func runBy(t testing.TB, program string, env []string, args ...string) (code int, out, errs string) {
-	t.Helper()
-	var stdout, stderr strings.Builder
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	p, err := start("licet "+strings.Join(args, " "), cmd, append([]string{briefGC}, env...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	code = p.exitCode()
-	return code, stdout.String(), stderr.String()
 }
 
 // takePorts gives every node its three ports and writes the configurations.

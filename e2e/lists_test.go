@@ -127,7 +127,7 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 	}
 	command := func(args ...string) func(string) string {
 		return func(file string) string {
-			_, out, errs := runLicet(t, []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, append(args, c.write("list", file))...)
+			_, out, errs := runHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, append(args, c.write("list", file))...)
 			return out + errs
 		}
 	}

@@ -70,18 +70,17 @@ func TestSourcesNameCommandsThatExist(t *testing.T) {
 	}
 }
 
-// helps are what the program says of its commands. Three tests read nearly all of them, and each costs a process.
+// helps are what the program says of its commands. Three tests read nearly all of them.
 var helps = struct {
 	sync.Mutex
 	of map[string]string
 }{of: map[string]string{}}
 
-func helpOf(t *testing.T, command string) string {
-	t.Helper()
+func helpOf(command string) string {
 	helps.Lock()
 	defer helps.Unlock()
 	if helps.of[command] == "" {
-		_, out, errs := runLicet(t, nil, append(strings.Fields(command), "--help")...)
+		_, out, errs := runHere(nil, append(strings.Fields(command), "--help")...)
 		helps.of[command] = out + errs
 	}
 	return helps.of[command]
@@ -94,12 +93,12 @@ func checkCommand(t *testing.T, page, text string) {
 	words := strings.Fields(text)
 	command := words[0]
 	for _, word := range words[1:] {
-		if !strings.Contains(helpOf(t, command), "Usage: licet "+command+" COMMAND") || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(word) {
+		if !strings.Contains(helpOf(command), "Usage: licet "+command+" COMMAND") || !regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(word) {
 			break
 		}
 		command += " " + word
 	}
-	help := helpOf(t, command)
+	help := helpOf(command)
 	if !strings.Contains(help, "Usage: licet "+command) {
 		t.Errorf("%s: `licet %s`: its help is\n%s", strings.TrimPrefix(page, "../"), text, help)
 		return
@@ -110,7 +109,7 @@ func checkCommand(t *testing.T, page, text string) {
 		}
 		flag, _, _ := strings.Cut(word, "=")
 		// `licet --help` has the flags of all commands.
-		if strings.HasPrefix(flag, "--") && !regexp.MustCompile(regexp.QuoteMeta(flag)+`[ ,\n]`).MatchString(help+helpOf(t, "")) {
+		if strings.HasPrefix(flag, "--") && !regexp.MustCompile(regexp.QuoteMeta(flag)+`[ ,\n]`).MatchString(help+helpOf("")) {
 			t.Errorf("%s: `licet %s`: there is no %s:\n%s", strings.TrimPrefix(page, "../"), text, flag, help)
 		}
 	}

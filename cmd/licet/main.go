@@ -1,6 +1,6 @@
 // Command licet is a license server that is a cluster, its operator's tool and its client. This package only wires it:
 //
-//   - command has what all commands share;
+//   - catalog lists the commands, and command has what they all share;
 //   - install sets nodes up, and server and dev run them;
 //   - the packages in online call the API, and those in offline need no cluster;
 //   - live has the screens that keep themselves up to date;
@@ -13,12 +13,15 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/licet/licet/cmd/licet/catalog"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/process"
 )
 
 // release is the version of a released program. The linker sets it.
 var release string
+
+func program() command.Program { return catalog.Program(release) }
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -1,6 +1,6 @@
 //go:build !windows
 
-package main
+package catalog
 
 import (
 	"github.com/urfave/cli/v2"
@@ -23,8 +23,8 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// program lists the commands in the order of the help.
-func program() command.Program {
+// Program lists the commands in the order of the help. release is the version of a released program, or "".
+func Program(release string) command.Program {
 	var roles []string
 	for _, role := range fsm.Roles() {
 		roles = append(roles, string(role))

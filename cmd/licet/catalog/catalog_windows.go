@@ -1,4 +1,4 @@
-package main
+package catalog
 
 import (
 	"github.com/urfave/cli/v2"
@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/cmd/licet/online/observe"
 )
 
-// program has only the observer. No node runs on Windows, but many license servers do.
-func program() command.Program {
+// Program has only the observer. No node runs on Windows, but many license servers do.
+func Program(release string) command.Program {
 	return command.Program{
 		Usage: "watch a FlexNet or RLM server for a licet cluster; on Windows it does nothing else", Version: command.VersionOf(release),
 		Commands: []func() *cli.Command{observe.Command, command.Version},

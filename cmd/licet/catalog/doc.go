@@ -1,0 +1,2 @@
+// Package catalog lists the commands of licet. It is apart from main so that tests can run a command without starting a process.
+package catalog
