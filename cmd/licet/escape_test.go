@@ -15,11 +15,13 @@ const steering = "\u009b2J\x7f\u202e" + `\u001b[2J`
 
 // Whatever texts a node sends, no command prints a control character, in any form of output.
 func TestNoCommandPrintsControlCharacters(t *testing.T) {
+	t.Parallel()
 	texts := regexp.MustCompile(`":"[^"]*`)
 	isTime := regexp.MustCompile(`^":"\d{4}-\d\d-\d\dT`)
 	check := func(args []string, status int, answer string) commandtest.Ran {
 		t.Helper()
-		got := run(t, commandtest.At(commandtest.NewFake(t, status, answer).Server), args...)
+		// A few commands find the answer malformed, and ask again until their time is up.
+		got := run(t, append(commandtest.At(commandtest.NewFake(t, status, answer).Server), "LICET_TIMEOUT=1s"), args...)
 		if strings.ContainsAny(got.Out+got.Err, "\u009b\x7f\u202e\x1b") {
 			t.Errorf("%s: %q", args, got.Out+got.Err)
 		}

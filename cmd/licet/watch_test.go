@@ -45,6 +45,7 @@ func (w *watched) want(from *bufio.Reader, parts ...string) {
 }
 
 func TestWatch(t *testing.T) {
+	t.Parallel()
 	var answer atomic.Value
 	asked := make(chan struct{}, 1000)
 	f := commandtest.NewFake(t, 200, "")

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/licet/licet/internal/audit"
@@ -141,28 +142,29 @@ func TestCopyToAFile(t *testing.T) {
 
 // What is no copy is left alone, and said once; when it has gone, the copy goes on.
 func TestCopyLeavesOtherFilesAlone(t *testing.T) {
-	t.Parallel()
-	for _, text := range []string{"root:x:0:0\n", "secret", "{\"a\":1}\n"} {
-		h, o := newHistory(t), options(t.TempDir())
-		path := filepath.Join(t.TempDir(), "audit.jsonl")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		for _, text := range []string{"root:x:0:0\n", "secret", "{\"a\":1}\n"} {
+			h, o := newHistory(t), options(t.TempDir())
+			path := filepath.Join(t.TempDir(), "audit.jsonl")
+			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			write(t, o, h.writes(9))
+			c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
+			until(t, "a failure", func() bool { return c.Copied().Failing })
+			if now, err := os.ReadFile(path); err != nil || string(now) != text {
+				t.Fatalf("%q %v", now, err)
+			}
+			if err := os.Remove(path); err != nil {
+				t.Fatal(err)
+			}
+			until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
+			copyOf(t, path, 1, 10)
+			if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "something else than copied rows") {
+				t.Error(c.said())
+			}
 		}
-		write(t, o, h.writes(9))
-		c := startCopying(t, o.Dir, "file", &audit.CopyFile{Path: path, Node: "lyon"})
-		until(t, "a failure", func() bool { return c.Copied().Failing })
-		if now, err := os.ReadFile(path); err != nil || string(now) != text {
-			t.Fatalf("%q %v", now, err)
-		}
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
-		until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
-		copyOf(t, path, 1, 10)
-		if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "something else than copied rows") {
-			t.Error(c.said())
-		}
-	}
+	})
 }
 
 // Rows that have given way to the bound before they were copied are counted, and stand in the copy as a gap.

@@ -30,6 +30,10 @@ func scripted(t testing.TB, paths map[string]http.HandlerFunc) func(method, path
 			own(w, r)
 			return
 		}
+		if r.URL.Path == "/v1/reports/verdict" {
+			answers(404, `{"code":"not_found"}`)(w, r) // the client would repeat the question after a wrong answer
+			return
+		}
 		answers(200, `{"role":"operator"}`)(w, r)
 	})})
 	send := func(method, path, body string) *httptest.ResponseRecorder {
