@@ -1,0 +1,38 @@
+package rights_test
+
+import (
+	"testing"
+
+	"github.com/licet/licet/cluster/internal/coretest"
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/timekeeper"
+	"github.com/licet/licet/fsm"
+)
+
+// Only the leader judges, and it refuses for good only once it has applied all earlier entries.
+func TestWhoMayAdminister(t *testing.T) {
+	leader, follower := coretest.New(t), coretest.New(t, coretest.Voter("lyon"))
+	operator := rights.SentBy(rights.FormerOperator, nil)
+	if fault := rights.New(follower, nil).MayAdminister(operator); fault == nil || fault.Kind != failure.NotLeader {
+		t.Errorf("a follower says: %v", fault)
+	}
+	checker := rights.New(leader, timekeeper.New(leader, nil))
+	if fault := checker.MayAdminister(operator); fault != nil {
+		t.Errorf("the operator: %v", fault)
+	}
+	for name, who := range map[string]fsm.Principal{
+		"a token that the state lacks":    {Kind: fsm.ByToken, ID: "1", Role: fsm.Operator},
+		"a license key that claims a lot": {Kind: fsm.ByLicenseKey, ID: "1", Role: fsm.Root},
+		"another actor of an old version": rights.SentBy("ann", nil),
+	} {
+		leader.LeadsTerm.Store(0)
+		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.NotLeader {
+			t.Errorf("%s, before the term is open: %v", name, fault)
+		}
+		leader.LeadsTerm.Store(leader.Raft.CurrentTerm())
+		if fault := checker.MayAdminister(who); fault == nil || fault.Kind != failure.Forbidden {
+			t.Errorf("%s: %v", name, fault)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package upgrade_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/cluster/internal/coretest"
+	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/fsm"
+)
+
+// An older voter holds back new commands. An older member that doesn't vote holds back only snapshots and rules.
+func TestWhoHoldsBackWhat(t *testing.T) {
+	for older, want := range map[string]struct{ commands, snapshotsAndRules bool }{
+		"nobody": {}, "lyon": {true, true}, "replica": {false, true},
+	} {
+		c := coretest.New(t, coretest.Voter("lyon"), coretest.Nonvoter("replica"))
+		u := upgrade.New(c)
+		var err error
+		if u.Features, err = feature.Open(c.Options.DataDir, coretest.ID, "new"); err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range []string{"lyon", "replica"} {
+			says := feature.Own("new")
+			if id == older {
+				says = feature.Announcement{Version: "old", Snapshot: fsm.SnapshotVersion - 1}
+			}
+			if err := u.Features.Hear(id, says, func(string) bool { return true }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if fault := u.Gate().RefuseAll(); (fault != nil) != want.commands || fault != nil && !strings.Contains(fault.Error(), older) {
+			t.Errorf("%s is older, and commands get: %v", older, fault)
+		}
+		if err := u.SnapshotReadable(); (err != nil) != want.snapshotsAndRules {
+			t.Errorf("%s is older, and snapshots get: %v", older, err)
+		}
+		if u.AwaitsRules(c.View()) == want.snapshotsAndRules {
+			t.Errorf("%s is older, and new rules may be adopted: %v", older, want.snapshotsAndRules)
+		}
+	}
+}
