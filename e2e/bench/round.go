@@ -161,7 +161,7 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 	from, resident, pause := 0, int64(0), min(l.For, resumeTime)
 	next := func(ctx context.Context, caller, n int) error { return do(ctx, caller, from+n) }
 	l.For /= 4
-	for range stretches {
+	for stretch := range stretches {
 		got, err := metered(sys, func() (sample, error) { return l.run(ctx, next) })
 		if err != nil {
 			return nil, err
@@ -170,7 +170,9 @@ func warmUp(ctx context.Context, sys system, l load, do operation) (operation, e
 		if from += got.Done + l.Callers; float64(got.Resident) < steady*float64(resident) {
 			break
 		}
-		resident = got.Resident
+		if resident = got.Resident; stretch == stretches-1 {
+			fmt.Fprintf(os.Stderr, "bench: the nodes' memory still grows after %s of warming up; the next figure pays for that.\n", stretches*l.For)
+		}
 	}
 	_, err := settle(ctx, sys, pause)
 	return next, err
