@@ -16,8 +16,8 @@ import (
 // must also compare the lease.
 type leaseTerm struct{ hash, id uint64 }
 
-// termOf hashes with FNV-1a, which is ten times as fast as hash64. Whoever makes names collide gains nothing: he could as
-// well take all his leases under the name itself.
+// termOf hashes with FNV-1a, which is cheaper than hash64. Whoever makes names collide gains nothing: he could as well
+// take all his leases under the name itself.
 func termOf(name string, id uint64) leaseTerm {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte(name)) // it never fails

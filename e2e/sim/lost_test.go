@@ -49,8 +49,8 @@ func (w *world) loseDisk(f fault, s *site) {
 	w.replace(s)
 }
 
-// twoVoteBesides reports whether two voters stay without some sites. A cluster of two voters has no majority once one of them loses its
-// disk, and only `licet recover` helps then.
+// twoVoteBesides reports whether two voters stay without some sites. A cluster of two voters has no majority once one
+// of them loses its disk, and only `licet cluster recover` helps then.
 func (w *world) twoVoteBesides(gone ...*site) bool {
 	staying := slices.DeleteFunc(w.members(), func(s *site) bool {
 		return slices.Contains(gone, s) || s.removed.Load() || !s.votes() && !s.voted.Load()

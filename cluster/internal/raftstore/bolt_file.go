@@ -43,6 +43,7 @@ func touchPages(path string) {
 	defer func() { _ = db.Close() }() // it was only read
 	// A damaged page can point beyond the file.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	// Only a panic matters here.
 	_ = db.View(func(tx *bbolt.Tx) error {
 		tx.Cursor().Bucket().Stats()
 		return nil
