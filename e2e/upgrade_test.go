@@ -98,7 +98,8 @@ func editionAt(t *testing.T, path string) *edition {
 	t.Helper()
 	b := &edition{path: path, keys: map[string]bool{}}
 	var about struct{ Version string }
-	if err := json.Unmarshal([]byte(mustRunBy(t, path, "version", "-o", "json")), &about); err != nil || about.Version == "" {
+	_, says, _ := runBy(t, path, nil, "version", "-o", "json") // only the built program knows its commit
+	if err := json.Unmarshal([]byte(says), &about); err != nil || about.Version == "" {
 		t.Fatalf("%s does not tell its version: %v", path, err)
 	}
 	b.version = about.Version
