@@ -9,6 +9,8 @@ export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath -gcflags=all=-dwarf
 export CGO_ENABLED ?= 0
 # What runs for a moment is compiled without inlining, which is faster.
 BRIEF := -gcflags='all=-dwarf=false -l' -gcflags=std=-dwarf=false
+# The compiler is faster if it collects its garbage less often. Tests must not see this.
+ROOMY := GOGC=400 GOMEMLIMIT=2GiB
 # The linter's cache holds paths, which would be wrong in another clone.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
@@ -35,17 +37,16 @@ BENCHFLAGS ?=
 DEVFLAGS  ?=
 SIZEFLAGS ?=
 
-# Tests of the built program run last and alone: they take longest, say least about where a fault is, and busy
-# neighbours could make their clusters elect new leaders. Under virtual time, no neighbour can.
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
-VIRTUAL  = $(filter %/e2e/rules %/e2e/sim,$(PACKAGES))
-UNIT     = $(filter-out %/e2e $(VIRTUAL),$(PACKAGES))
+# These packages take longest, so they begin first.
+LONG     = $(addprefix github.com/licet/licet/,cmd/licet/install fsm api e2e/rules e2e/sim)
+UNIT     = $(filter-out %/e2e %/e2e/rules %/e2e/sim,$(PACKAGES))
 TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test unit e2e faults faults-all sim sim-soak bounds sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client release package package-test reproducible vagrant-up ci ahead-test ahead-rest clean
 
 help: ## list the targets
@@ -58,18 +59,13 @@ demo: build ## start three nodes with a company of 150 people and a year of its 
 	@go build -o $(BIN)/demo ./e2e/company/demo && $(BIN)/demo $(DEVFLAGS)
 
 build: ## build ./licet, one static file
-	@CGO_ENABLED=0 go build $(BUILDFLAGS) -o licet ./cmd/licet
+	@CGO_ENABLED=0 $(ROOMY) go build $(BUILDFLAGS) -o licet ./cmd/licet
 
-test: ## test everything; needs Go, and on Linux also perl and ps
-	$(TEST) $(TESTFLAGS) $(VIRTUAL) $(UNIT)
-	$(TEST) $(TESTFLAGS) ./e2e
+# Some packages mostly wait, so one more runs at a time than there are processors.
+test: ahead-test ## test all packages, with whole clusters in one process
+	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(LONG) $(filter-out %/e2e $(LONG),$(PACKAGES))
 
-unit: ## test everything but e2e, and play the rule scripts on one state machine
-	$(TEST) $(TESTFLAGS) $(UNIT)
-	go test -run '^TestRules$$' $(TESTFLAGS) ./e2e/rules
-
-e2e: ## test the built program, and the rule scripts on clusters
-	$(TEST) $(TESTFLAGS) $(VIRTUAL)
+e2e: ## test the built program in real processes, with signals, kills and terminals; on Linux it needs perl and ps
 	$(TEST) $(TESTFLAGS) ./e2e
 
 faults: $(BIN)/faults.test ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
@@ -97,7 +93,7 @@ bounds: ## run the model, and SEEDS simulations (10), on a build whose state mac
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)
 
-# The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `test` runs all.
+# The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `e2e` runs all.
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # It leaves these out: they take longest, and one thing happens after the other.
 CALM := TestNoRouteCrossesCustomers|TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestReportsPage|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
@@ -238,9 +234,9 @@ vagrant-up: package ## start three machines with Vagrant
 ci: ## do all that a change must pass
 	bash .ci/run
 
-# CI compiles ahead of its steps. `go list -export` fills the cache and links nothing.
+# `test` and CI compile ahead of their tests. `go list -export` fills the cache and links nothing.
 ahead-test:
-	go list -export -test ./... >/dev/null
+	@$(ROOMY) go list -export -test ./... >/dev/null
 
 ahead-rest: $(BIN)/package.stamp
 	for tag in faults runbook ldap upgrade browser docker languages; do go list -export -test -tags "$(TAGS) $$tag" ./e2e >/dev/null || exit; done
