@@ -50,16 +50,16 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (cut bool, err er
 	switch err := logs.GetLog(index, &entry); {
 	case errors.Is(err, raft.ErrLogNotFound):
 		// The log ends before index, or an earlier snapshot left a gap here. Entries after the gap
-		// follow the snapshot, and stay.
+		// follow the snapshot, and stay. They may have arrived since first was read.
 	case err != nil:
 		return false, err
 	case entry.Term == term:
 		return false, nil
 	default:
-		to = last
+		to, cut = last, true
 	}
 	if err := logs.DeleteRange(first, to); err != nil {
 		return false, fmt.Errorf("drop entries %d to %d: %w", first, to, err)
 	}
-	return last >= index, nil
+	return cut, nil
 }
