@@ -26,6 +26,10 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	if before.version == now.version {
 		t.Fatalf("both builds call themselves %s, so none could be told from the other", now.version)
 	}
+	// Revision 5 of the rules came together with this command.
+	code, _, _ := runBy(t, *older, nil, "help", "customer")
+	lacksRevision5 := code != 0
+	closed := "You can't roll back to version " + before.version
 	// The certificates end soon. A reminder of that must not prevent the rollback.
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots, tlsFlags: []string{"--days", "50"}})
 	c.putContract("load", 1_000_000)
@@ -59,7 +63,10 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		}
 		c.snapshotsGoOn(writes)
 		open.check("the " + step.name)
-		if said := c.on(c.Leader(), "status"); step.to == now && !strings.Contains(said, "from version "+before.version+" can still be undone") {
+		// Status mentions a rollback only if the earlier build lacks something that this one has.
+		said := c.on(c.Leader(), "status")
+		offered := strings.Contains(said, "from version "+before.version+" can still be undone")
+		if step.to == now && (lacksRevision5 && !offered || strings.Contains(said, closed)) {
 			t.Errorf("after the %s, status says\n%s", step.name, said)
 		}
 	}
@@ -78,12 +85,12 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	c.on(c.Leader(), "person", "forget", "quistgaard@acme.example")
 	c.forgotten("quistgaard")
 	c.on(c.Leader(), "pool", "own", "rigs", "3")
-	// Every release lacks the rules that a new limit needs in a busy pool of two purchases.
+	// A new limit in a busy pool of two purchases needs revision 5.
 	c.busyPurchases()
 	c.limitPurchases()
 	c.seatsForAnn(1, apiv1.CodeLimitReached)
-	if said := c.on(c.Leader(), "status"); !strings.Contains(said, "You can't roll back to version "+before.version) {
-		t.Errorf("after a command that needs the new rules, status says\n%s", said)
+	if said := c.on(c.Leader(), "status"); strings.Contains(said, closed) != lacksRevision5 {
+		t.Errorf("after a command that needs revision 5, status says\n%s", said)
 	}
 	eventually(t, "the reminder of the certificates comes", func() error {
 		if said := c.on(c.Leader(), "notice", "list", "-o", "json"); !strings.Contains(said, "certificate_expires") {
