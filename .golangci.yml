@@ -162,6 +162,9 @@ linters:
         # A file that the user names may be a link, a device or a pipe.
         - pattern: ^(os\.(Create|WriteFile)|renameio\..+)$
           msg: "it replaces devices, or writes half a file: use Save or SaveTo of cmd/licet/command/save.go"
+        - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
+          pkg: ^math/rand/v2$
+          msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"
         # Everywhere.
         - pattern: ^time\.Sleep$
           msg: "a sleep hopes that something has happened: wait for the condition itself, or for a context"
@@ -194,6 +197,10 @@ linters:
       - linters: [forbidigo]
         text: it replaces devices
         path: (cmd/licet/command/(save|commandtest/.*)|_test)\.go$
+      # Only tests need numbers that repeat.
+      - linters: [forbidigo]
+        text: could not be repeated
+        path-except: (_test\.go$|^e2e/)
       # The process ends in main, and in the main of a test binary.
       - linters: [forbidigo]
         text: only main ends

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/internal/pace"
 	"github.com/licet/licet/transport"
@@ -36,7 +37,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 	today := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		pace.Sleep(t.Context(), time.Until(today)) // virtual time begins in the year 2000
-		simulated := network.New(rand.New(rand.NewPCG(rand.Uint64(), 0)))
+		simulated := network.New(seed.Rand(t.Name()))
 		simulated.SetFlawless()
 		networks.Store(t, simulated)
 		t.Cleanup(func() {
@@ -74,7 +75,7 @@ func openPort(t testing.TB, address string, options transport.Options) *transpor
 // lastPort is the port that freeAddress tried last, as an offset from firstPort.
 var lastPort atomic.Uint32
 
-func init() { lastPort.Store(rand.Uint32N(portCount)) }
+func init() { lastPort.Store(rand.Uint32N(portCount)) } //nolint:forbidigo // two runs on one machine need different ports
 
 // Test ports lie below the system's ephemeral range, and each is used only once per run. So a
 // stopped node finds its port still free when it restarts.

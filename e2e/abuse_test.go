@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
@@ -19,10 +18,11 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/e2e/seed"
 )
 
 // timed makes TestHostileClients assert times, which it prints otherwise: `make hostile`.
-var timed = flag.Bool("timed", false, "assert latencies beside hostile clients; for a machine that does nothing else")
+var timed = flag.Bool("timed", false, "also check how long things take; for a machine that does nothing else")
 
 const (
 	// hostileRounds are phases undisturbed, disturbed, undisturbed, each with so many checkouts and check-ins, or as many as the
@@ -314,12 +314,13 @@ func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
 	for _, bytes := range hostileBytes() {
 		noise = append(noise, bytes[:min(len(bytes), 64<<10)])
 	}
+	draw := seed.Rand(n.id)
 	ports := []int{n.httpPort, n.port, n.gPort}
 	any := func(list [][]byte) []byte {
 		if len(list) == 0 {
 			return nil
 		}
-		return list[rand.IntN(len(list))]
+		return list[draw.IntN(len(list))]
 	}
 	desk, err := tls.LoadX509KeyPair(c.path("client-desk.pem"), c.path("client-desk-key.pem"))
 	if err != nil {
@@ -338,7 +339,7 @@ func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
 	item := `{"check_in":{"lease":1,"handle":"stolen"}}`
 	bulk := `{"items":[` + strings.Repeat(item+",", 499) + item + `]}`
 	return []func(){
-		func() { throw("tcp", loopback(ports[rand.IntN(len(ports))]), any(noise)) },
+		func() { throw("tcp", loopback(ports[draw.IntN(len(ports))]), any(noise)) },
 		// Half a handshake, a body that never comes, a length beyond everything, a frame of gossip of 4 GiB.
 		func() { throw("tcp", loopback(n.port), []byte{0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00}) },
 		func() {
@@ -355,7 +356,7 @@ func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
 				_ = conn.Close()
 			}
 		},
-		func() { request("GET", "/v1/status", "", "guess-"+strconv.Itoa(rand.Int())) },
+		func() { request("GET", "/v1/status", "", "guess-"+strconv.Itoa(draw.Int())) },
 		func() { request("POST", "/v1/bulk", bulk, bearer) },
 		func() { request("POST", "/v1/leases/1/renew", `{"handle":"stolen"}`, bearer) },
 		func() { flood(loopback(n.httpPort), 20) },

@@ -19,12 +19,12 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/e2e/seed"
 )
 
 var (
 	faultRuns  = flag.Int("runs", 5, "how many runs of real faults `N` TestFaultRuns makes")
-	faultSeed  = flag.Uint64("run-seed", 0, "the `SEED` of the first of them, and each has the next one; 0 draws it")
-	faultTime  = flag.Duration("run-for", 0, "begin no run after so `long`; 0 sets no bound")
+	faultSeed  = flag.Uint64("run-seed", seed.Value(), "the `SEED` of the first run; each further run has the next one")
 	faultKinds = flag.String("run-kinds", "", "make plans of faults alone whose names match this `EXPRESSION`")
 )
 
@@ -44,17 +44,10 @@ func TestFaultRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := *faultSeed
-	if seed == 0 {
-		seed = uint64(rand.Uint32())
-	}
 	all := &faultTally{count: map[string]int{}, passes: passes{map[string]int{}, map[string]int{}}}
-	began := time.Now()
 	for i := range *faultRuns {
-		if *faultTime > 0 && time.Since(began) > *faultTime {
-			break
-		}
-		t.Run(fmt.Sprint(seed+uint64(i)), func(t *testing.T) { all.run(t, with, seed+uint64(i)) })
+		runSeed := *faultSeed + uint64(i)
+		t.Run(fmt.Sprint(runSeed), func(t *testing.T) { all.run(t, with, runSeed) })
 	}
 	fmt.Print(all)
 	if unseen := all.passes.unseen(); len(unseen) > 0 && len(all.took) >= 2*len(failpoints) {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -90,7 +89,7 @@ func (r *reader) read(parts []*section) {
 
 func newReader(t *testing.T) *reader {
 	t.Helper()
-	r := &reader{t: t, dir: filepath.Join(clusterDir(t), "work"), scratch: t.TempDir(), nodes: map[string]*process{}, base: runbookPorts(t), inbox: startInbox(t)}
+	r := &reader{t: t, dir: filepath.Join(clusterDir(t), "work"), scratch: t.TempDir(), nodes: map[string]*process{}, base: devBasePort(t), inbox: startInbox(t)}
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +167,7 @@ func (r *reader) makeCluster() {
 		} else if code == 0 {
 			break
 		}
-		r.base = runbookPorts(r.t)
+		r.base = devBasePort(r.t)
 	}
 	made, kept := filepath.Join(r.dir, "licet-dev"), filepath.Join(r.scratch, "licet-dev")
 	for _, id := range sites {
@@ -191,33 +190,6 @@ func (r *reader) copy(to, from string) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-}
-
-// runbookPorts is a port that ends on 1, as that of `licet dev` does, which the page's sed counts on. Those of five nodes are free.
-func runbookPorts(t *testing.T) int {
-	t.Helper()
-	portBook.Lock()
-	defer portBook.Unlock()
-	for range 100 {
-		base := (firstPort+rand.IntN(lastPort-firstPort-300))/10*10 + 1
-		set, free := new(portSet), true
-		for i := range 15 {
-			port := base + i/5*100 + i%5
-			free = free && !portBook.given[port] && set.hold(port)
-		}
-		if err := set.release(); err != nil {
-			t.Fatal(err)
-		}
-		if !free {
-			continue
-		}
-		for i := range 15 {
-			portBook.given[base+i/5*100+i%5] = true
-		}
-		return base
-	}
-	t.Fatal("no free ports")
-	return 0
 }
 
 // newCluster wipes everything and starts three nodes.

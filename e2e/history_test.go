@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/history"
+	"github.com/licet/licet/e2e/seed"
 )
 
 // clientHistory is clients who use a pool and the instances of a contract that are theirs alone, through all nodes, and note all
@@ -47,6 +48,7 @@ func startHistory(c *Cluster, clients int) *clientHistory {
 			o = client.Options{Endpoints: o.Endpoints[:1], Timeout: 700 * time.Millisecond}
 		}
 		p := &player{h: h, cl: c.newClient(o), ctx: ctx, who: i, user: fmt.Sprintf("h%d@x.org", i)}
+		p.draw = seed.Rand(c.t.Name() + p.user)
 		h.clients.Go(p.play)
 	}
 	return h
@@ -96,7 +98,7 @@ func (h *clientHistory) check() {
 	t.Helper()
 	h.cancel()
 	h.clients.Wait()
-	last := &player{h: h, cl: h.c.http, ctx: context.Background(), who: 99}
+	last := &player{h: h, cl: h.c.http, ctx: context.Background(), who: 99, draw: seed.Rand(t.Name())}
 	for _, kind := range []history.Kind{history.ReadPool, history.ReadLeases, history.ReadTickets, history.ReadInstances, history.ReadTotal} {
 		last.read(history.Input{Kind: kind})
 	}
@@ -120,6 +122,7 @@ type player struct {
 	h      *clientHistory
 	cl     *client.Client
 	ctx    context.Context
+	draw   *rand.Rand
 	who    int
 	user   string
 	asked  int
@@ -134,13 +137,13 @@ func (p *player) play() {
 		p.turn()
 		select {
 		case <-p.ctx.Done():
-		case <-time.After(rand.N(40 * time.Millisecond)):
+		case <-time.After(time.Duration(p.draw.IntN(40)) * time.Millisecond):
 		}
 	}
 }
 
 func (p *player) turn() {
-	switch x := rand.IntN(100); {
+	switch x := p.draw.IntN(100); {
 	case x < 22:
 		p.checkout()
 	case x < 38:
@@ -190,7 +193,7 @@ func (p *player) ask(in history.Input, do done) (history.Output, bool) {
 			fallthrough
 		case err == nil:
 			call.End(out)
-			if !in.Kind.Reads() && rand.IntN(10) == 0 {
+			if !in.Kind.Reads() && p.draw.IntN(10) == 0 {
 				_, _ = do(ctx) // a repeat changes nothing, or the history does not fit (rule E1)
 			}
 			return out, true
@@ -198,7 +201,7 @@ func (p *player) ask(in history.Input, do done) (history.Output, bool) {
 			// Nothing was done; were that not true, the rest of the history would not fit.
 			call.Drop()
 			return history.Output{}, false
-		case rand.IntN(2) == 0 && call.Spare(), late == 20:
+		case p.draw.IntN(2) == 0 && call.Spare(), late == 20:
 			call.Leave()
 			return history.Output{}, false
 		}
@@ -235,7 +238,7 @@ func (p *player) some(list *[]uint64) uint64 {
 	if len(*list) == 0 {
 		return 0
 	}
-	return (*list)[len(*list)-1-rand.IntN(min(8, len(*list)))]
+	return (*list)[len(*list)-1-p.draw.IntN(min(8, len(*list)))]
 }
 
 func (p *player) know(list *[]uint64, id uint64) {
@@ -247,9 +250,9 @@ func (p *player) know(list *[]uint64, id uint64) {
 func (p *player) checkout() {
 	products := p.h.recorder.Setup().Products
 	in := history.Input{
-		Kind: history.Checkout, Holder: p.secret(), User: p.user, Product: products[rand.IntN(len(products))].Name, Count: 1, Queue: rand.IntN(3) > 0,
+		Kind: history.Checkout, Holder: p.secret(), User: p.user, Product: products[p.draw.IntN(len(products))].Name, Count: 1, Queue: p.draw.IntN(3) > 0,
 	}
-	switch rand.IntN(8) {
+	switch p.draw.IntN(8) {
 	case 0:
 		in.Days, in.Queue = 1, false
 	case 1, 2:
@@ -295,7 +298,7 @@ func (p *player) endLease() {
 	if len(p.leases) == 0 {
 		return
 	}
-	i := rand.IntN(len(p.leases))
+	i := p.draw.IntN(len(p.leases))
 	x := p.leases[i]
 	p.leases = slices.Delete(p.leases, i, i+1)
 	p.asked++
@@ -304,17 +307,17 @@ func (p *player) endLease() {
 		return p.cl.Return(ctx, x.id, x.handle)
 	}
 	switch {
-	case x.token != "" && rand.IntN(4) > 0:
+	case x.token != "" && p.draw.IntN(4) > 0:
 		in = history.Input{Kind: history.ReturnBorrow, Lease: x.id}
 		do = func(ctx context.Context) (*client.Answer[apiv1.LeaseEnded], error) {
 			return p.cl.ReturnBorrow(ctx, x.token)
 		}
-	case rand.IntN(10) == 0:
+	case p.draw.IntN(10) == 0:
 		p.revoke(x.id)
 		return
 	}
 	out, told := p.ended(in, do)
-	if !told || out.Code != "" || rand.IntN(4) == 0 {
+	if !told || out.Code != "" || p.draw.IntN(4) == 0 {
 		// It may be there still, or is not, and is returned once more.
 		p.leases = append(p.leases, x)
 	}
@@ -340,8 +343,8 @@ func (p *player) revoke(id uint64) {
 // renew renews a lease, or tries to with another's.
 func (p *player) renew() {
 	x := owned{id: p.some(&p.h.leases), handle: "of nobody", holder: "nobody"}
-	if len(p.leases) > 0 && rand.IntN(4) > 0 {
-		x = p.leases[rand.IntN(len(p.leases))]
+	if len(p.leases) > 0 && p.draw.IntN(4) > 0 {
+		x = p.leases[p.draw.IntN(len(p.leases))]
 	}
 	if x.id == 0 {
 		return
@@ -361,7 +364,7 @@ func (p *player) ticket() {
 	for product, x := range p.tickets {
 		p.asked++
 		in := history.Input{Kind: history.Keep, Ticket: x.id, Holder: x.holder}
-		switch rand.IntN(8) {
+		switch p.draw.IntN(8) {
 		case 0:
 			in.Kind = history.Leave
 			out, told := p.ask(in, func(ctx context.Context) (history.Output, error) {
@@ -397,7 +400,7 @@ func (p *player) ticket() {
 
 func (p *player) resizePool() {
 	s := p.h.recorder.Setup()
-	size := 2 + rand.Uint64N(4)
+	size := 2 + p.draw.Uint64N(4)
 	p.asked++
 	p.ask(history.Input{Kind: history.ResizePool, Size: size}, func(ctx context.Context) (history.Output, error) {
 		a, err := p.cl.Pool(ctx, s.Pool)
@@ -427,7 +430,7 @@ func (p *player) tidy() {
 func (p *player) look() {
 	in := history.Input{Kind: []history.Kind{
 		history.ReadPool, history.ReadLease, history.ReadTicket, history.ReadTickets, history.ReadInstance, history.ReadInstances, history.ReadTotal,
-	}[rand.IntN(7)]}
+	}[p.draw.IntN(7)]}
 	switch in.Kind {
 	case history.ReadLease:
 		in.Lease = p.some(&p.h.leases)
@@ -534,10 +537,10 @@ func (p *player) readInstances(ctx context.Context, in history.Input) (out histo
 }
 
 func (p *player) instance() {
-	in := history.Input{Kind: history.Create, Name: string(rune('a' + rand.IntN(8))), N: 1 + rand.Uint64N(4)}
-	if serial := p.some(&p.h.serials); serial != 0 && rand.IntN(2) == 0 {
-		in = history.Input{Kind: history.Resize, Serial: serial, N: 1 + rand.Uint64N(6)}
-		if rand.IntN(2) == 0 {
+	in := history.Input{Kind: history.Create, Name: string(rune('a' + p.draw.IntN(8))), N: 1 + p.draw.Uint64N(4)}
+	if serial := p.some(&p.h.serials); serial != 0 && p.draw.IntN(2) == 0 {
+		in = history.Input{Kind: history.Resize, Serial: serial, N: 1 + p.draw.Uint64N(6)}
+		if p.draw.IntN(2) == 0 {
 			in = history.Input{Kind: history.Remove, Serial: serial}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"testing"
 )
 
 // Ports are taken below those that the system gives to outgoing connections,
@@ -37,7 +38,7 @@ func holdPorts(n int) (*portSet, error) {
 		if len(s.ports) == n {
 			return s, nil
 		}
-		if port := firstPort + rand.IntN(lastPort-firstPort+1); !portBook.given[port] && s.hold(port) {
+		if port := randomPort(lastPort); !portBook.given[port] && s.hold(port) {
 			portBook.given[port] = true
 			s.ports = append(s.ports, port)
 		}
@@ -67,6 +68,39 @@ func (s *portSet) release() error {
 	}
 	s.held = nil
 	return errors.Join(errs...)
+}
+
+// devBasePort returns a value for `licet dev --base-port` that leaves free ports for five nodes.
+// It ends in 1 like the default, which the commands in the manual rely on.
+func devBasePort(t *testing.T) int {
+	t.Helper()
+	portBook.Lock()
+	defer portBook.Unlock()
+	for range 100 {
+		base := randomPort(lastPort-300)/10*10 + 1
+		set, free := new(portSet), true
+		for i := range 15 {
+			port := base + i/5*100 + i%5
+			free = free && !portBook.given[port] && set.hold(port)
+		}
+		if err := set.release(); err != nil {
+			t.Fatal(err)
+		}
+		if !free {
+			continue
+		}
+		for i := range 15 {
+			portBook.given[base+i/5*100+i%5] = true
+		}
+		return base
+	}
+	t.Fatal("no free ports")
+	return 0
+}
+
+// randomPort ignores the tests' seed, because two runs on one machine need different ports.
+func randomPort(highest int) int {
+	return firstPort + rand.IntN(highest-firstPort+1) //nolint:forbidigo // see above
 }
 
 func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/e2e/seed"
 )
 
 // rigJob notes its name in its rig's file for as long as it runs. Its tool has a session of its own and
@@ -93,7 +93,7 @@ func TestRunIsExclusive(t *testing.T) {
 		fates = append(fates, slices.Repeat([]mishap{m}, m.times)...)
 	}
 	fates = append(fates, make([]mishap, jobs-len(fates))...)
-	rand.Shuffle(jobs, func(a, b int) { fates[a], fates[b] = fates[b], fates[a] })
+	seed.Rand(t.Name()).Shuffle(jobs, func(a, b int) { fates[a], fates[b] = fates[b], fates[a] })
 	l.unstarted.Store(jobs)
 	var next atomic.Int64
 	var all sync.WaitGroup

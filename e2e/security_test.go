@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -168,7 +166,7 @@ func grep(text, part string) string {
 // fly, and goes on with them after a stop, also when the key was rotated.
 func TestDevelopmentClusterIsSecured(t *testing.T) {
 	t.Parallel()
-	dir, base := filepath.Join(clusterDir(t), "dev"), freeBase(t)
+	dir, base := filepath.Join(clusterDir(t), "dev"), devBasePort(t)
 	for _, rotate := range []bool{true, false} {
 		var out, errs lockedBuffer
 		cmd := exec.Command(program, "dev", "--dir", dir, "--base-port", strconv.Itoa(base))
@@ -208,30 +206,6 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 			t.Errorf("%s: %v, %v", secret, info, err)
 		}
 	}
-}
-
-// freeBase is a port of which those that a development cluster takes are free.
-func freeBase(t *testing.T) int {
-	t.Helper()
-	for range 50 {
-		base := 20000 + rand.IntN(10000)
-		free := true
-		for _, offset := range []int{0, 1, 2, 100, 101, 102, 200, 201, 202} {
-			l, err := net.Listen("tcp", loopback(base+offset))
-			if err != nil {
-				free = false
-				break
-			}
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if free {
-			return base
-		}
-	}
-	t.Fatal("no free ports")
-	return 0
 }
 
 // lockedBuffer is a process's output while it is written.

@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -21,6 +20,7 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
+	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -82,7 +82,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 // startSites starts a cluster, in a test that runs virtually. It stops with the test. People are told of things only if that is wanted, as what is written for it stands between other rows.
 func startSites(t testing.TB, telling bool) *sites {
 	t.Helper()
-	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf, network: network.New(rand.New(rand.NewPCG(rand.Uint64(), 0)))}
+	s := &sites{t: t, clock: newDriven(), fatalf: t.Fatalf, network: network.New(seed.Rand(t.Name()))}
 	s.network.SetFlawless()
 	s.transport = &http.Transport{
 		MaxIdleConnsPerHost: 64,

@@ -15,21 +15,24 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/e2e/seed"
 )
 
 var (
-	forFlag   = flag.Duration("for", 0, "for how long to run fresh seeds; 0: two short ones")
-	seedsFlag = flag.Uint64("seeds", 0, "how many fresh seeds to run, however long that takes; 0: as many as there is time for")
-	fromFlag  = flag.Uint64("from", 0, "the first fresh seed; 0: any")
-	retryFlag = flag.Uint64("retry", 0, "run this seed alone, again and again until it fails")
-	timesFlag = flag.Int("times", 20, "how often -retry runs its seed at most")
-	soakFlag  = flag.Bool("soak", false, "have loads of all kinds, on all processors")
+	seedsFlag  = flag.Uint64("seeds", 0, "how many seeds to run; without this and -for, two short ones")
+	forFlag    = flag.Duration("for", 0, "run seeds for this long, instead of a number of them")
+	fromFlag   = flag.Uint64("from", seed.Value(), "the first seed; 0 draws a fresh one")
+	failedFlag = flag.Bool("failed", false, "also run the seeds in "+failedSeeds)
+	retryFlag  = flag.Uint64("retry", 0, "run this seed alone, again and again until it fails")
+	timesFlag  = flag.Int("times", 20, "how often -retry runs its seed at most")
+	soakFlag   = flag.Bool("soak", false, "have loads of all kinds, on all processors")
 )
 
 // shortSpan is the span of seeds that run with all other tests.
 const shortSpan = 10 * time.Second
 
-// failedSeeds has the seeds that ever failed, one a line, before what it was that they found.
+// failedSeeds lists the runs that found a bug: on each line the seed, the load and the bug.
 const failedSeeds = "testdata/failed.txt"
 
 // run decides the plan of a simulation: its nodes, its faults and its clients' random numbers. It does not decide the order of
@@ -148,7 +151,7 @@ func workDir(t *testing.T) string {
 	return dir
 }
 
-// TestSim runs the seeds that ever failed, and fresh ones.
+// TestSim runs a series of seeds, and with -failed those that once found a bug.
 func TestSim(t *testing.T) {
 	if *retryFlag != 0 {
 		retry(t, chosen(t, *retryFlag))
@@ -163,19 +166,23 @@ func TestSim(t *testing.T) {
 		if *spanFlag == 0 {
 			*spanFlag = shortSpan
 		}
-	case !*soakFlag:
-		for _, seed := range failedBefore(t) {
-			judge(t, runSeed(t, chosen(t, seed)))
-		}
 	}
 	if s.from == 0 {
-		s.from = 1 + rand.Uint64N(math.MaxUint32)
+		s.from = 1 + rand.Uint64N(math.MaxUint32) //nolint:forbidigo // -from=0 asks for a fresh seed
 	}
 	workers := 1
 	if *soakFlag {
 		workers = runtime.NumCPU()
 	}
 	t.Run("seeds", func(t *testing.T) {
+		if *failedFlag {
+			for _, r := range failedBefore(t) {
+				t.Run(fmt.Sprint(r.seed), func(t *testing.T) {
+					t.Parallel()
+					judge(t, runSeed(t, r))
+				})
+			}
+		}
 		for range workers {
 			t.Run("worker", func(t *testing.T) {
 				t.Parallel()
@@ -198,8 +205,8 @@ func retry(t *testing.T, r run) {
 	t.Logf("seed %d passed %d times; each run takes another course, so a rare failure may need more: -times", r.seed, *timesFlag)
 }
 
-// failedBefore are the seeds that ever failed.
-func failedBefore(t *testing.T) (seeds []uint64) {
+// failedBefore reads the runs in failedSeeds.
+func failedBefore(t *testing.T) (runs []run) {
 	t.Helper()
 	text, err := os.ReadFile(failedSeeds)
 	if err != nil {
@@ -209,14 +216,16 @@ func failedBefore(t *testing.T) (seeds []uint64) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		number, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-		seed, err := strconv.ParseUint(number, 10, 64)
-		if err != nil {
-			t.Fatalf("%s: %v", failedSeeds, err)
+		var number uint64
+		var name string
+		_, err := fmt.Sscan(line, &number, &name)
+		l, known := loads[name]
+		if err != nil || !known {
+			t.Fatalf("%s: this line must begin with a seed and a load: %s", failedSeeds, line)
 		}
-		seeds = append(seeds, seed)
+		runs = append(runs, run{seed: number, load: l, span: l.span, keep: "all"})
 	}
-	return seeds
+	return runs
 }
 
 // judge fails the test if a seed failed. That course may never come again, so all that the run said is kept in a file.
@@ -237,6 +246,7 @@ func judge(t *testing.T, r result) {
 		t.Fatal(err)
 	}
 	t.Logf("all events and the nodes' logs are in %s", path)
+	t.Logf("once the bug is fixed, add this line to e2e/sim/%s: %d %s WHAT IT FOUND", failedSeeds, r.seed, r.load.name)
 }
 
 // mostSaid is how many bytes of a failed run's output are printed: after a panic it has the stack of each goroutine.

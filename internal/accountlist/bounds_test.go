@@ -1,7 +1,7 @@
 package accountlist
 
 import (
-	"crypto/rand"
+	"math/rand/v2"
 	"runtime"
 	"strings"
 	"testing"
@@ -14,7 +14,7 @@ func TestBounds(t *testing.T) {
 	// padding lets a workbook unpack to more, so that it meets the other bounds.
 	padded := func(padding int, part, text string) []byte {
 		noise := make([]byte, padding)
-		_, _ = rand.Read(noise) // it never fails
+		_, _ = rand.NewChaCha8([32]byte{}).Read(noise) // it never fails
 		return packed(t, map[string]string{"xl/workbook.xml": "<workbook/>", "noise": string(noise), part: text})
 	}
 	sheet := func(padding int, rows string) []byte { return padded(padding, "xl/worksheets/sheet1.xml", head+rows) }
@@ -52,7 +52,7 @@ func TestBounds(t *testing.T) {
 // A workbook can repeat a long text at no cost to its own size.
 func TestRepeatedText(t *testing.T) {
 	noise := make([]byte, 100_000)
-	_, _ = rand.Read(noise) // it never fails
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise) // it never fails
 	_, err := ReadAny(packed(t, map[string]string{
 		"xl/workbook.xml": "<workbook/>", "noise": string(noise),
 		"xl/sharedStrings.xml":     "<si><t>" + strings.Repeat("a", 190) + "</t></si>",

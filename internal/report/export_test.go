@@ -2,8 +2,9 @@ package report
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"time"
+
+	"github.com/licet/licet/e2e/seed"
 )
 
 // Looked is how many tickets offers were considered for.
@@ -39,13 +40,14 @@ func (s Source) Hours(span Span, levels Level) (list []Hour, err error) {
 
 // WriteBusyYear stores figures of pools that differ in each hour.
 func WriteBusyYear(trail string, from time.Time, pools int) error {
+	draw := seed.Rand("busy year")
 	for date := from; date.Before(from.Add(365 * day)); date = date.Add(day) {
 		d := &dayWriter{dayHeader: dayHeader{From: date, To: date.Add(day)}}
 		for i := range pools * 24 {
 			at := date.Add(time.Duration(i%24) * time.Hour)
 			d.add(&Hour{
 				Label: Label{Level: PerPool, Pool: fmt.Sprint("pool-", i/24)}, From: at, To: at.Add(time.Hour),
-				Peak: rand.Uint64N(50), Size: 50, SeatMs: rand.Uint64N(1e8), Denials: rand.Uint64N(9),
+				Peak: draw.Uint64N(50), Size: 50, SeatMs: draw.Uint64N(1e8), Denials: draw.Uint64N(9),
 			})
 		}
 		if err := d.write(trail); err != nil {
