@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/licet/licet/api"
@@ -87,27 +88,37 @@ func TestPanics(t *testing.T) {
 
 // E2: a write that times out has an unknown outcome. A read that times out is a plain timeout.
 func TestDeadlines(t *testing.T) {
-	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
-		codes := problemsOf(op.Operation)["504"]
-		if codes == nil || op.OperationID == "getProfile" {
-			t.Skip("it does not wait")
+	for _, op := range operations() {
+		waits := problemsOf(op.Operation)["504"] != nil && op.OperationID != "getProfile"
+		if !waits {
+			continue
 		}
-		want := apiv1.CodeTimeout
-		if slices.Contains(codes, "outcome_unknown") {
-			want = apiv1.CodeOutcomeUnknown
-		}
-		// These operations read before they write: the cluster id, a directory's accounts or a
-		// person's seats. A backup without the private key doesn't write at all.
-		if slices.Contains([]string{"putContract", "addCustomer", "createInstance", "resizeInstance", "getBackup", "returnMyLease", "leaveMyTicket", "forgetPerson"}, op.OperationID) || isScim(op.path) {
-			want = apiv1.CodeTimeout
-		}
-		f.node.hang = true
-		began := time.Now()
-		f.do(sample.with("Licet-Timeout-Ms", "20")).refused(want)
-		if took := time.Since(began); took > 900*time.Millisecond {
-			t.Errorf("it took %s, not the caller's 20 ms", took)
-		}
-	})
+		t.Run(op.OperationID, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { checkDeadline(t, op) })
+		})
+	}
+}
+
+func checkDeadline(t *testing.T, op operation) {
+	want := apiv1.CodeTimeout
+	if slices.Contains(problemsOf(op.Operation)["504"], "outcome_unknown") {
+		want = apiv1.CodeOutcomeUnknown
+	}
+	// These operations read before they write: the cluster id, a directory's accounts or a
+	// person's seats. A backup without the private key doesn't write at all.
+	readsFirst := []string{
+		"putContract", "addCustomer", "createInstance", "resizeInstance", "getBackup", "returnMyLease", "leaveMyTicket", "forgetPerson",
+	}
+	if slices.Contains(readsFirst, op.OperationID) || isScim(op.path) {
+		want = apiv1.CodeTimeout
+	}
+	f, samples := op.fixture(t)
+	f.node.hang = true
+	began := time.Now()
+	f.do(samples[op.OperationID].with("Licet-Timeout-Ms", "20")).refused(want)
+	if took := time.Since(began); took > 20*time.Millisecond {
+		t.Errorf("it took %s, not the caller's 20 ms", took)
+	}
 }
 
 // The caller's deadline never extends the server's.

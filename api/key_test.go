@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -90,7 +91,9 @@ func TestSigningKeysOfTheAPI(t *testing.T) {
 }
 
 // Exporting the private key is a write. If that write fails, no backup is sent.
-func TestBackupWhoseAskingCantBeTold(t *testing.T) {
+func TestBackupWhoseAskingCantBeTold(t *testing.T) { synctest.Test(t, backupWhoseWriteFails) }
+
+func backupWhoseWriteFails(t *testing.T) {
 	f := newFixture(t)
 	with := request{method: "GET", path: "/v1/backup?signing_key=true"}
 	for code, status := range map[string]int{

@@ -27,6 +27,8 @@ type described struct {
 	t      *testing.T
 	router routers.Router
 	seen   map[string]bool
+	// onRequest is called after each request was checked.
+	onRequest func()
 }
 
 func (d *described) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -49,6 +51,9 @@ func (d *described) RoundTrip(r *http.Request) (*http.Response, error) {
 		d.t.Errorf("%s: %v", route.Operation.OperationID, err)
 	}
 	d.seen[route.Operation.OperationID] = true
+	if d.onRequest != nil {
+		d.onRequest()
+	}
 	return d.answer(route.Operation)
 }
 
@@ -111,8 +116,9 @@ func TestEveryRoute(t *testing.T) {
 	ask := apiv1.Checkout{Pool: "design", Product: "cad", User: "ann", Client: "ws", Queue: true}
 	blocked, staged := apiv1.AccountStateBlocked, apiv1.StagedList{Staging: "s", Parts: 1, Sha256: strings.Repeat("0", 64)}
 	// The example holds no event, so only the context ends the stream.
-	brief, done := context.WithTimeout(ctx, 50*time.Millisecond)
+	brief, done := context.WithCancel(ctx)
 	defer done()
+	d.onRequest = done
 	for _, err := range c.Events(brief, client.EventFilter{After: &n, Pool: "design", User: "ann", Ticket: 7, Actor: "operator", Kind: "checkout", Outcome: "ok"}) {
 		t.Error(err)
 	}

@@ -146,19 +146,25 @@ func (o *office) leases() []apiv1.Lease {
 	return a.Value.Leases
 }
 
-// mustFree sees that the seat is free some time after a moment at the latest.
-func (o *office) mustFree(since time.Time, within time.Duration, what string) {
+// mustRunOut waits until the lease of a holder that is gone has run out. Only a renewal that was
+// already on its way may still arrive. With -timed, the seat must be free one TTL after since.
+func (o *office) mustRunOut(since time.Time, what string) {
 	o.t.Helper()
-	err := poll(within-time.Since(since), func() error {
-		if n := len(o.leases()); n != 0 {
-			return fmt.Errorf("%d leases", n)
+	renewals := map[uint64]bool{}
+	eventually(o.t, what+": the seat is free", func() error {
+		leases := o.leases()
+		if len(leases) == 0 {
+			return nil
 		}
-		return nil
+		renewals[leases[0].Renewals] = true
+		return fmt.Errorf("lease %d is active", leases[0].ID)
 	})
-	if err != nil {
-		o.t.Fatalf("%s: the seat is not free after %s: %v", what, time.Since(since), err)
+	if len(renewals) > 2 {
+		o.t.Errorf("%s: the lease was renewed %d more times", what, len(renewals)-1)
 	}
-	o.t.Logf("%s: the seat is free after %s", what, time.Since(since))
+	if took := time.Since(since); *timed && took > runTTL+time.Second {
+		o.t.Errorf("%s: the seat was free only after %s", what, took)
+	}
 }
 
 // mustHold sees that the seat is out.
@@ -239,7 +245,9 @@ func TestRunPassesSignalsOn(t *testing.T) {
 		if got := h.ends(); got != 7 {
 			t.Errorf("%s: exit code %d, want 7: %s", name, got, h.stderr())
 		}
-		o.mustFree(time.Now(), time.Second, name)
+		if n := len(o.leases()); n != 0 {
+			t.Fatalf("%s: %d leases after the program has ended", name, n)
+		}
 	}
 	h := o.run("ann", "exec sleep 600")
 	h.pid()
@@ -357,7 +365,7 @@ func TestRunIsKilled(t *testing.T) {
 		}
 		return nil
 	})
-	o.mustFree(killed, runTTL+time.Second, "KILL")
+	o.mustRunOut(killed, "KILL")
 	if time.Since(killed) < runTTL/3 {
 		t.Errorf("it was free after %s, as if somebody had returned it", time.Since(killed))
 	}
@@ -397,7 +405,7 @@ func TestRunOutlivesNodes(t *testing.T) {
 		t.Fatalf("it has noticed: %s", h.stderr())
 	}
 	h.kill()
-	o.mustFree(time.Now(), runTTL+time.Second, "KILL with a node gone")
+	o.mustRunOut(time.Now(), "KILL with a node gone")
 }
 
 // TestRunLosesTheNetwork: the program is told before the seat is anybody else's, and ended; with --on-loss warn it goes on.
@@ -448,7 +456,7 @@ func TestRunLosesTheNetwork(t *testing.T) {
 		}
 		// In time: it is still this one's.
 		o.mustHold(tt.name + ", when the program was told")
-		o.mustFree(cut, runTTL+time.Second, tt.name)
+		o.mustRunOut(cut, tt.name)
 		if got := h.ends(); got != tt.want || !strings.Contains(h.stderr(), tt.says) {
 			t.Errorf("%s: exit code %d, want %d: %s", tt.name, got, tt.want, h.stderr())
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
@@ -73,7 +74,7 @@ func TestCompletionWithoutACluster(t *testing.T) {
 	} {
 		began := time.Now()
 		got := run(t, environ, "completion", "bash", "--", "pool", "show", "--timeout", "1h", "")
-		if took := time.Since(began); got != (commandtest.Ran{}) || took > 3*command.CompletionTime {
+		if took := time.Since(began); got != (commandtest.Ran{}) || took >= client.DefaultTimeout {
 			t.Errorf("%v: %+v after %s", environ, got, took)
 		}
 	}

@@ -85,6 +85,8 @@ func newSite(t *testing.T, name string, c *clock) *site {
 
 func (s *site) flags() []string {
 	flags := []string{"--dir", s.dir, "--name", s.name, "--host", "127.0.0.1"}
+	// With the default timeouts, a busy machine costs the cluster its leader.
+	flags = append(flags, "--set", "raft.heartbeat_timeout=2s", "--set", "raft.election_timeout=2s")
 	for i, section := range []string{"node", "http", "gossip"} {
 		flags = append(flags, "--set", fmt.Sprintf("%s.listen=127.0.0.1:%d", section, s.ports[i]))
 	}
