@@ -33,6 +33,6 @@
     e.focus({focusVisible: true, preventScroll: true});
     want(e.tabIndex === 0 && document.activeElement === e && getComputedStyle(e).outlineStyle !== "none", "no visible focus", e);
   }
-  document.activeElement.blur();
+  /** @type {HTMLElement} */ (document.activeElement).blur();
   return faults.join("\n");
 })()

@@ -8,7 +8,7 @@ let newest = 0, aimedUntil = 0, stream, timer;
 // A row must not slip away from under a pointer that is about to click.
 for (const kind of ["pointermove", "pointerdown"]) {
   addEventListener(kind, event => {
-    if (event.target.closest?.("a, button")) aimedUntil = performance.now() + aimMs;
+    if (event.target instanceof Element && event.target.closest("a, button")) aimedUntil = performance.now() + aimMs;
   });
 }
 
@@ -16,6 +16,7 @@ for (const kind of ["pointermove", "pointerdown"]) {
 async function refresh() {
   const mine = ++newest;
   try {
+    // @ts-ignore: TypeScript 4.8 doesn't know AbortSignal.timeout.
     const answer = await fetch(location.href, {headers: {"Licet-Refresh": "1"}, signal: AbortSignal.timeout(patienceMs)});
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     while (performance.now() < aimedUntil) await new Promise(wake => setTimeout(wake, aimMs));
@@ -65,6 +66,7 @@ for (const form of document.querySelectorAll("form[data-typing]")) {
   form.addEventListener("input", () => {
     clearTimeout(typing);
     typing = setTimeout(() => {
+      // @ts-ignore: TypeScript doesn't know that URLSearchParams accepts a form's data.
       history.replaceState(null, "", "?" + new URLSearchParams(new FormData(form)));
       refresh();
     }, 250);
@@ -80,8 +82,9 @@ if (!document.cookie.includes("licet-zone=")) {
 if (byId("copier") && navigator.clipboard) {
   byId("copier").hidden = false;
   byId("copier").addEventListener("click", async () => {
-    byId("copy").select();
-    await navigator.clipboard.writeText(byId("copy").value);
+    const field = /** @type {HTMLInputElement} */ (byId("copy"));
+    field.select();
+    await navigator.clipboard.writeText(field.value);
     byId("copier").textContent = "Copied";
   });
 }
