@@ -1,5 +1,5 @@
 # `make help` lists the targets. To run, build and test you need Go and make;
-# for race and ci also a C compiler.
+# for race also a C compiler.
 
 # Raft and memberlist send their metrics to github.com/hashicorp/go-metrics only with this tag.
 TAGS := hashicorpmetrics
@@ -18,11 +18,13 @@ export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 VERSION ?= $(patsubst v%,%,$(shell git describe --tags --match 'v[0-9]*' --dirty 2>/dev/null))
 BUILDFLAGS = -trimpath -buildvcs=$(if $(VERSION),false,auto) -ldflags '-s -w $(if $(VERSION),-X main.release=$(VERSION))'
 
-# Long enough for slow machines; a test that hangs is stopped then.
+# All random choices of tests follow from this number. `.ci/run all` draws a fresh one.
+export TEST_SEED ?= 1
+export RAPID_SEED := $(TEST_SEED)
+
 TESTFLAGS ?=
-FAULTFLAGS ?=
 RUNS      ?= 200
-RUNFOR    ?= 1m
+# Long enough for slow machines; a test that hangs is stopped then.
 TIMEOUT   ?= 20m
 # How many tests of a package run at a time. Those of clusters wait more than they compute.
 PARALLEL  ?= 6
@@ -45,9 +47,13 @@ TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
+# The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
+SUITE_TAGS := faults runbook ldap upgrade browser docker languages size
+SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
+
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser languages console-picture upgrade \
-         image docker-up docker-down docker-test manifests generated-client release package package-test reproducible vagrant-up ci ahead-test ahead-rest clean
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises runbook openssl prometheus ldap browser languages console-picture upgrade \
+         image docker-up docker-down docker-test manifests generated-client dist release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9_-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -65,25 +71,25 @@ build: ## build ./licet, one static file
 test: ahead-test ## test all packages, with whole clusters in one process
 	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(LONG) $(filter-out %/e2e $(LONG),$(PACKAGES))
 
-e2e: ## test the built program in real processes, with signals, kills and terminals; on Linux it needs perl and ps
-	$(TEST) $(TESTFLAGS) ./e2e
+e2e: build ## test the built program in real processes, with signals, kills and terminals; on Linux it needs perl and ps
+	$(TEST) ./e2e -program '$(CURDIR)/licet' $(TESTFLAGS)
 
-faults: $(BIN)/faults.test ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
-	cd e2e && unshare --net --mount ../.bin/faults.test -test.run '^TestFault' -test.timeout $(TIMEOUT) -runs 100 -run-for $(RUNFOR) $(foreach flag,$(FAULTFLAGS),'$(flag)')
+faults: suites ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
+	cd e2e && unshare --net --mount $(SUITE) -test.run '^TestFault' $(TESTFLAGS)
 
-faults-all: $(BIN)/faults.test ## random runs of real faults, RUNS of them (200): an hour; SEED=n RUNS=1 repeats one
-	cd e2e && unshare --net --mount ../.bin/faults.test -test.run '^TestFaultRuns$$' -test.v -test.timeout 0 -runs $(RUNS) $(if $(SEED),-run-seed $(SEED)) $(foreach flag,$(FAULTFLAGS),'$(flag)')
+faults-all: suites ## random runs of real faults, RUNS of them (200): an hour; SEED=n RUNS=1 repeats one
+	cd e2e && unshare --net --mount $(SUITE) -test.run '^TestFaultRuns$$' -test.timeout 0 -runs $(RUNS) -run-seed $(or $(SEED),$$(date +%s)) $(TESTFLAGS)
 
-.PHONY: $(BIN)/faults.test
-$(BIN)/faults.test:
-	go mod download # the tests build the program where there is no network
-	go test -c -tags '$(TAGS) faults' -o $@ ./e2e
+# The fault tests build a variant of the program where there is no network, so its modules must be there.
+suites: build
+	@go mod download
+	@$(ROOMY) go test -c -tags '$(TAGS) $(SUITE_TAGS)' -o '$(BIN)/e2e.test' ./e2e
 
-sim: ## simulate clusters under faults for two minutes, with fresh seeds and all that ever failed; SEED=n runs one until it fails, 20 times at most
-	go test -run '^TestSim$$' -count=1 -v -timeout 1h ./e2e/sim $(if $(SEED),-retry $(SEED),-for 2m) $(SIMFLAGS)
+sim: ## simulate clusters under faults with 20 seeds under all loads, and with those that once found a bug; SEED=n runs one until it fails, 20 times at most
+	go test -run '^TestSim$$' -count=1 -v -timeout 1h ./e2e/sim $(if $(SEED),-retry $(SEED),-failed -soak -seeds 20) $(SIMFLAGS)
 
 sim-soak: ## simulate with fresh seeds for HOURS, or SEEDS of them, on all processors
-	go test -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak $(if $(SEEDS),-seeds $(SEEDS),-for $(HOURS)h) $(SIMFLAGS)
+	go test -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak -from 0 $(if $(SEEDS),-seeds $(SEEDS),-for $(HOURS)h) $(SIMFLAGS)
 
 bounds: ## run the model, and SEEDS simulations (10), on a build whose state machine has small bounds
 	go run ./e2e/sim/overlay -small $(BIN)/small
@@ -112,6 +118,9 @@ race: ## test with the race detector; needs a C compiler
 lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.yml, and messages against buf.yaml
 	$(BIN)/buf lint
 	$(BIN)/golangci-lint run --allow-serial-runners ./...
+
+lint-languages: $(BIN)/workflows.stamp ## check C, C++, Python, Java, C#, JavaScript, shell scripts and the workflow; .ci/install brings the linters
+	PATH="$(BIN):$$PATH" .ci/lint-languages
 
 fmt: $(BIN)/lint.stamp ## format the code as lint wants it
 	$(BIN)/golangci-lint fmt ./...
@@ -148,8 +157,8 @@ hostile: ## measure a well-behaved client beside hostile ones; for a machine tha
 million: ## measure three nodes with a million live leases: minutes, and about 8 GB of memory
 	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
 
-size: ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold, Console or Hosted chooses
-	go test -tags '$(TAGS) size' -run '^TestSize$(PART)' -count=1 -v -timeout 60m ./e2e $(SIZEFLAGS)
+size: suites ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold, Console or Hosted chooses
+	cd e2e && $(SUITE) -test.run '^TestSize$(PART)' -test.timeout 60m $(SIZEFLAGS)
 
 cover: ## test with coverage, across packages, into cover.out
 	go test -timeout $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out $(UNIT)
@@ -168,8 +177,8 @@ generated-client: build $(BIN)/tools.stamp ## generate a client from api/openapi
 	$(BIN)/oapi-codegen -generate types,client -package generated -o tools/generated/client.gen.go api/openapi.yaml
 	cd tools/generated && go test -count=1 .
 
-runbook: ## follow the commands of README.md and docs/, or of PAGE=get-started alone; needs bash, curl and openssl 3
-	go test -tags '$(TAGS) runbook' -run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' -count=1 -timeout $(TIMEOUT) -v ./e2e
+runbook: suites ## follow the commands of README.md and docs/, or of PAGE=get-started alone; needs bash, curl and openssl 3
+	cd e2e && $(SUITE) -test.run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' $(TESTFLAGS)
 
 openssl: ## verify documents by docs/formats.md alone; needs openssl 3 and bash
 	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet/offline/signing
@@ -177,21 +186,20 @@ openssl: ## verify documents by docs/formats.md alone; needs openssl 3 and bash
 prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian: package prometheus)
 	go test -tags=$(TAGS),promtool -count=1 -run Promtool -v ./internal/metrics
 
-ldap: ## sync accounts from a real OpenLDAP; needs /usr/sbin/slapd (Debian: package slapd)
-	go test -tags '$(TAGS) ldap' -run '^TestLDAP$$' -count=1 -timeout $(TIMEOUT) -v ./e2e
+ldap: suites ## sync accounts from a real OpenLDAP; needs /usr/sbin/slapd (Debian: package slapd)
+	cd e2e && $(SUITE) -test.run '^TestLDAP$$' $(TESTFLAGS)
 
-browser: ## use the console in a real browser; needs chromium
-	go test -tags '$(TAGS) browser' -run '^TestBrowser' -count=1 -timeout $(TIMEOUT) -v ./e2e $(TESTFLAGS)
+browser: suites ## use the console in a real browser; needs chromium
+	cd e2e && $(SUITE) -test.run '^TestBrowser' $(TESTFLAGS)
 
-languages: ## lint and test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
-	.ci/lint-languages
-	go test -tags '$(TAGS) languages' -run '^Test(Languages|WindowsJob)$$' -count=1 -parallel $(PARALLEL) -timeout $(TIMEOUT) -v $(TESTFLAGS) ./e2e
+languages: suites ## test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
+	cd e2e && $(SUITE) -test.run '^Test(Languages|WindowsJob)$$' $(TESTFLAGS)
 
-console-picture: ## take docs/console.png for README again: a product of the demo's company; needs chromium
-	go test -tags '$(TAGS) browser' -run '^TestBrowserWeek$$/^products$$' -count=1 ./e2e -readme ../docs/console.png
+console-picture: suites ## take docs/console.png for README again: a product of the demo's company; needs chromium
+	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^products$$' -readme ../docs/console.png
 
-upgrade: ## upgrade nodes of each release to this build and back, under load; needs the git history
-	.ci/upgrade
+upgrade: suites ## upgrade nodes of each release to this build and back, under load; needs the git history
+	.ci/upgrade $(SUITE) $(TESTFLAGS)
 
 # The authorities that this machine trusts, as Debian, Red Hat, SUSE and Alpine keep them.
 AUTHORITIES ?= $(or $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem)),$(error name a file with certificate authorities in AUTHORITIES))
@@ -206,8 +214,8 @@ docker-up: image ## start three nodes in containers; licet-docker/ keeps their d
 docker-down: ## stop and remove those containers, and keep their data
 	@deploy/containers down
 
-docker-test: image ## test nodes in containers, also as the pods of the Kubernetes files; needs root and Docker
-	go test -tags '$(TAGS) docker' -run '^TestDocker' -count=1 -parallel $(PARALLEL) -timeout $(TIMEOUT) $(TESTFLAGS) ./e2e
+docker-test: image suites ## test nodes in containers, also as the pods of the Kubernetes files; needs root and Docker
+	cd e2e && $(SUITE) -test.run '^TestDocker' $(TESTFLAGS)
 
 manifests: ## check the Kubernetes files against Kubernetes' own types
 	cd tools/manifests && go test $(BRIEF) -count=1 .
@@ -215,14 +223,18 @@ manifests: ## check the Kubernetes files against Kubernetes' own types
 package: build $(BIN)/package.stamp ## make the Debian package of ./licet in dist/
 	@NFPM=$(BIN)/nfpm deploy/package dist
 
-release: reproducible build ## build archives, Debian packages, wheels and jar into dist/; VERSION=1.2.3 names it, TARGETS='linux/amd64 …' chooses; needs python3 and javac
+dist: build $(BIN)/package.stamp ## build archives, Debian packages, wheels and jar into dist/; VERSION=1.2.3 names it, TARGETS='linux/amd64 …' chooses; needs python3 and javac
 	@NFPM=$(BIN)/nfpm deploy/release dist $(TARGETS)
 
-package-test: package ## install and upgrade the package on three machines, as the Vagrantfile does, in containers that boot Debian; needs root, Docker, ruby and lintian
+release: ## make dist for a commit on which `.ci/run all` has passed, and check that its build can be reproduced
+	@.ci/releasable
+	@$(MAKE) --no-print-directory reproducible dist
+
+package-test: package suites ## install and upgrade the package on three machines, as the Vagrantfile does, in containers that boot Debian; needs root, Docker, ruby and lintian
 	lintian --allow-root --fail-on error --no-tag-display-limit dist/*.deb
 	.ci/debian
 	earlier=$$(.ci/earlier | tail -n 1) && (cd "$$earlier" && NFPM=$(BIN)/nfpm deploy/package dist) && \
-	go test -tags '$(TAGS) docker' -run '^TestPackage' -count=1 -timeout $(TIMEOUT) $(TESTFLAGS) ./e2e -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
+	cd e2e && $(SUITE) -test.run '^TestPackage' $(TESTFLAGS) -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
 
 reproducible: $(BIN)/package.stamp ## build program and package twice, in two directories and from an empty cache, and compare
 	NFPM=$(BIN)/nfpm .ci/reproducible
@@ -231,19 +243,12 @@ vagrant-up: package ## start three machines with Vagrant
 	@LICET=./licet deploy/make-secrets licet-vagrant/secrets $$(sed -n 's/^  "\(.*\)" => "\(.*\)",/\1=\2/p' Vagrantfile)
 	vagrant up
 
-ci: ## do all that a change must pass
+ci: ## run the gate, which every change must pass; `bash .ci/run all` runs all checks
 	bash .ci/run
 
 # `test` and CI compile ahead of their tests. `go list -export` fills the cache and links nothing.
 ahead-test:
 	@$(ROOMY) go list -export -test ./... >/dev/null
-
-ahead-rest: $(BIN)/package.stamp
-	for tag in faults runbook ldap upgrade browser docker languages; do go list -export -test -tags "$(TAGS) $$tag" ./e2e >/dev/null || exit; done
-	CGO_ENABLED=1 go list -export -test -race $(filter-out $(SERIAL),$(PACKAGES)) >/dev/null
-	GOOS=windows go list -export ./cmd/licet-seat ./cmd/licet >/dev/null
-	.ci/earlier
-	cd e2e/bench && go list -export -test ./... >/dev/null && go vet ./...
 
 clean: ## remove what was built
 	rm -rf .bin licet dist cover.out

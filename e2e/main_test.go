@@ -14,6 +14,9 @@ import (
 // program is the binary under test.
 var program string
 
+// prebuilt saves each run of the tests from linking the program again.
+var prebuilt = flag.String("program", "", "test this `PROGRAM` instead of building one")
+
 // keep is where the directories of clusters go that shall outlive their tests.
 var keep = flag.String("keep", "", "keep the clusters' directories (configuration, data, logs) in this directory")
 
@@ -30,7 +33,7 @@ func buildAndRun(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	program = filepath.Join(dir, "licet")
-	if err := build(program); err != nil {
+	if err := provide(program); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -40,6 +43,18 @@ func buildAndRun(m *testing.M) int {
 		return 1
 	}
 	return code
+}
+
+// provide puts the program under test into a directory that tests can add to PATH.
+func provide(out string) error {
+	if *prebuilt == "" {
+		return build(out)
+	}
+	content, err := os.ReadFile(*prebuilt)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(out, content, 0o700)
 }
 
 func build(out string) error {
