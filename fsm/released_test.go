@@ -11,60 +11,97 @@ import (
 	"testing"
 )
 
-// The golden log leaves many fields of records empty. These snapshots of 552d427's tests have them, with
-// rules of revision 4. A state that is written as it was read has lost nothing.
+// releases lists the revision of the rules of each release, and how many snapshots and histories it wrote.
+var releases = []struct {
+	commit               string
+	rules                uint32
+	snapshots, histories int
+}{
+	{"552d427", 4, 28, 60},
+	{"a773668", 5, 47, 109},
+}
+
+// The golden log leaves many fields of records empty. These snapshots, taken in each release's tests, have them.
+// A state that is written as it was read has lost nothing.
 func TestSnapshotsOfReleases(t *testing.T) {
-	archive, err := zip.OpenReader("testdata/released/552d427/snapshots.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	equal(t, "snapshots", len(archive.File), 28)
-	for _, f := range archive.File {
-		t.Run(f.Name, func(t *testing.T) {
-			file, err := fs.ReadFile(archive, f.Name)
+	for _, release := range releases {
+		t.Run(release.commit, func(t *testing.T) {
+			archive, err := zip.OpenReader("testdata/released/" + release.commit + "/snapshots.zip")
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := mustRestore(t, file)
-			equal(t, "rules", s.View().Rules(), 4)
-			sameBytes(t, "the snapshot, written again", snapshotBytes(t, s.View()), file)
-			checkState(t, s)
+			defer archive.Close()
+			equal(t, "snapshots", len(archive.File), release.snapshots)
+			for _, f := range archive.File {
+				t.Run(f.Name, func(t *testing.T) {
+					file, err := fs.ReadFile(archive, f.Name)
+					if err != nil {
+						t.Fatal(err)
+					}
+					s := mustRestore(t, file)
+					equal(t, "rules", s.View().Rules(), release.rules)
+					sameBytes(t, "the snapshot, written again", snapshotBytes(t, s.View()), file)
+					checkState(t, s)
+				})
+			}
 		})
 	}
 }
 
-// 552d427 has applied these random histories of seats, and noted the digest at the end of each. The digest covers
-// all outcomes, so this guards the decisions of revision 4 and the order of its offers.
+// Each release applied these histories, and noted the digest at the end of each. The digest covers all outcomes,
+// so this guards the decisions of the release's rules and the order of its offers. The histories are random ones of
+// seats. Those of a773668 are followed by short ones from its other tests, for the remaining commands and outcomes.
 func TestHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
-	packed, err := os.ReadFile("testdata/released/552d427/histories.json.gz")
+	for _, release := range releases {
+		t.Run(release.commit, func(t *testing.T) {
+			t.Parallel()
+			list := readHistories(t, "testdata/released/"+release.commit+"/histories.json.gz")
+			equal(t, "histories", len(list), release.histories)
+			for i, history := range list {
+				s := history.replay(t)
+				equal(t, fmt.Sprint("the rules of history ", i), s.View().Rules(), release.rules)
+				equal(t, fmt.Sprint("the digest of history ", i), s.Digest().String(), history.Digest)
+			}
+		})
+	}
+}
+
+// releasedHistory is a snapshot, the log entries that follow it, and the digest after the last entry.
+type releasedHistory struct {
+	Snapshot []byte
+	Entries  [][]byte
+	Digest   string
+}
+
+func readHistories(t *testing.T, path string) []releasedHistory {
+	t.Helper()
+	packed, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var list []struct {
-		Snapshot []byte
-		Entries  [][]byte
-		Digest   string
-	}
 	text, err := gzip.NewReader(bytes.NewReader(packed))
-	if err == nil {
-		err = json.NewDecoder(text).Decode(&list)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err != nil || len(list) != 60 {
-		t.Fatal(len(list), err)
+	var list []releasedHistory
+	if err := json.NewDecoder(text).Decode(&list); err != nil {
+		t.Fatal(err)
 	}
-	for i, history := range list {
-		s := mustRestore(t, history.Snapshot)
-		for _, data := range history.Entries {
-			e, err := DecodeEntry(data)
-			if err == nil {
-				_, err = s.Apply(s.index+1, e.Term, data)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
+	return list
+}
+
+func (h releasedHistory) replay(t *testing.T) *State {
+	t.Helper()
+	s := mustRestore(t, h.Snapshot)
+	for _, data := range h.Entries {
+		e, err := DecodeEntry(data)
+		if err != nil {
+			t.Fatal(err)
 		}
-		equal(t, fmt.Sprint("the digest of history ", i), s.Digest().String(), history.Digest)
+		if _, err := s.Apply(s.index+1, e.Term, data); err != nil {
+			t.Fatal(err)
+		}
 	}
+	return s
 }
