@@ -2,14 +2,16 @@ package signed
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-// fullUsage is the one kind of document that the page has no example of.
+// fullUsage is a kind of document that the page has no example of.
 func fullUsage() example {
 	at := time.Date(2026, 11, 27, 8, 0, 0, 0, time.UTC)
 	return example{"Full usage", cluster, &Usage{
@@ -22,26 +24,51 @@ func fullUsage() example {
 	}}
 }
 
+// validity is another such kind. The test also compares the content, because a program acts on it offline.
+func validity(name string, want Validity) example {
+	want.SHA256 = Sum([]byte("token"))
+	return example{name, cluster, &want, func(text string, keys []ed25519.PublicKey) error {
+		got, err := VerifyValidity(text, keys, "token")
+		if err == nil && !reflect.DeepEqual(*got, want) {
+			return fmt.Errorf("the content is %+v", *got)
+		}
+		return err
+	}}
+}
+
+func releasedExamples() []example {
+	ends := time.Date(2026, 12, 27, 8, 0, 0, 0, time.UTC)
+	return append(examples(),
+		fullUsage(),
+		validity("Validity of a trial", Validity{Trial: true, Ends: &ends}),
+		validity("Validity without an end", Validity{}),
+	)
+}
+
 // The page can change with the code, and these documents can't. Each line has the name of an example,
-// and the example as the release signed it.
+// and the example as the release signed it. A release's file has only the documents that were new in it.
 func TestDocumentsOfReleases(t *testing.T) {
-	text, err := os.ReadFile("testdata/released/552d427/documents.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := append(examples(), fullUsage())
-	for line := range strings.Lines(string(text)) {
-		name, document, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		at := slices.IndexFunc(all, func(e example) bool { return e.name == name })
-		if at < 0 {
-			t.Fatalf("the example %q is gone", name)
-		}
-		e := all[at]
-		if err := e.verify(document, publicKeys(e.key)); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		if now := mustSign(t, e.content, e.key); now != document {
-			t.Errorf("%s was signed as\n%s, and is now\n%s", name, payloadText(t, document), payloadText(t, now))
-		}
+	all := releasedExamples()
+	for _, release := range []string{"552d427", "a773668"} {
+		t.Run(release, func(t *testing.T) {
+			text, err := os.ReadFile("testdata/released/" + release + "/documents.txt")
+			if err != nil {
+				t.Fatal(err)
+			}
+			for line := range strings.Lines(string(text)) {
+				name, document, _ := strings.Cut(strings.TrimSpace(line), ": ")
+				at := slices.IndexFunc(all, func(e example) bool { return e.name == name })
+				if at < 0 {
+					t.Fatalf("the example %q is gone", name)
+				}
+				e := all[at]
+				if err := e.verify(document, publicKeys(e.key)); err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+				if now := mustSign(t, e.content, e.key); now != document {
+					t.Errorf("%s was signed as\n%s, and is now\n%s", name, payloadText(t, document), payloadText(t, now))
+				}
+			}
+		})
 	}
 }

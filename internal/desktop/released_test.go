@@ -15,44 +15,150 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
-// K4, C6: a seat that licet-seat of 552d427 borrowed serves after an upgrade, with or without the
-// vendor's key. Its proof has every link: statement, binding, successor, proof and grant.
+// releasedStore returns a copy of the seats that a release stored.
+func releasedStore(t *testing.T, release string) Store {
+	t.Helper()
+	home := t.TempDir()
+	getenv := func(string) string { return home }
+	if err := os.CopyFS(connection.UserDirectory(getenv), os.DirFS("testdata/released/"+release)); err != nil {
+		t.Fatal(err)
+	}
+	return Open(getenv)
+}
+
+// atTime runs a test with the clock set to a time.
+func atTime(t *testing.T, now time.Time, test func(*testing.T)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(now)) //nolint:forbidigo // it only sets the clock of the bubble
+		test(t)
+	})
+}
+
+// releasedBorrow is a stored borrow, and what its documents say.
+type releasedBorrow struct {
+	entry  Entry
+	borrow *signed.Borrow
+}
+
+var (
+	releasedValues  = map[string]string{"edition": "pro"}
+	releasedUpdates = time.Date(2027, 7, 1, 0, 0, 0, 0, time.UTC)
+	// These are the endpoints of the cluster of a773668, and the end of its trial.
+	trialEndpoints = []string{"https://127.0.0.1:33001", "https://127.0.0.1:33003", "https://127.0.0.1:33002"}
+	trialEnds      = time.Date(2027, 1, 29, 3, 44, 34, 0, time.UTC)
+)
+
+// The proof of this borrow has every link: statement, binding, successor, proof and grant.
+func borrowOf552d427() releasedBorrow {
+	issued := time.Date(2026, 12, 27, 5, 49, 8, 0, time.UTC)
+	since := issued.Add(5 * time.Millisecond)
+	const sum = "54e8e7e29804def665f3526c64f1888f21f36d5708d094c41fb3210b9d5dcbb2"
+	return releasedBorrow{
+		Entry{Endpoints: []string{"https://127.0.0.1:17001"}, Lease: apiv1.Lease{
+			ID: 1, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
+			Borrow: true, Values: &releasedValues, Handle: "1hMLDRTLRn34GZw8IhZAcbsHRrQNwGJh",
+			Since: since, Ends: since.Add(3 * day),
+		}},
+		&signed.Borrow{
+			Cluster: "01MAV0Q865HAY0270RKQMCAV27", Lease: 1, Pool: "design", Product: "cad", User: "ann",
+			Client: "ws-1", Count: 1, Issued: issued, Expiry: issued.Add(3 * day),
+			Grant: &signed.Grant{SHA256: sum, UpdatesUntil: &releasedUpdates, Values: releasedValues},
+		},
+	}
+}
+
+// This borrow is of a trial and has a validity document. Its entry names the vendor, the machine and the groups.
+func borrowOfA773668() releasedBorrow {
+	issued := time.Date(2026, 12, 30, 3, 45, 34, 0, time.UTC)
+	since := issued.Add(323 * time.Millisecond)
+	const sum = "6720f03b76baf539cdbfe6158bfbcb387c21334e14571f9fbb2d3c1c7ba5e6f5"
+	return releasedBorrow{
+		Entry{
+			Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, Own: true,
+			Machine: "01dfb5a058bf70e820ac84048c517688be02f36b72a3315466a8cc164aa6838d",
+			Lease: apiv1.Lease{
+				ID: 4, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
+				Borrow: true, Values: &releasedValues, Handle: "q-TLvdCW8M9sOgZwFSFBZA6S4QUKy1IY",
+				Since: since, Ends: since.Add(3 * day), Validity: &apiv1.Validity{Trial: true, Ends: &trialEnds},
+			},
+		},
+		&signed.Borrow{
+			Cluster: "01MB2GRG170RXFEAS9N82KT23M", Lease: 4, Pool: "design", Product: "cad", User: "ann",
+			Client: "ws-1", Count: 1, Issued: issued, Expiry: issued.Add(3 * day),
+			Grant:    &signed.Grant{SHA256: sum, UpdatesUntil: &releasedUpdates, Values: releasedValues},
+			Validity: &signed.Validity{SHA256: sum, Trial: true, Ends: &trialEnds},
+		},
+	}
+}
+
+// entryDiff leaves out the signed documents and their keys, which the tests verify instead.
+func entryDiff(want, got Entry) string {
+	documents := cmpopts.IgnoreFields(Entry{}, "Keys", "Lease.Token", "Lease.Proof", "Lease.SignedValidity")
+	return cmp.Diff(want, got, documents, cmpopts.IgnoreUnexported(Entry{}))
+}
+
+// K4, C6, C10: a seat that a release borrowed serves after an upgrade, with or without the vendor's key.
 func TestBorrowOfReleases(t *testing.T) {
-	const release = "testdata/released/552d427"
-	vendor, err := os.ReadFile(release + "/vendor.pub")
+	for release, want := range map[string]releasedBorrow{"552d427": borrowOf552d427(), "a773668": borrowOfA773668()} {
+		t.Run(release, func(t *testing.T) {
+			atTime(t, want.borrow.Issued, func(t *testing.T) { checkReleasedBorrow(t, release, want) })
+		})
+	}
+}
+
+func checkReleasedBorrow(t *testing.T, release string, want releasedBorrow) {
+	t.Helper()
+	dir := "testdata/released/" + release
+	vendor, err := os.ReadFile(dir + "/vendor.pub")
 	if err != nil {
 		t.Fatal(err)
 	}
-	home := t.TempDir()
-	getenv := func(string) string { return home }
-	if err := os.CopyFS(connection.UserDirectory(getenv), os.DirFS(release)); err != nil {
-		t.Fatal(err)
+	store := releasedStore(t, release)
+	for _, keys := range [][]byte{vendor, nil} {
+		ask := apiv1.Checkout{Product: "cad", User: "ann", Client: "ws-1"}
+		r := Request{Ask: ask, VendorKeys: keys, Endpoints: want.entry.Endpoints}
+		found := store.borrows(r)
+		if len(found) != 1 {
+			t.Fatalf("with the keys %q, the borrows are %+v", keys, found)
+		}
+		e := found[0]
+		got, err := r.verifier(e).VerifyBorrow(e.text())
+		if diff := entryDiff(want.entry, e) + cmp.Diff(want.borrow, got); err != nil || diff != "" {
+			t.Errorf("%v, -want +got:\n%s", err, diff)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "seats", filepath.Base(e.markPath()))); err != nil {
+			t.Errorf("the mark of the clock was overlooked: %v", err)
+		}
 	}
-	issued, values := time.Date(2026, 12, 27, 5, 49, 8, 0, time.UTC), map[string]string{"edition": "pro"}
-	lease := apiv1.Lease{
-		ID: 1, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711", Borrow: true, Values: &values,
-		Handle: "1hMLDRTLRn34GZw8IhZAcbsHRrQNwGJh", Since: issued.Add(5 * time.Millisecond), Ends: issued.Add(72*time.Hour + 5*time.Millisecond),
+}
+
+// A program of a773668 ended on ws-1 and left its lease and its lock file in the store. After an upgrade, the next
+// program finds the lease, even though the host has another name by then.
+func TestAbandonedLeaseOfReleases(t *testing.T) {
+	ownHost, ownMachine := Host, machine
+	t.Cleanup(func() { Host, machine = ownHost, ownMachine })
+	Host = func() string { return "renamed" }
+	machine = func() string { return "machine-1" }
+	since := time.Date(2026, 12, 30, 3, 45, 34, 389e6, time.UTC)
+	want := Entry{
+		Endpoints: trialEndpoints, Vendor: "acme", Groups: []string{"wings"}, Own: true, Follows: true,
+		Machine:  "4dca9be8aadfac5c07db2e69289887189f8f10820da2f20c83bf9c7807e26eff",
+		Released: new(time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)),
+		Lease: apiv1.Lease{
+			ID: 5, Pool: "design", Product: "sim", User: "ann", Client: "ws-1", Count: 1, CostCentre: "4711",
+			TTL: 300, Handle: "D18d7YL8rbTsr5YwbwKpGAXVk7EovXQx", Since: since, Ends: since.Add(5 * time.Minute),
+			Validity: &apiv1.Validity{Trial: true, Ends: &trialEnds},
+		},
 	}
-	borrow := &signed.Borrow{
-		Cluster: "01MAV0Q865HAY0270RKQMCAV27", Lease: 1, Pool: "design", Product: "cad", User: "ann", Client: "ws-1", Count: 1, Issued: issued, Expiry: issued.Add(72 * time.Hour),
-		Grant: &signed.Grant{SHA256: "54e8e7e29804def665f3526c64f1888f21f36d5708d094c41fb3210b9d5dcbb2", UpdatesUntil: new(time.Date(2027, 7, 1, 0, 0, 0, 0, time.UTC)), Values: values},
-	}
-	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(issued)) //nolint:forbidigo // it only sets the clock of the bubble
-		for _, keys := range [][]byte{vendor, nil} {
-			r := Request{Ask: apiv1.Checkout{Product: "cad", User: "ann", Client: "ws-1"}, VendorKeys: keys, Endpoints: []string{"https://127.0.0.1:17001"}}
-			found := Open(getenv).borrows(r)
-			if len(found) != 1 {
-				t.Fatalf("with the keys %q, the borrows are %+v", keys, found)
-			}
-			e := found[0]
-			got, err := r.verifier(e).VerifyBorrow(e.text())
-			if diff := cmp.Diff(lease, e.Lease, cmpopts.IgnoreFields(lease, "Token", "Proof")) + cmp.Diff(borrow, got); err != nil || diff != "" {
-				t.Errorf("%v, -want +got:\n%s", err, diff)
-			}
-			if _, err := os.Stat(filepath.Join(release, "seats", filepath.Base(e.markPath()))); err != nil {
-				t.Errorf("the mark of the clock was overlooked: %v", err)
-			}
+	atTime(t, since, func(t *testing.T) {
+		r := Request{Ask: apiv1.Checkout{Product: "sim", User: "ann", Client: Host()}, Endpoints: trialEndpoints}
+		found := releasedStore(t, "a773668").leases(r)
+		if len(found) != 1 || !found[0].isAbandoned() {
+			t.Fatalf("the leases are %+v", found)
+		}
+		if diff := entryDiff(want, found[0]); diff != "" {
+			t.Errorf("-want +got:\n%s", diff)
 		}
 	})
 }
