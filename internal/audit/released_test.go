@@ -12,29 +12,50 @@ import (
 )
 
 // The files in testdata/released were written by nodes of those releases. They verify as they did
-// then, and packing them changes no row.
+// then, and packing them changes no row that it keeps.
 func TestTrailsOfReleases(t *testing.T) {
 	for release, want := range map[string]audit.Report{
 		"1793d1a": {Node: "solo", Rows: 26, Chain: "1449f306627cbeb239b5e31e9fc46b112cf748ee8abcae8d93022387ccab81cd"},
 		"b008f8e": {Node: "solo", Rows: 26, Chain: "85e52e948262a2f35b250fa4ccda8507c6fb44d5fb6624f68d4a1f0895c07298"},
 		"552d427": {Node: "lyon", Rows: 16, Chain: "7d29b555986ea806dcfc0153ec0db17cba99fc66b46e4cca4cc66be790a1e87e"},
+		// Its two files have a hosted customer, an erased name, named seats, observations and a new signing key.
+		// Packing folds the two observations that changed nothing.
+		"a773668": {
+			Node: "lyon", Rows: 46, Folded: 2, Erased: 2,
+			Chain: "e528e8a669a077538dfb8a7fc30513de8d74f62bdab1e73c29d04ead9eccb030",
+		},
 	} {
 		original, o := filepath.Join("testdata", "released", release), packing(t, 1<<20)
 		o.TotalBytes = 1 // everything is due
+		files, _ := filepath.Glob(filepath.Join(original, "*.jsonl"))
 		next := fmt.Sprintf(`{"licet_audit":2,"node":%q,"first":%d,"before":%q,"oldest":1}`+"\n", want.Node, want.Rows+1, want.Chain)
 		err := errors.Join(os.CopyFS(o.Dir, os.DirFS(original)), os.WriteFile(filepath.Join(o.Dir, fmt.Sprintf("%020d.jsonl", want.Rows+1)), []byte(next), 0o600))
-		if err := errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err)); err != nil || len(packs(t, o.Dir)) != 1 {
+		err = errors.Join(err, (&audit.Packer{Options: o}).Pack(0, t.Context().Err))
+		if err != nil || len(packs(t, o.Dir)) != len(files) {
 			t.Fatal(release, names(t, o.Dir), err)
 		}
 		sum := verified(t, nil, original, o.Dir)
 		for _, r := range sum.Reports {
-			if sum.Damaged() || sum.Incomplete() || r.Rows != want.Rows || r.Chain != want.Chain {
+			complete := r.Rows+r.Folded == want.Rows && r.Erased == want.Erased && r.Chain == want.Chain
+			if sum.Damaged() || sum.Incomplete() || !complete {
 				t.Errorf("%s: %+v", release, r)
 			}
 		}
 		before, _ := audit.Rows(original, 0, 100)
-		if after, err := audit.Rows(o.Dir, 0, 100); err != nil || !reflect.DeepEqual(before, after) {
-			t.Errorf("%s: packing has changed the rows: %v", release, err)
+		for _, row := range before {
+			if _, err := row.Decided(); err != nil {
+				t.Errorf("%s, row %d: %v", release, row.Seq, err)
+			}
+		}
+		after, err := audit.Rows(o.Dir, 0, 100)
+		if err != nil || uint64(len(after)) != want.Rows-want.Folded {
+			t.Fatalf("%s: packing has left %d rows: %v", release, len(after), err)
+		}
+		for _, row := range after {
+			row.Fold = nil // it describes the folded rows before this one
+			if !reflect.DeepEqual(before[row.Seq-1], row) {
+				t.Errorf("%s: packing has changed row %d", release, row.Seq)
+			}
 		}
 	}
 }

@@ -8,72 +8,196 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report"
 )
 
-// The trail of 552d427 has the figures and the sheet of one day. Ann held two of three seats from
-// midnight to 1:30, Bob was refused three times, and Cho queued. The last save has a seat of Dee's.
+// releasedTrail is what a release's trail says. Each has the statistics and the sheet of one day. Ann held two of
+// three seats from midnight to 1:30, Bob was denied three times, and Cho queued. The last save has a seat of Dee's.
+type releasedTrail struct {
+	last uint64
+	// charges are the day's seat hours, by what they are charged to.
+	charges map[string]string
+	// saves is the number of saves, and saved lists the pools and users in the newest.
+	saves int
+	saved []string
+	// hours is the number of hours in the statistics. more lists the hours with a peak, except those of Ann's pool.
+	hours int
+	more  []string
+}
+
+var releasedTrails = map[string]releasedTrail{
+	"552d427": {
+		last: 24,
+		charges: map[string]string{
+			"user": "ann=3", "group": "tails=1.5 wings=1.5", "cost-centre": "4711=3", "site": "lyon=3",
+		},
+		saves: 2, saved: []string{"design", "dee@acme.example"},
+		// Three levels have an hour for each of three products.
+		hours: 24 * (2 + 3*3),
+	},
+	// A job also had a rig from 2:00 to 2:30. A monitored pool was full from 22:00, and stale from 22:15 to 23:00.
+	"a773668": {
+		last: 23,
+		charges: map[string]string{
+			"user": "ann=3 ci=0.5 eve=1", "group": "=1 =0.5 tails=1.5 wings=1.5",
+			"cost-centre": "=1 =0.5 4711=3", "site": "=1 =0.5 lyon=3",
+		},
+		saves: 3, saved: []string{"cae.fem", "design", "rigs", "dee@acme.example"},
+		// Five levels have the whole day for two pools. Four of them also have two hours for the monitored pool.
+		hours: 5*2*24 + 4*2,
+		more: []string{
+			"rigs///own:rigs" + rigHour, "rigs/rig//own:rigs" + rigHour,
+			"/rig//" + rigHour, "///" + rigHour, "/rig//" + rigHour,
+			"cae.fem///own:cae.fem" + monitoredHour + "4 of 4, 1 hours, lost, stale 45m0s, full 15m0s",
+			"cae.fem/fem//own:cae.fem" + monitoredHour + "4 of 4, 1 hours, lost, stale 45m0s, full 15m0s",
+			"/fem//" + monitoredHour + "4 of 4, 1 hours, lost, stale 45m0s, full 0s",
+			"///" + monitoredHour + "4 of 6, 1 hours, lost, stale 0s, full 0s",
+			"/fem//" + monitoredHour + "4 of 4, 1 hours, lost, stale 45m0s, full 0s",
+		},
+	},
+}
+
+const (
+	rigHour       = " 2h0m0s to 3h0m0s: 1 of 2, 0.5 hours"
+	monitoredHour = " 22h0m0s to 23h0m0s: "
+)
+
+var releasedDay = time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
+
 func TestHistoryOfReleases(t *testing.T) {
 	t.Parallel()
-	date := time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC)
-	span := report.Span{From: date, To: date.Add(day)}
-	s := report.Source{Path: t.TempDir(), Last: 24, Now: date.Add(49 * time.Hour), Yield: func(int) error { return nil }}
-	if err := os.CopyFS(s.Path, os.DirFS("testdata/released/552d427")); err != nil {
-		t.Fatal(err)
-	}
-	// The sheets are made anew from the rows.
-	if err := report.KeepSheets(s); err != nil {
-		t.Fatal(err)
-	}
-	if old, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*.gz")); old != nil {
-		t.Errorf("names stay in %v", old)
-	}
-	for by, want := range map[string]string{"user": "ann=3", "group": "tails=1.5 wings=1.5", "cost-centre": "4711=3", "site": "lyon=3"} {
-		if got, a := charged(t, s, by, span); got != want || a.Rows != 0 {
-			t.Errorf("seat hours by %s: %s; %+v", by, got, a)
-		}
-	}
+	span := report.Span{From: releasedDay, To: releasedDay.Add(day)}
+	for release, want := range releasedTrails {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			s := report.Source{Path: t.TempDir(), Last: want.last, Now: releasedDay.Add(49 * time.Hour)}
+			s.Yield = func(int) error { return nil }
+			if err := os.CopyFS(s.Path, os.DirFS("testdata/released/"+release)); err != nil {
+				t.Fatal(err)
+			}
+			// Sheets in the format of 552d427 are made anew from the rows.
+			if err := report.KeepSheets(s); err != nil {
+				t.Fatal(err)
+			}
+			if old, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*.gz")); old != nil {
+				t.Errorf("names stay in %v", old)
+			}
+			for by, charges := range want.charges {
+				if got, a := charged(t, s, by, span); got != charges || a.Rows != 0 {
+					t.Errorf("seat hours by %s: %s; %+v", by, got, a)
+				}
+			}
 
-	// Without their rows, only figures and saves can answer.
-	for _, first := range []int{1, 7, 14} {
-		if err := os.Remove(filepath.Join(s.Path, fmt.Sprintf("%020d.jsonl", first))); err != nil {
-			t.Fatal(err)
-		}
+			// Without their rows, only figures and saves can answer.
+			files, _ := filepath.Glob(filepath.Join(s.Path, "*.jsonl"))
+			for _, path := range files[:len(files)-1] {
+				if err := os.Remove(path); err != nil {
+					t.Fatal(err)
+				}
+			}
+			want.checkSaves(t, s.Path)
+			want.checkFigures(t, s, span)
+		})
 	}
-	saves := audit.Saves(s.Path)
-	if len(saves) != 2 {
+}
+
+func (x releasedTrail) checkSaves(t *testing.T, dir string) {
+	t.Helper()
+	saves := audit.Saves(dir)
+	if len(saves) != x.saves {
 		t.Fatalf("the saves are %v", saves)
 	}
 	var saved []string
-	err := saves[1].Read(func(o *fsmpb.Outcome) error {
+	err := saves[len(saves)-1].Read(func(o *fsmpb.Outcome) error {
 		saved = append(saved, o.GetPool().GetPool().GetPool().GetName()+o.GetLease().GetLease().GetUser())
 		return nil
 	})
-	if err != nil || !slices.Equal(saved, []string{"design", "dee@acme.example"}) {
+	if err != nil || !slices.Equal(saved, x.saved) {
 		t.Errorf("the save has %q, %v", saved, err)
 	}
+}
 
+func (x releasedTrail) checkFigures(t *testing.T, s report.Source, span report.Span) {
+	t.Helper()
 	// The level after PerSite is a product at a site.
 	hours, err := s.Hours(span, allLevels|report.PerSite<<1)
-	// Three levels have an hour for each of three products.
-	if err != nil || len(hours) != 24*(2+3*3) {
+	if err != nil || len(hours) != x.hours {
 		t.Fatalf("%d hours, %v", len(hours), err)
 	}
-	var got, want []string
+	var got []string
 	for _, h := range hours {
 		if h.Peak > 0 {
-			got = append(got, fmt.Sprintf("%s/%s/%s/%s %s to %s: %d of %d, %g hours, %d denials, %d scarce, %d queued for %d ms", h.Pool, h.Product, h.Site, h.Contract,
-				h.From.Sub(date), h.To.Sub(date), h.Peak, h.Size, h.SeatHours(), h.Denials, h.Scarce, h.Queued, h.WaitMs))
+			got = append(got, releasedHour(&h))
 		}
 	}
+	want := slices.Clone(x.more)
 	for _, label := range []string{"design//lyon/acme", "design/cad/lyon/acme", "/cad//", "//lyon/", "/cad/lyon/"} {
 		want = append(want,
 			label+" 0s to 1h0m0s: 2 of 3, 2 hours, 3 denials, 2 scarce, 1 queued for 600000 ms",
-			label+" 1h0m0s to 2h0m0s: 2 of 3, 1 hours, 0 denials, 0 scarce, 0 queued for 0 ms")
+			label+" 1h0m0s to 2h0m0s: 2 of 3, 1 hours")
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("the figures are %q", got)
+	slices.Sort(got)
+	slices.Sort(want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("the statistics, -want +got:\n%s", diff)
+	}
+}
+
+// releasedHour describes an hour, and leaves out the groups of numbers that are all zero.
+func releasedHour(h *report.Hour) string {
+	text := fmt.Sprintf("%s/%s/%s/%s %s to %s: %d of %d, %g hours", h.Pool, h.Product, h.Site, h.Contract,
+		h.From.Sub(releasedDay), h.To.Sub(releasedDay), h.Peak, h.Size, h.SeatHours())
+	if h.Denials+h.Scarce+h.Queued+h.WaitMs > 0 {
+		text += fmt.Sprintf(", %d denials, %d scarce, %d queued for %d ms", h.Denials, h.Scarce, h.Queued, h.WaitMs)
+	}
+	if stale, full, source := h.Observed(); source != "granted" || stale+full > 0 {
+		text += fmt.Sprintf(", %s, stale %s, full %s", source, stale, full)
+	}
+	return text
+}
+
+// A report silently falls back on the rows if it can't read a sheet, so this test reads the sheet itself. Page 0 of a
+// pool has its requests, and page 1 its seat time.
+func TestSheetOfReleases(t *testing.T) {
+	t.Parallel()
+	const want = `2026-03-03, after row 8, unusual false
+pool cae.fem, page 0, products "  fem ", denied false
+  22h0m0s defined size=4
+  22h0m0s granted lease=3 product=fem user=eve client=ws-5 count=4
+  22h15m0s defined size=4
+  23h0m0s returned lease=3
+  23h0m0s defined size=4
+pool cae.fem, page 1, products "  fem ", denied false
+  22h0m0s defined size=4
+  0s used ms=3600000 product=fem user=eve groups=[]
+  22h15m0s defined size=4
+  23h0m0s defined size=4
+pool design, page 0, products "  cad ", denied true
+  0s defined size=3 site=lyon
+  0s granted lease=1 product=cad user=ann@acme.example client=host count=2 groups=[wings tails]
+  0s denied code=pool_full product=cad user=bob@acme.example client=host count=2
+  0s denied code=pool_full product=cad user=bob@acme.example client=host count=2
+  0s denied code=count_above_limit product=cad user=bob@acme.example client=host count=9
+  0s queued ticket=1 code=pool_full product=cad user=cho@acme.example client=host count=2
+  10m0s dequeued ticket=1
+  1h30m0s returned lease=1
+pool design, page 1, products "  cad ", denied true
+  0s defined size=3 site=lyon
+  0s used ms=10800000 product=cad user=ann@acme.example groups=[tails wings] centre=4711
+pool rigs, page 0, products "  rig ", denied false
+  0s defined size=2
+  2h0m0s granted lease=2 product=rig user=ci client=host seat=rig-b job=nightly numbers=[2]
+  2h30m0s returned lease=2
+pool rigs, page 1, products "  rig ", denied false
+  0s defined size=2
+  0s used ms=1800000 product=rig user=ci groups=[]
+`
+	got, err := report.SheetText("testdata/released/a773668/seat-hours/2026-03-03.0.sheet")
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("%v, -want +got:\n%s", err, diff)
 	}
 }
