@@ -7,33 +7,46 @@ import (
 	"testing"
 )
 
-// A node of 552d427 wrote the first backup into backups/, and an operator took the second. Read
-// compares the state with the digest.
+// A node of each release wrote one backup into backups/, and an operator took another with the signing key.
+// Read compares the state with the digest.
 func TestBackupsOfReleases(t *testing.T) {
-	list, err := List(filepath.Join("testdata", "released", "552d427"))
-	if err != nil || len(list) != 2 {
-		t.Fatal(list, err)
-	}
-	if name := Name(list[0].BackupHeader); name != filepath.Base(list[0].Path) {
-		t.Errorf("Prune would keep %s for ever, because it looks for %s", list[0].Path, name)
-	}
-	for i, want := range []struct {
-		digest  string
-		withKey bool
-	}{
-		{"dc31e6f1053caddbbc46434eab7bfa9962051cb27a0f3e61d855cbb01ab1f643", false},
-		{"4b271be39adb211209e0e14d288b72cfc19e70b10e6cec33968d7e9391082c9e", true},
+	for release, digests := range map[string]struct{ scheduled, withKey string }{
+		"552d427": {
+			"dc31e6f1053caddbbc46434eab7bfa9962051cb27a0f3e61d855cbb01ab1f643",
+			"4b271be39adb211209e0e14d288b72cfc19e70b10e6cec33968d7e9391082c9e",
+		},
+		"a773668": {
+			"16507b5af31c503d0642ea786db4f99d6dfb247e906c42892a736ee82523c15a",
+			"dd542c2c3b4b9be4a0e058fc032d0cf51777241a6833e9e09bf75df738edd09b",
+		},
 	} {
-		text, err := os.ReadFile(list[i].Path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b, err := Read(bytes.NewReader(text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if b.BackupHeader != list[i].BackupHeader || b.State.Digest().String() != want.digest || (b.SigningKey != nil) != want.withKey {
-			t.Errorf("%s: %+v", list[i].Path, b.BackupHeader)
-		}
+		t.Run(release, func(t *testing.T) {
+			list, err := List(filepath.Join("testdata", "released", release))
+			if err != nil || len(list) != 2 {
+				t.Fatal(list, err)
+			}
+			for _, stored := range list {
+				digest, withKey := digests.scheduled, filepath.Base(stored.Path) == "with-key.backup"
+				if withKey {
+					digest = digests.withKey
+				} else if name := Name(stored.BackupHeader); name != filepath.Base(stored.Path) {
+					t.Errorf("Prune would keep %s for ever, because it looks for %s", stored.Path, name)
+				}
+				text, err := os.ReadFile(stored.Path)
+				if err != nil {
+					t.Fatal(err)
+				}
+				b, err := Read(bytes.NewReader(text))
+				if err != nil {
+					t.Fatal(err)
+				}
+				if b.BackupHeader != stored.BackupHeader || b.State.Digest().String() != digest {
+					t.Errorf("%s: %+v", stored.Path, b.BackupHeader)
+				}
+				if hasKey := b.SigningKey != nil; hasKey != withKey {
+					t.Errorf("%s has the signing key: %t", stored.Path, hasKey)
+				}
+			}
+		})
 	}
 }

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/backup"
+)
+
+// releasedNode returns the configuration of a node whose data directory has the files that a release wrote.
+func releasedNode(t *testing.T, release string) config.Config {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/released/"+release)); err != nil {
+		t.Fatal(err)
+	}
+	return config.Config{Node: config.Node{DataDir: dir}}
+}
+
+// The invitation is for two machines, and rennes has used it. After an upgrade it has room for exactly one more.
+func TestInvitationsOfReleases(t *testing.T) {
+	const id = "65abb9c083565288e7d94f094f3940e432e61afe9872017b9176940d7c965eba"
+	list := InvitationsOf(releasedNode(t, "a773668"))
+	welcome := func() error { return nil }
+	for _, name := range []string{"brest", "rennes"} {
+		if err := list.admit(id, name, welcome); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if err := list.admit(id, "lille", welcome); err == nil || !strings.HasSuffix(err.Error(), ": rennes, brest") {
+		t.Errorf("a third machine: %v", err)
+	}
+}
+
+// After an upgrade, a node still knows when it last copied a backup, and doesn't copy the same one again.
+func TestBackupCopyOfReleases(t *testing.T) {
+	c := releasedNode(t, "a773668")
+	c.Backup.CopyCommand = "true"
+	copier := newBackupCopier(c, hclog.NewNullLogger())
+	copied := time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC)
+	stored := backup.Stored{Path: "/var/lib/licet/backups/lyon.backup"}
+	stored.Index = 42
+	copier.copyIfDue(t.Context(), stored, func() time.Time { return copied.Add(time.Hour) })
+	if last := copier.last.Load(); !last.At.Equal(copied) || last.fault != "" {
+		t.Errorf("the last copy is %+v", last)
+	}
+}
