@@ -19,12 +19,19 @@ const (
 	wineServer = "/usr/lib/wine/wineserver64"
 	// appsDir is not ASCII, and has a space.
 	appsDir = "/Büro 図面"
+	// firstRelease is the first release with libraries. They lack some features that trials use.
+	firstRelease = "552d427"
 )
 
 var onlyLanguages = flag.String("languages", "",
 	"build and try only these `NAMES`, such as 'c wine c-552d427 c-552d427-rebuilt c-child-552d427'")
 
+var withWine = flag.Bool("wine", true, "also build and try the applications for Windows")
+
 func isChosen(name string) bool {
+	if strings.HasPrefix(name, "wine") && !*withWine {
+		return false
+	}
 	return *onlyLanguages == "" || slices.Contains(strings.Fields(*onlyLanguages), name)
 }
 
@@ -37,10 +44,14 @@ type language struct {
 	// program is the licet-seat that the application finds by itself.
 	program        string
 	forks, windows bool
-	// released: it was written for a release. rebuilt: it has today's library all the same.
-	released, rebuilt bool
+	// source is the tree that it was written for, dist has its library's packages, and apps its programs.
+	source, dist, apps string
+	// rebuilt is true for a release's application that was built again with today's library.
+	rebuilt bool
 	// olderChild is the licet-seat of a release, if it runs that one.
 	olderChild string
+	// firstLibrary and firstChild are true if its source or its licet-seat is from firstRelease.
+	firstLibrary, firstChild bool
 }
 
 // path writes a path as the application needs it.
@@ -62,10 +73,10 @@ func (l *language) digest(t *testing.T) string {
 
 // workshop has the packages, and the applications that were built from them.
 type workshop struct {
-	// source is the checkout, dist has today's packages, and apps their applications.
-	source, dist, apps string
-	env                []string
-	languages          []*language
+	// dist has today's packages, and apps their applications.
+	dist, apps string
+	env        []string
+	languages  []*language
 	// earlier has the applications of the releases twice: with their own libraries, and rebuilt. These run
 	// today's licet-seat. It also has today's applications with the licet-seat of each release.
 	earlier []*language
@@ -82,6 +93,7 @@ mkdir "$APPS"
 cp "$PROGRAMS"/*/* "$APPS"
 if [ "$SOURCE" != "$LIBRARIES" ]; then
 	cp -r "$SOURCE/client/c/example" licet-c-1.2.3
+	sed -i 's/licet 0.0.0/licet 1.2.3/' licet-c-1.2.3/example/CMakeLists.txt # as client/package does
 	cp -r "$SOURCE/client/csharp/example" licet-csharp-1.2.3
 fi
 
@@ -147,14 +159,14 @@ func newWorkshop(t *testing.T) *workshop {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	w := &workshop{source: source, dist: dir + "/dist", apps: dir + appsDir}
+	w := &workshop{dist: dir + "/dist", apps: dir + appsDir}
 	w.env = []string{
 		"LC_ALL=C.UTF-8", "XDG_CONFIG_HOME=" + dir + "/config", "WINEPREFIX=" + dir + "/wine", "WINEDEBUG=-all",
 		"WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", "WINESERVER=" + wineServer, "DISPLAY=", "PROGRAMS=" + dir + "/programs",
 	}
 	goConfig := "XDG_CONFIG_HOME=" + os.Getenv("XDG_CONFIG_HOME")
 	w.shell(t, source, `go build -o "$PROGRAMS/linux-$(go env GOARCH)/" ./cmd/licet-seat`, goConfig)
-	if *onlyLanguages == "" || strings.Contains(*onlyLanguages, "wine") {
+	if isChosen("wine") || strings.Contains(*onlyLanguages, "wine") {
 		w.shell(t, source, `GOOS=windows GOARCH=amd64 go build -o "$PROGRAMS/windows-amd64/" ./cmd/licet-seat`, goConfig)
 		w.startWine(t, dir, source)
 	}
@@ -171,6 +183,7 @@ func newWorkshop(t *testing.T) *workshop {
 		for _, l := range w.languages {
 			mixed := *l
 			mixed.name, mixed.program, mixed.olderChild = l.name+"-child"+suffix, old+"/licet-seat", old+"/licet-seat"
+			mixed.firstChild = strings.HasPrefix(release, firstRelease)
 			if !l.windows && isChosen(mixed.name) {
 				w.shell(t, old, "[ -f licet-seat ] || go build -buildvcs=false ./cmd/licet-seat", goConfig)
 				w.earlier = append(w.earlier, &mixed)
@@ -205,7 +218,10 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 	var names []string
 	for _, l := range languages {
 		names = append(names, l.name)
-		l.kind, l.name, l.released, l.rebuilt = l.name, l.name+suffix, suffix != "", source != libraries
+		l.kind, l.name = l.name, l.name+suffix
+		l.source, l.dist, l.apps = source, dir+"/dist", apps
+		l.rebuilt = source != libraries
+		l.firstLibrary = strings.Contains(suffix, firstRelease)
 	}
 	if len(names) > 0 {
 		w.shell(t, dir, buildScript, "SOURCE="+source, "LIBRARIES="+libraries, "APPS="+apps, "LANGUAGES="+strings.Join(names, " "))

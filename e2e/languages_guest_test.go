@@ -78,7 +78,7 @@ var guestTrials = slices.Concat([]trial{
 			said := a.o.shell(a.t, a.t.TempDir(), `
 				printf '%s\n' 'cmake_minimum_required(VERSION 3.14)' 'project(cad NONE)' "find_package(licet $VERSION QUIET)" \
 					'message(STATUS "found ${licet_FOUND}")' >CMakeLists.txt
-				cmake . -DCMAKE_PREFIX_PATH="$DIST/../prefix"`, "VERSION="+version, "DIST="+a.o.dist)
+				cmake . -DCMAKE_PREFIX_PATH="$DIST/../prefix"`, "VERSION="+version, "DIST="+a.dist)
 			if !strings.Contains(said, "found "+want) {
 				a.t.Errorf("find_package(licet %s) with 1.2.3 installed says %s", version, said)
 			}
@@ -116,7 +116,7 @@ func retold(form, kind string, prepare func(*application), names ...string) (row
 	return rows
 }
 
-func withAsyncio(a *application) { a.runs(a.trial[0], a.o.apps+"/trial_asyncio.py") }
+func withAsyncio(a *application) { a.runs(a.trial[0], a.apps+"/trial_asyncio.py") }
 
 // runs changes the command that starts the application.
 func (a *application) runs(command ...string) {
@@ -162,10 +162,10 @@ func trySettings(a *application) {
 func (a *application) install(place string) string {
 	root := a.t.TempDir() + appsDir
 	to := filepath.Join(root, place)
-	a.o.shell(a.t, a.o.apps, `mkdir -p "$TO"; cp -al . "$TO"; find "$TO" -name 'licet-seat*' -delete`, "TO="+to)
+	a.o.shell(a.t, a.apps, `mkdir -p "$TO"; cp -al . "$TO"; find "$TO" -name 'licet-seat*' -delete`, "TO="+to)
 	command := slices.Clone(a.trial)
 	for i := range command {
-		command[i] = strings.ReplaceAll(command[i], a.o.apps, to)
+		command[i] = strings.ReplaceAll(command[i], a.apps, to)
 	}
 	a.runs(command...)
 	a.seatProgram = ""
@@ -186,7 +186,7 @@ func (a *application) asPlugIn(place string) string {
 		"csharp": `mcs "$TRIALS/Host.cs" -out:"$HOST.exe"`,
 	}[a.kind]
 	a.o.shell(a.t, to, `mkdir "$(dirname "$HOST")"; `+script,
-		"HOST="+host, "TRIALS="+a.o.source+"/e2e/testdata/languages", "DIST="+a.o.dist, "PKG_CONFIG_PATH="+a.o.dist+"/../prefix/lib/pkgconfig")
+		"HOST="+host, "TRIALS="+a.source+"/e2e/testdata/languages", "DIST="+a.dist, "PKG_CONFIG_PATH="+a.dist+"/../prefix/lib/pkgconfig")
 	switch a.kind {
 	case "c", "cpp":
 		a.runs("env", "-C", to, host, "./plug-in.so")

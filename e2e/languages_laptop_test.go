@@ -27,7 +27,7 @@ func (a *application) activatesOnce() {
 	}
 	isTrial := func() {
 		a.t.Helper()
-		if a.do("take", "held"); a.olderChild == "" {
+		if a.do("take", "held"); !a.firstChild {
 			says("contract", "trial ", ends)
 		} else {
 			a.do("contract", "bought none")
@@ -44,7 +44,7 @@ func (a *application) activatesOnce() {
 	rename(a.connection, a.connection+".away")
 	isTrial()
 	rename(a.connection+".away", a.connection)
-	if a.olderChild != "" {
+	if a.firstChild {
 		return // it would need a second seat to prolong the borrow
 	}
 

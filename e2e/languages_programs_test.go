@@ -71,9 +71,6 @@ func (o *languageOffice) followPage(t *testing.T) {
 // runOnWindows: `licet-seat run` keeps the seat for all that its program started, and ends all
 // that when the seat is lost or it is killed itself.
 func (o *languageOffice) runOnWindows(t *testing.T) {
-	if !isChosen("wine") {
-		t.Skip("-languages leaves out wine")
-	}
 	windows := o.languages[len(o.languages)-1]
 	for name, end := range map[string]func(a *application, dir string){
 		"ends": func(a *application, dir string) {

@@ -32,7 +32,7 @@ type trial struct {
 	ttl, idle uint32
 	// forks: it is only for languages that can. alone: it does something to the nodes.
 	forks, alone bool
-	// newLibrary: the applications of the releases can't pass it. newChild: their licet-seat can't.
+	// newLibrary: the applications of firstRelease can't pass it. newChild: its licet-seat can't.
 	newLibrary, newChild bool
 	// only names the languages that it is for, if not all.
 	only string
@@ -42,7 +42,7 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
-	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.released) && (!tr.newChild || l.olderChild == "") &&
+	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
 		(tr.ttl == 0 || !l.rebuilt) && (tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
 }
 
@@ -294,10 +294,12 @@ func TestLanguages(t *testing.T) {
 	}
 	t.Run("calm", func(t *testing.T) {
 		calm(t, o.languages)
-		t.Run("windows-run", func(t *testing.T) {
-			t.Parallel()
-			o.runOnWindows(t)
-		})
+		if isChosen("wine") {
+			t.Run("windows-run", func(t *testing.T) {
+				t.Parallel()
+				o.runOnWindows(t)
+			})
+		}
 	})
 	t.Run("releases", func(t *testing.T) { calm(t, o.earlier) })
 	t.Run("examples", o.runExamples)
