@@ -58,6 +58,7 @@ func TestPages(t *testing.T) {
 				return s.excuse != "" || s.place == placeMachines || !slices.ContainsFunc(s.fences, (*fence).followed)
 			})
 			if len(parts) > 0 {
+				t.Parallel()
 				newReader(t).read(parts)
 			}
 		})
