@@ -198,7 +198,7 @@ languages: suites ## test the libraries for C, C++, Python, Java and C#, and the
 console-picture: suites ## take docs/console.png for README again: a product of the demo's company; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^products$$' -readme ../docs/console.png
 
-upgrade: suites ## upgrade nodes of each release to this build and back, under load; needs the git history
+upgrade: suites ## upgrade nodes of each release to this build and back, under load; RELEASES=latest takes only the last; needs the git history
 	.ci/upgrade $(SUITE) $(TESTFLAGS)
 
 # The authorities that this machine trusts, as Debian, Red Hat, SUSE and Alpine keep them.
@@ -233,7 +233,7 @@ release: ## make dist for a commit on which `.ci/run all` has passed, and check 
 package-test: package suites ## install and upgrade the package on three machines, as the Vagrantfile does, in containers that boot Debian; needs root, Docker, ruby and lintian
 	lintian --allow-root --fail-on error --no-tag-display-limit dist/*.deb
 	.ci/debian
-	earlier=$$(.ci/earlier | tail -n 1) && (cd "$$earlier" && NFPM=$(BIN)/nfpm deploy/package dist) && \
+	earlier=$$(RELEASES=latest .ci/earlier) && (cd "$$earlier" && NFPM=$(BIN)/nfpm deploy/package dist) && \
 	cd e2e && $(SUITE) -test.run '^TestPackage' $(TESTFLAGS) -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
 
 reproducible: $(BIN)/package.stamp ## build program and package twice, in two directories and from an empty cache, and compare

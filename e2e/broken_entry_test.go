@@ -1,3 +1,5 @@
+//go:build linux && faults
+
 package e2e
 
 import (
@@ -57,11 +59,10 @@ func buggy(t *testing.T) *edition {
 	return &edition{path: out}
 }
 
-// TestBrokenEntry follows docs/recovery.md after an entry has ended the nodes: first an
+// TestFaultBrokenEntry follows docs/recovery.md after an entry has ended the nodes: first an
 // administrator's command, then one that the leader would write again by itself.
-func TestBrokenEntry(t *testing.T) { early(t, breakEntries) }
-
-func breakEntries(t *testing.T) {
+func TestFaultBrokenEntry(t *testing.T) {
+	newLab(t, 0) // the nodes need only its loopback interface
 	bugs := buggy(t)
 	c := seatsClusterOf(t, setup{edition: bugs})
 	c.fails(0, "checkout", "desk", "cad", "--user", "ann", "--client", "ws-1")
