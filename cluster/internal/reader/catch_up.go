@@ -31,7 +31,7 @@ func (rd *Reader) WatchLog() {
 }
 
 // catchUp waits until this node either serves as leader or has caught up. A follower has caught up
-// once it has applied the commit index of an up-to-date append.
+// once it has applied the commit index of an up-to-date append, and that index is complete.
 func (rd *Reader) catchUp(reign context.Context) bool {
 	for pace.Sleep(reign, followTick) {
 		if rd.core.Raft.State() == raft.Leader {
@@ -40,8 +40,9 @@ func (rd *Reader) catchUp(reign context.Context) bool {
 			}
 			continue
 		}
-		if t := rd.core.Transport.LastAppend(); t != nil && rd.isUpToDate(t) {
-			return rd.applies(reign, t.Committed)
+		t := rd.core.Transport.LastAppend()
+		if t != nil && rd.isUpToDate(t) && rd.applies(reign, t.Committed) && rd.isCommitComplete(t) {
+			return true
 		}
 	}
 	return false
@@ -51,6 +52,16 @@ func (rd *Reader) catchUp(reign context.Context) bool {
 // index, and follows on from this node's log.
 func (rd *Reader) isUpToDate(t *raftnet.Append) bool {
 	return t.Term == rd.core.Raft.CurrentTerm() && t.At.After(rd.core.Leader.LostAt()) && t.Committed <= t.Last && t.Previous <= rd.core.Raft.LastIndex()
+}
+
+// isCommitComplete reports whether an append's commit index covers all earlier terms. A leader knows
+// that only once it has committed an entry of its own term. After a restart of all nodes, it begins with 0.
+func (rd *Reader) isCommitComplete(t *raftnet.Append) bool {
+	var entry raft.Log
+	if err := rd.core.Logs.GetLog(t.Committed, &entry); err != nil {
+		return t.Committed != 0 // a snapshot has replaced the entry
+	}
+	return entry.Term == t.Term
 }
 
 // applies waits until the state has applied all committed entries up to index.

@@ -1,0 +1,45 @@
+package cluster_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/licet/licet/e2e/sim/network"
+)
+
+// After a restart of all nodes, the new leader's first appends have no commit index yet. A follower
+// that became ready then would reject the tokens that were created after its snapshot.
+func TestRestartedNodeIsReadyOnlyWithItsWholeLog(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		list[0].propose(putContract(t, 30))
+		sameDigests(t, list)
+		for _, s := range list {
+			if err := s.node.Raft().Snapshot().Error(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		written := list[0].propose(createInstance("after-the-snapshot", 1)).Index
+		sameDigests(t, list)
+
+		// Slow links keep the leader's first entry uncommitted for a while.
+		simulated, _ := networks.Load(t)
+		for _, s := range list {
+			s.stop()
+			simulated.(*network.Network).SetSlow(s.listen, 20*time.Millisecond)
+		}
+		for _, s := range list {
+			s.start()
+		}
+		eventually(t, "all nodes serve", func() (notReady error) {
+			for _, s := range list {
+				if err := s.node.Ready(); err != nil {
+					notReady = err
+				} else if index := s.node.Status().View.Index(); index < written {
+					t.Fatalf("%s is ready at entry %d, although entry %d was acknowledged", s.options.ID, index, written)
+				}
+			}
+			return notReady
+		})
+	})
+}
