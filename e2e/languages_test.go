@@ -326,7 +326,7 @@ func startLanguageOffice(t *testing.T) *languageOffice {
 	contract := contractYAML("acme", 1, 1) + regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys")) + fmt.Sprintf(`
 products:
   editor: {model: floating, quantity: 1}
-  cad: {model: floating, quantity: 1000, values: {edition: %q}}
+  cad: {model: floating, quantity: 100000, values: {edition: %q}}
 `, editionValue)
 	if _, err := c.http.PutContract(t.Context(), c.sign(contract)); err != nil {
 		t.Fatal(err)
