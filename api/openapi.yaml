@@ -9334,7 +9334,7 @@ components:
         anchor: {type: string, description: The site whose node may extend it while that is cut off (rule S1)., x-go-type-skip-optional-pointer: true}
         ride_until: {type: string, format: date-time, description: "With `anchor`: when it ends at the latest if that site is cut off."}
         riding: {type: boolean, description: "It has run out or was revoked, and keeps its seats until `anchor` is back.", x-go-type-skip-optional-pointer: true}
-        revoked: {type: boolean, description: "It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8).", x-go-type-skip-optional-pointer: true}
+        revoked: {type: boolean, description: "It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8). A borrow whose pool or contract has ended keeps its seats until `ends` (rule K10).", x-go-type-skip-optional-pointer: true}
         handle: {type: string, description: The secret to renew and return it; only in the answer to the checkout., x-go-type-skip-optional-pointer: true}
         token: {type: string, description: The signed token of a borrow; only in the answer to the checkout., x-go-type-skip-optional-pointer: true}
         values:

@@ -190,6 +190,9 @@ func (x *transition) expiry() string {
 		return ""
 	}
 	for _, l := range x.now.leases.rows.Values() {
+		if l.withdrawn() && x.now.clock.WallMs < l.EndsMs {
+			continue // K10
+		}
 		if x.ended[l.ID] && (!l.Lingering || l.EndsMs <= x.now.clock.LeaseMs()) {
 			return "lease of " + l.User
 		}

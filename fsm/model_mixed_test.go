@@ -31,6 +31,8 @@ type mixedRun struct {
 	forced map[uint64]bool
 	// lines holds what each server lists. It is nil unless the pools are watched.
 	lines map[string][]*fsmpb.ObservedLine
+	// laptops have the signed borrows that are still valid.
+	laptops []*laptop
 }
 
 func pick[T any](t *rapid.T, what string, values ...T) T {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // mixedRules tells the rules of seats a second time, for pools with any settings. Each counts from the rows and
@@ -18,6 +19,7 @@ var mixedRules = []struct {
 }{
 	{"U1, H1: seats are charged to contracts that would grant their requests", (*mixedStep).charges},
 	{"P1, P2, W3: nothing grows beyond its contract, pool or limit", (*mixedStep).growth},
+	{"K10: no grant exceeds what was sold, counting the tokens that work offline", (*mixedStep).offline},
 	{"U1: overdraft comes last", (*mixedStep).overdraft},
 	{"U1: a program ends with its contract only if no other has room", (*mixedStep).losses},
 	{"P1, U1: a request is refused only for want of seats", (*mixedStep).refusal},
@@ -155,6 +157,12 @@ func (x *mixedStep) contract(id string) *Contract {
 	return c
 }
 
+// grant returns a line of a contract, with its extra seats.
+func (x *mixedStep) grant(id, line string) signed.Product {
+	grant, _ := x.contract(id).line(line)
+	return grant
+}
+
 // covers reports whether a contract is in force, and its document grants a request.
 func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 	c := x.contract(id)
@@ -185,7 +193,7 @@ func (x *mixedStep) weight(id string, ask *fsmpb.Checkout) (line string, n uint6
 // hasRoom reports whether one contract alone, and the pool's size, surely have the seats for a request.
 func (x *mixedStep) hasRoom(out []seatsOfRow, p *Pool, id string, ask *fsmpb.Checkout, overdraft bool) bool {
 	line, need := x.weight(id, ask)
-	grant, taken := x.contract(id).Doc.Products[line], uint64(0)
+	grant, taken := x.grant(id, line), uint64(0)
 	if overdraft {
 		grant.Quantity += grant.Overdraft
 	}
@@ -241,16 +249,25 @@ func (x *mixedStep) chargeOfLease(p *Pool, now seatsOfRow, l *Lease, fresh bool)
 	if ask.Product = l.Product; l.Borrow && old {
 		ask.BorrowDays = uint32((l.EndsMs - x.now.clock.WallMs + dayMs - 1) / dayMs)
 	}
+	if ask.BorrowDays == MaxCheckoutDays {
+		ask.BorrowDays = 1 // as many as are allowed
+	}
 	c := x.contract(now.contract)
 	granted := x.covers(now.contract, ask) && (!ask.Proof || c.Binding != "" || slices.Contains(x.serving(p, ask), now.contract))
 	if l.Project != "" && !fresh {
 		// A project has only one token, so its users join it whatever else has changed (rule T4).
 		granted = c.Doc.Updates[l.Product].IsZero() || ask.ReleasedMs < c.Doc.Updates[l.Product].UnixMilli()
 	}
-	if !granted || l.Borrow && l.EndsMs > c.endsMs() {
+	// A borrow that continues another counts for as long as that one (rule K11).
+	if !granted || l.Borrow && l.EndsMs > c.endsMs() && !x.resumed() {
 		return fmt.Sprintf("contract %s bears lease %d, and would not grant %v", now.contract, l.ID, ask)
 	}
 	return ""
+}
+
+// resumed reports whether a checkout has replaced a lease.
+func (x *mixedStep) resumed() bool {
+	return slices.ContainsFunc(x.outcome.SeatChanges, func(c *fsmpb.SeatChange) bool { return c.Cause == causeReplaced })
 }
 
 // limitsOf adds up what is out for each count of each limit, and returns the limits beside it. Sessions that share
@@ -288,7 +305,7 @@ func (x *mixedStep) growth() string {
 	}
 	for _, now := range x.after {
 		p, _ := x.now.pools.get(now.pool)
-		grant := x.contract(now.contract).Doc.Products[now.line]
+		grant := x.grant(now.contract, now.line)
 		for what, of := range map[[3]string]uint64{{"", now.contract, now.line}: grant.Quantity + grant.Overdraft, {now.pool, "", ""}: p.Size} {
 			if used := sumOf(x.after, what[0], what[1], what[2]); used > max(of, sumOf(x.before, what[0], what[1], what[2])) {
 				return fmt.Sprintf("%v has %d out of %d", what, used, of)
@@ -327,7 +344,7 @@ func (x *mixedStep) overdraft() string {
 	}
 	for _, id := range p.Contracts() {
 		line, _ := x.weight(id, x.ask)
-		if used := sumOf(x.after, "", id, line); used > max(x.contract(id).Doc.Products[line].Quantity, sumOf(x.before, "", id, line)) &&
+		if used := sumOf(x.after, "", id, line); used > max(x.grant(id, line).Quantity, sumOf(x.before, "", id, line)) &&
 			slices.ContainsFunc(x.serving(p, x.ask), func(other string) bool { return x.hasRoom(x.before, p, other, x.ask, false) }) {
 			return "it took overdraft of " + id
 		}
@@ -388,7 +405,7 @@ func (x *mixedStep) refusal() string {
 	}
 	for _, id := range x.serving(p, x.ask) {
 		line, need := x.weight(id, x.ask)
-		grant := x.contract(id).Doc.Products[line]
+		grant := x.grant(id, line)
 		promised := sumOf(x.before, p.Name, id, line)+need <= p.promiseIn(id, line) && sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
 		if (x.hasRoom(x.before, p, id, x.ask, x.was.tickets.len() == 0) || promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
 			!slices.ContainsFunc(x.was.tickets.rows.Values(), func(t *Ticket) bool { return x.couldUse(t, p, id) }) {

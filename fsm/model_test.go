@@ -192,6 +192,7 @@ func (m *modelRun) entryOf(ops []op, pause int64) {
 	was := m.s.View()
 	outcomes := m.apply(e)
 	m.n.tick(e.WallMs, pause)
+	m.n.index = m.s.index
 	for i, o := range ops {
 		m.same(o, outcomes[i], m.n.do(o))
 		m.sent = append(m.sent, o)

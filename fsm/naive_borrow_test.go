@@ -21,7 +21,7 @@ func beyondTerms(doc *signed.Contract, ask *fsmpb.Checkout) *fsmpb.Refusal {
 
 // unreturnable refuses to end a running borrow that the vendor doesn't take back early (C8).
 func (n *naive) unreturnable(l *fsmpb.LeaseRecord) *fsmpb.Refusal {
-	if _, ended := n.live(l.Id); ended != nil || !l.Borrow {
+	if !n.worksOffline(l) {
 		return nil
 	}
 	doc := n.contract(n.pool(l.Pool).Contract).doc
@@ -39,4 +39,65 @@ func (n *naive) unreturnableIn(pool string, ms int64) *fsmpb.Refusal {
 		}
 	}
 	return nil
+}
+
+// worksOffline reports whether a lease is a borrow whose token has not expired (K10).
+func (n *naive) worksOffline(l *fsmpb.LeaseRecord) bool { return l.GetBorrow() && n.wall < l.EndsMs }
+
+// roomUntil returns when a contract first has too few seats for its borrows and count more, or until (K10).
+func (n *naive) roomUntil(c *naiveContract, product string, count uint64, until int64) int64 {
+	for _, x := range c.doc.Extra {
+		at, borrowed := max(x.Expiry.UnixMilli(), n.wall), count
+		for _, l := range n.leases {
+			if l.Borrow && l.Product == product && n.pool(l.Pool).Contract == c.doc.ID && l.EndsMs > at {
+				borrowed += l.Count
+			}
+		}
+		line := (&naiveContract{doc: c.doc, lines: at}).line(product)
+		if x.Expiry.UnixMilli() > c.lines && borrowed > line.Quantity+line.Overdraft {
+			until = min(until, at)
+		}
+	}
+	return until
+}
+
+// crowdedOut reports whether a contract would lack room for the borrows of a pool before they end (K10).
+func (n *naive) crowdedOut(to *naiveContract, pool string) bool {
+	for _, l := range n.leases {
+		var count uint64
+		for _, x := range n.leases {
+			if x.Borrow && x.Pool == pool && x.Product == l.Product && x.EndsMs >= l.EndsMs {
+				count += x.Count
+			}
+		}
+		if l.Pool == pool && n.worksOffline(l) && n.roomUntil(to, l.Product, count, l.EndsMs) < l.EndsMs {
+			return true
+		}
+	}
+	return false
+}
+
+// ownBorrow returns the withdrawn borrow that a request continues, or nil (K11).
+func (r *naiveRequest) ownBorrow() *fsmpb.LeaseRecord {
+	for _, l := range r.n.leases {
+		mine := r.pool != nil && l.Pool == r.ask.Pool && l.Product == r.ask.Product && r.pool.same(l.User, r.ask.User) &&
+			host(lower(l.Client)) == host(lower(r.ask.Client))
+		if mine && r.ask.BorrowDays > 0 && l.Anchorage != nil && r.n.worksOffline(l) {
+			return l
+		}
+	}
+	return nil
+}
+
+// borrowEnd returns when the request's borrow ends (K4, K10, K11). The borrow that it continues must be gone.
+func (r *naiveRequest) borrowEnd() int64 {
+	n, end, old := r.n, r.n.wall+int64(r.ask.BorrowDays)*dayMs, new(fsmpb.LeaseRecord)
+	if r.own.GetBorrow() {
+		old = r.own
+	}
+	end = n.roomUntil(n.contract(r.pool.Contract), r.ask.Product, r.ask.Count, min(max(end, old.EndsMs), n.ends(r.pool)))
+	if old.Count == r.ask.Count {
+		return max(end, old.EndsMs)
+	}
+	return end
 }

@@ -40,6 +40,19 @@ func (r *naiveRequest) model() signed.Model {
 
 // decide checks the conditions of a checkout. For a claim, it checks only those that apply again.
 func (r *naiveRequest) decide(claim bool) *fsmpb.Refusal {
+	if l := r.ownBorrow(); l != nil {
+		beside := *r
+		r.own, r.ask = l, clone(r.ask)
+		r.ask.Count = max(r.ask.Count, l.Count)
+		if refusal := r.conditions(claim); refusal.GetCode() != string(LeaseNotReplaced) {
+			return refusal
+		}
+		*r = beside
+	}
+	return r.conditions(claim)
+}
+
+func (r *naiveRequest) conditions(claim bool) *fsmpb.Refusal {
 	refusal := r.standing(false)
 	for _, c := range []struct {
 		check func() *fsmpb.Refusal
@@ -206,7 +219,11 @@ func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
 	}
 	if r.ask.BorrowDays > 0 {
 		lendable := most(p, x) - min(most(p, x), x.LowWater)
-		if borrowed := n.borrowed(p.Name, x.Name); borrowed+r.ask.Count > lendable {
+		borrowed := n.borrowed(p.Name, x.Name)
+		if r.own.GetBorrow() {
+			borrowed -= r.own.Count
+		}
+		if borrowed+r.ask.Count > lendable {
 			return refuse(BorrowLowWater, "pool", p.Name, "product", x.Name, "asked", r.ask.Count,
 				"borrowed", borrowed, "limit", lendable, "low_water", x.LowWater)
 		}
@@ -215,9 +232,13 @@ func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
 	n.leases = slices.DeleteFunc(slices.Clone(leases), func(l *fsmpb.LeaseRecord) bool { return l == r.own })
 	n.projects = slices.DeleteFunc(slices.Clone(projects), func(x *fsmpb.ProjectRecord) bool { return r.own != nil && belongs(r.own, x) })
 	reserved, short := n.room(p, x.Name, r.ask.Count, r.lane)
+	shorter := r.own.GetBorrow() && r.borrowEnd() < r.own.EndsMs
 	n.leases, n.projects = leases, projects
 	if r.reserved = reserved; short != nil {
 		return r.shortageRefusal(short)
+	}
+	if shorter {
+		return refuse(LeaseNotReplaced)
 	}
 	return nil
 }
@@ -235,7 +256,8 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 		return byTurn(t, r.turn()) < 0 && p.same(t.Ask.User, r.ask.User) && t.EndsMs > n.now() && !n.passable(t, p) &&
 			n.limitRefusal(p, t.Ask, false, r.own, 0) == nil
 	}
-	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count && !slices.ContainsFunc(n.waiting(p.Name, r.ask.Product), waitsBefore) {
+	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count &&
+		(r.own.Borrow || !slices.ContainsFunc(n.waiting(p.Name, r.ask.Product), waitsBefore)) {
 		return nil
 	}
 	first, line := n.queue(p.Contract, r.turn())
@@ -280,7 +302,7 @@ func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	if refusal == nil {
 		if r.own != nil && r.open == nil {
 			n.endLease(r.own)
-			r.reserved, _ = n.room(r.pool, ask.Product, ask.Count, r.lane)
+			r.reserved, _ = n.room(r.pool, ask.Product, r.ask.Count, r.lane)
 		}
 		out.Result = n.leaseResult(n.grant(r))
 		return
@@ -315,8 +337,8 @@ func (n *naive) grant(r *naiveRequest) *fsmpb.LeaseRecord {
 		l.Ttl = r.pool.TtlDefault
 	}
 	l.EndsMs = n.now() + int64(l.Ttl)*1000
-	if days := int64(r.ask.BorrowDays); days > 0 {
-		l.Borrow, l.Ttl, l.EndsMs = true, 0, min(n.wall+days*24*3_600_000, n.ends(r.pool))
+	if r.ask.BorrowDays > 0 {
+		l.Borrow, l.Ttl, l.EndsMs = true, 0, r.borrowEnd()
 	}
 	n.change(r.pool, l.Product, func() {
 		if n.leases = append(n.leases, l); l.Project != "" && r.open == nil {

@@ -79,7 +79,7 @@ func (n *naive) putContract(out *fsmpb.Outcome, o op) {
 	for _, p := range n.pools {
 		// K2: leases that ended before the revision don't revive.
 		if c.doc != nil && p.Contract == doc.ID && n.ended(c.doc) && !ended {
-			n.drain(p, new(fsmpb.Expired))
+			n.drain(p, new(fsmpb.Expired), false)
 		}
 	}
 	for _, i := range n.instances {

@@ -18,8 +18,8 @@ func (n *naive) expire() *fsmpb.Expired {
 	}
 	slices.SortFunc(n.pools, func(a, b *naivePool) int { return cmp.Compare(a.Name, b.Name) })
 	for _, p := range n.pools {
-		if n.over(p) && n.busy(p.Name) {
-			n.drain(p, done)
+		if n.over(p) && n.undrained(p.Name) {
+			n.drain(p, done, false)
 			n.widen(p.Contract)
 		}
 	}
@@ -116,7 +116,7 @@ func (n *naive) due() int64 {
 		if p.ValidUntilMs != 0 && !p.ended {
 			next = min(next, p.ValidUntilMs)
 		}
-		if (p.ended || n.contract(p.Contract).ended) && n.busy(p.Name) {
+		if (p.ended || n.contract(p.Contract).ended) && n.undrained(p.Name) {
 			next = min(next, n.wall)
 		}
 	}
@@ -136,8 +136,8 @@ func (n *naive) due() int64 {
 	return next
 }
 
-// drain ends all leases and tickets of an ended pool.
-func (n *naive) drain(p *naivePool, done *fsmpb.Expired) {
+// drain ends all leases and tickets of an ended pool. Unless the pool is deleted, it only withdraws borrows (K10).
+func (n *naive) drain(p *naivePool, done *fsmpb.Expired, deleted bool) (withdrawn []uint64) {
 	for _, t := range slices.Clone(n.tickets) {
 		if n.stands(t, p.Name) && n.turnAway(t, p) {
 			if t.Offered {
@@ -147,12 +147,26 @@ func (n *naive) drain(p *naivePool, done *fsmpb.Expired) {
 			}
 		}
 	}
-	for _, l := range slices.Clone(n.leases) {
-		if l.Pool == p.Name {
+	withdrawnLast := func(a, b *fsmpb.LeaseRecord) int {
+		return cmp.Compare(min(a.Anchorage.GetWithdrawn(), 1), min(b.Anchorage.GetWithdrawn(), 1))
+	}
+	for _, l := range slices.SortedStableFunc(slices.Values(n.leases), withdrawnLast) {
+		switch {
+		case l.Pool != p.Name, l.Anchorage != nil && !deleted:
+		case n.worksOffline(l) && !deleted:
+			l.Anchorage = &fsmpb.Anchorage{Withdrawn: n.index, Cause: int32(causePoolEnded), AwaitsHolder: true}
+			withdrawn = append(withdrawn, l.Id)
+		default:
 			n.endLease(l)
 			done.Leases = append(done.Leases, l.Id)
 		}
 	}
+	return withdrawn
+}
+
+func (n *naive) undrained(pool string) bool {
+	return slices.ContainsFunc(n.leases, func(l *fsmpb.LeaseRecord) bool { return l.Pool == pool && l.Anchorage == nil }) ||
+		slices.ContainsFunc(n.tickets, func(t *fsmpb.TicketRecord) bool { return n.stands(t, pool) })
 }
 
 func (n *naive) busy(pool string) bool {

@@ -24,6 +24,10 @@ func (n *naive) status(l *fsmpb.LeaseRecord) *fsmpb.LeaseStatus {
 	if !l.Borrow {
 		end += n.pause
 	}
+	if l.Anchorage != nil {
+		shown.Anchorage.Cause = 0
+		return &fsmpb.LeaseStatus{Lease: shown, EndsMs: end}
+	}
 	return &fsmpb.LeaseStatus{Lease: shown, EndsMs: min(end, n.ends(n.pool(l.Pool))), IdleAfter: n.idleAfter(l)}
 }
 
@@ -37,7 +41,8 @@ func (n *naive) live(id uint64) (*fsmpb.LeaseRecord, *fsmpb.Refusal) {
 	if id == 0 || id > n.leasesEver {
 		return nil, refuse(LeaseNotFound, "lease", id)
 	}
-	if l == nil || l.Lingering || n.over(n.pool(l.Pool)) || l.Borrow && n.wall >= l.EndsMs || !l.Borrow && n.now() >= l.EndsMs {
+	if l == nil || l.Lingering || l.Anchorage != nil || n.over(n.pool(l.Pool)) ||
+		l.Borrow && n.wall >= l.EndsMs || !l.Borrow && n.now() >= l.EndsMs {
 		return nil, refuse(LeaseEnded, "lease", id)
 	}
 	return l, nil
@@ -122,7 +127,8 @@ func (n *naive) returnBorrow(out *fsmpb.Outcome, o op) {
 		return
 	}
 	l, refusal := n.live(o.token.Lease)
-	if refusal == nil {
+	if stored := n.leaseWith(o.token.Lease); refusal == nil || n.worksOffline(stored) {
+		l = stored
 		refusal = n.unreturnable(l)
 	}
 	switch {

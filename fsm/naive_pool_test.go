@@ -81,8 +81,8 @@ func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		if n.over(old) && !n.over(next) {
 			// K2: the leases of an ended pool don't revive when it is prolonged.
 			done := new(fsmpb.Expired)
-			n.drain(old, done)
-			changed.Leases, changed.Tickets = done.Leases, append(done.Offers, done.Tickets...)
+			withdrawn := n.drain(old, done, false)
+			changed.Leases, changed.Tickets = append(done.Leases, withdrawn...), append(done.Offers, done.Tickets...)
 		}
 		n.pools = slices.DeleteFunc(n.pools, func(p *naivePool) bool { return p == old })
 	} else {
@@ -140,6 +140,9 @@ func (n *naive) takeoverRefusal(to *signed.Contract, p *naivePool) *fsmpb.Refusa
 		if l.Pool == p.Name && l.Borrow && (beyondTerms(to, left) != nil || to.Ends().UnixMilli() < l.EndsMs) {
 			return refuse(ContractInUse)
 		}
+	}
+	if n.crowdedOut(n.contract(to.ID), p.Name) {
+		return refuse(ContractInUse)
 	}
 	return nil
 }
@@ -277,7 +280,7 @@ func (n *naive) deletePool(out *fsmpb.Outcome, cmd *fsmpb.DeletePool) {
 		return
 	}
 	done := new(fsmpb.Expired)
-	n.drain(p, done)
+	n.drain(p, done, true)
 	n.pools = slices.DeleteFunc(n.pools, func(x *naivePool) bool { return x == p })
 	n.widen(p.Contract)
 	changed := &fsmpb.PoolChanged{Pool: n.poolRecord(p), Deleted: true, Leases: done.Leases, Tickets: append(done.Offers, done.Tickets...)}

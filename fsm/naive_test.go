@@ -38,6 +38,8 @@ type naive struct {
 	rememberUntil int64
 	// entries is the number of entries applied so far.
 	entries int
+	// index is that of the current entry in the log.
+	index uint64
 	// ttl and limit are the maximum age in seconds and the maximum number of remembered requests.
 	ttl, limit uint64
 	writes     []naiveWrite

@@ -72,7 +72,7 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 	equal(t, "contracts", r.s.contracts.len(), 0)
 	many[0].Values = valuesNamed(keys[:MaxSeatValues]...)
 	r.must(listedPoolBody(MaxListedSeats, true, many[:MaxListedSeats]...))
-	equal(t, "rules", r.s.meta.Rules, uint32(RulesOfCounts))
+	equal(t, "rules", r.s.meta.Rules, uint32(Rules))
 }
 
 // V8, D1: a cluster that still has nodes of an earlier version frees a revoked seat at once, as they do.

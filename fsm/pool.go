@@ -245,10 +245,17 @@ func (t *tables) takeoverRefusal(to, from *Contract, p *Pool) *fsmpb.Refusal {
 	if !t.follows(seatsMoveAsRequests) {
 		return nil
 	}
+	inUse := func(product string) *fsmpb.Refusal {
+		used := t.use(p).of(product).used
+		return refuse(ContractInUse, "pool", p.Name, "contract", from.Key(), "line", product, "used", used)
+	}
 	for _, h := range t.occupants(p, func(*Contract) bool { return true }) {
-		if !t.grants(to, to, t.requestOf(h)) || !to.outlasts(h) || !takesOver(to, from, h.product, "") {
-			return refuse(ContractInUse, "pool", p.Name, "contract", from.Key(), "line", h.product, "used", t.use(p).of(h.product).used)
+		if !t.grants(to, to, t.requestOf(h)) || !h.endsBy(to.endsMs()) || !takesOver(to, from, h.product, "") {
+			return inUse(h.product)
 		}
+	}
+	if l := t.crowdedOut(p, to); l != nil {
+		return inUse(l.Product)
 	}
 	return nil
 }
@@ -353,7 +360,7 @@ func (s *State) drain(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint
 		leases = s.leasesByUser(p)[:len(leases)]
 	}
 	for _, l := range leases {
-		if !l.withdrawn() && !s.recall(p, l, done) {
+		if !l.drained(p) && !s.recall(p, l, done) {
 			withdrawn = append(withdrawn, l.ID)
 		}
 	}

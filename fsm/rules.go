@@ -9,7 +9,7 @@ import (
 // Rules is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Rules = RulesOfCounts
+const Rules = RulesOfActivation
 
 // The revisions of the rules.
 const (
@@ -30,6 +30,8 @@ const (
 	RulesOfYears = 4
 	// RulesOfCounts has the command Recount (D6), and the changes that are named below.
 	RulesOfCounts = 5
+	// RulesOfActivation has the changes that are named below.
+	RulesOfActivation = 6
 )
 
 // RuleChange names one decision that a revision has changed. Its value is that revision.
@@ -166,6 +168,15 @@ const (
 
 // CustomersAreApart gives each customer its own names, groups, tokens and shares of the cluster's limits (M1 to M6).
 const CustomersAreApart RuleChange = RulesOfCounts
+
+// These changes keep a borrow from being duplicated or lost.
+const (
+	// borrowsCountUntilTheyEnd keeps the seats of a borrow whose pool or contract has ended, and ends a new borrow
+	// before its contract has too few seats (K10).
+	borrowsCountUntilTheyEnd RuleChange = RulesOfActivation
+	// replacementsCrossPools frees a replaced lease's seats for a checkout in another pool (K9).
+	replacementsCrossPools RuleChange = RulesOfActivation
+)
 
 // In reports whether a revision of the rules has a change.
 func (c RuleChange) In(rules uint32) bool { return rules >= uint32(c) }

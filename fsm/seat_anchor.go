@@ -13,7 +13,8 @@ import (
 // A node that is cut off extends the leases anchored there, without the log. So the state keeps an
 // anchored lease until the node confirms that it has stopped, or until the bound. A confirmation
 // only takes the anchor off the lease, which then ends like any other (rules S1 to S4).
-// In the same way, the state keeps an own seat until the job that had it has stopped (rule V8).
+// In the same way, the state keeps an own seat until the job that had it has stopped (rule V8),
+// and the seats of a borrow until its token has expired (rule K10).
 
 const (
 	// MaxRideOut is the longest ride_out of a pool, in seconds.
@@ -138,7 +139,9 @@ func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 
 // recall ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) recall(p *Pool, l *Lease, done *fsmpb.Expired) bool {
-	if s.withdrawLease(l, causePoolEnded) {
+	// Deleting a pool revokes its borrows, which the vendor's terms must allow.
+	worksOffline := s.follows(borrowsCountUntilTheyEnd) && s.stillCounts(l) && !p.Deleting
+	if s.withdrawUntil(l, causePoolEnded, worksOffline || s.mayStillRun(l)) {
 		return false
 	}
 	s.removeLease(p, l, causePoolEnded)
@@ -157,7 +160,7 @@ func (t *tables) awaitedUntilMs(l *Lease) int64 {
 	if !l.anchorage.AwaitsHolder {
 		return 0
 	}
-	return l.EndsMs + t.clock.PauseMs
+	return t.wallEndMs(l)
 }
 
 // withdrawUntil is withdrawLease for a caller who says whether the seats wait for the holder.
@@ -184,13 +187,19 @@ func (s *State) withdrawUntil(l *Lease, cause fsmpb.SeatCause, returned bool) bo
 }
 
 // poolKey returns a lease's key in leasesByPool. Withdrawn leases come last in their pool, so that
-// draining a pool doesn't read them again.
+// draining a pool doesn't read them again. Borrows are the first of those, because a deletion ends them.
 func (l *Lease) poolKey() poolKey {
-	if l.withdrawn() {
-		return poolKey{l.pool, math.MaxUint64, l.ID}
+	switch {
+	case !l.withdrawn():
+		return poolKey{l.pool, 0, l.ID}
+	case l.Borrow:
+		return poolKey{l.pool, math.MaxUint64 - 1, l.ID}
 	}
-	return poolKey{l.pool, 0, l.ID}
+	return poolKey{l.pool, math.MaxUint64, l.ID}
 }
+
+// drained reports whether draining its pool has nothing more to do for a lease.
+func (l *Lease) drained(p *Pool) bool { return l.withdrawn() && (!l.Borrow || !p.Deleting) }
 
 // endWithdrawn frees the seats of a withdrawn lease.
 func (s *State) endWithdrawn(l *Lease) {
@@ -206,7 +215,8 @@ func (s *State) endWithdrawn(l *Lease) {
 
 // returnWithdrawn frees a withdrawn lease that its holder returns, and so no longer believes in.
 func (s *State) returnWithdrawn(cmd *fsmpb.CheckIn) {
-	if l, ok := s.leases.get(cmd.Lease); ok && l.withdrawn() && !cmd.ByPerson && bytes.Equal(l.Holder[:], cmd.Holder) {
+	l, ok := s.leases.get(cmd.Lease)
+	if ok && l.withdrawn() && !l.Borrow && !cmd.ByPerson && bytes.Equal(l.Holder[:], cmd.Holder) {
 		s.endWithdrawn(l)
 	}
 }

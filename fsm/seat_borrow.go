@@ -19,16 +19,30 @@ func (c *Contract) borrowRefusal(product string, days uint32) *fsmpb.Refusal {
 	}
 }
 
-// borrowEndsMs returns when a borrow of some seats would end. That is never later than its pool or contract (rule C5).
-func (r *request) borrowEndsMs(held seats) int64 {
-	ends := min(r.t.clock.WallMs+int64(r.ask.BorrowDays)*dayMs, r.t.heldUntilMs(r.pool, held.charge))
-	if r.t.follows(borrowsLastAsAllowed) {
-		for _, c := range r.t.contractsOf(r.pool, held.charge) {
-			_, ms := c.outlook()
-			ends = min(ends, ms)
-		}
+// borrowEndsMs returns when a borrow of the request's seats would end. That is never later than its pool or contract
+// (rule C5), or than the contract has room for it (rule K10).
+func (r *request) borrowEndsMs() int64 {
+	t, held := r.t, r.seats
+	ends := t.clock.WallMs + int64(r.ask.BorrowDays)*dayMs
+	if r.resumes {
+		ends = max(ends, r.replaced[0].EndsMs)
+	}
+	ends = min(ends, t.heldUntilMs(r.pool, held.charge))
+	if !t.follows(borrowsLastAsAllowed) {
+		return ends
+	}
+	for _, x := range r.pool.borneBy(held.charge, held.count) {
+		c := t.contractNamed(x.Name)
+		_, ms := c.outlook()
+		ends = t.roomUntilMs(c, linesOf(r.ask.Product, held.charge, x.N), min(ends, ms))
 	}
 	return ends
+}
+
+// stillCounts reports whether a lease is a borrow whose token has not expired (rule K10). Earlier rules let a borrow
+// end with its pool.
+func (t *tables) stillCounts(l *Lease) bool {
+	return l.Borrow && t.clock.WallMs < l.EndsMs && (t.follows(borrowsCountUntilTheyEnd) || !t.leaseOver(l))
 }
 
 // settleDays gives a request for the longest borrow the days with which it fares best in its pool (rule K4). Each
@@ -66,7 +80,7 @@ func (s *State) settleDays(ask *fsmpb.Checkout, actor string) bool {
 // returnRefusal refuses to end a running borrow unless the vendor allows early returns (rule C8).
 // A copy of its token would go on working beside the next holder of the seat.
 func (t *tables) returnRefusal(l *Lease) *fsmpb.Refusal {
-	if !l.Borrow || t.leaseOver(l) {
+	if !t.stillCounts(l) {
 		return nil
 	}
 	for _, c := range t.contractsOf(t.poolNumbered(l.pool), l.held.charge) {

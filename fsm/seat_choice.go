@@ -144,7 +144,7 @@ func (r *request) answerOf() answer {
 	switch code := Code(refusal.GetCode()); {
 	case refusal == nil:
 		if a.merit = r.meritOfSeats(); r.ask.BorrowDays > 0 && r.t.follows(borrowsGetLastingSeats) {
-			a.most = r.borrowEndsMs(r.seats)
+			a.most = r.endsMs
 		}
 	case code.Is(heldByProject):
 		a.merit = projectIsThere

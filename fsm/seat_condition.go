@@ -28,6 +28,13 @@ type request struct {
 	own *Lease
 	// replaced holds the leases that end when the new one begins (rule K9).
 	replaced []*Lease
+	// vacates is the first of those if it is in another pool. Its seats count as free in its contracts.
+	vacates *Lease
+	// resumes is true if licet has found the machine's own borrow, which the new one continues (rule K11). With
+	// beside, it doesn't look for one.
+	resumes, beside bool
+	// endsMs is when a borrow would end.
+	endsMs int64
 	// regains is true if the job has the seats of own at a watched server, and so gets them whatever is free (rule O4).
 	regains bool
 	seats   seats
@@ -101,11 +108,18 @@ var queueConditions = []func(*request) *fsmpb.Refusal{
 // decide checks the conditions of a phase and returns the first failure.
 func (r *request) decide(at phase) *fsmpb.Refusal {
 	r.at = at
+	ask := r.ask
 	for i := range conditions {
 		if conditions[i].until < at {
 			continue
 		}
-		if refusal := conditions[i].check(r); refusal != nil {
+		switch refusal := conditions[i].check(r); {
+		case refusal == nil:
+		case r.resumes && refusal.Code == string(LeaseNotReplaced):
+			// The request didn't ask to replace that borrow, so it may have a further seat.
+			*r = request{t: r.t, ask: ask, by: r.by, beside: true}
+			return r.decide(at)
+		default:
 			return r.weigh(refusal)
 		}
 	}
@@ -325,23 +339,30 @@ func (r *request) fit(behind claims) (short *lack) {
 	r.setAside(goes)
 	defer r.setAside(comes)
 	r.seats, short = r.t.fit(r.pool, who)
+	if short == nil && r.ask.BorrowDays > 0 {
+		r.endsMs = r.borrowEndsMs()
+	}
 	return short
 }
 
 // setAside takes the user's own seats out of the counts, because they make way for the request. The
 // caller must put them back.
 func (r *request) setAside(d direction) {
-	if r.own == nil {
+	own := cmp.Or(r.own, r.vacates)
+	if own == nil {
 		return
 	}
-	by := r.t.occupantOf(r.own).shift()
+	by := r.t.occupantOf(own).shift()
 	if d == goes {
 		by = by.negative()
 	}
-	r.t.shiftUse(r.pool, r.own.Product, by)
-	r.t.tallyLease(d, r.own)
+	r.t.shiftUse(r.t.poolNumbered(own.pool), own.Product, by)
+	r.t.tallyLease(d, own)
+	if own.Borrow {
+		r.t.indexBorrow(d, own)
+	}
 	for _, l := range r.replaced {
-		if l != r.own {
+		if l != own {
 			r.t.tallyLease(d, l)
 		}
 	}
@@ -380,10 +401,14 @@ func (r *request) checkLowWater() *fsmpb.Refusal {
 
 // checkQueue keeps a new request from taking seats that an earlier ticket is waiting for (rule Q1).
 func (r *request) checkQueue() *fsmpb.Refusal {
-	if r.holding != nil || r.retakes() {
+	if r.holding != nil || r.retakes() || r.changesPool() {
 		return nil
 	}
 	ahead, held := r.heldBack(r.queueAhead())
+	if !held && r.t.follows(borrowsCountUntilTheyEnd) {
+		// Behind the tickets, the request may have got seats of other contracts.
+		return r.checkCovers()
+	}
 	if !held {
 		return nil
 	}

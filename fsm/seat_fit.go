@@ -130,7 +130,7 @@ func (t *tables) reachMs(g sources, ask *fsmpb.Checkout) (ms int64) {
 		return 0
 	}
 	for _, x := range g {
-		until := min(x.endsMs(), t.clock.WallMs+int64(ask.BorrowDays)*dayMs)
+		until := min(x.lastsMs(), t.clock.WallMs+int64(ask.BorrowDays)*dayMs)
 		if until > ms && g.lasting(until).free(boughtSeats) >= g.weight(ask) {
 			ms = until
 		}

@@ -25,6 +25,8 @@ type seatIndexes struct {
 	// the warned ones first.
 	members index[member]
 	idlers  index[poolKey]
+	// borrows orders the borrows of each pool by their ends, and borrowers groups them by user and machine.
+	borrows, borrowers index[poolKey]
 	// anchored holds the leases of each anchor.
 	anchored index[anchorKey]
 	// endingAge orders the endings by their time, and ticketPlaces the tickets by project or machine.
@@ -55,6 +57,8 @@ func (x *seatIndexes) eachSeatIndex(visit func(named)) {
 		keys("lingerWaits", &x.lingerWaits, poolKey.less),
 		keys("members", &x.members, member.less),
 		keys("idlers", &x.idlers, poolKey.less),
+		keys("borrows", &x.borrows, poolKey.less),
+		keys("borrowers", &x.borrowers, poolKey.less),
 		keys("endingAge", &x.endingAge, leaseDeadline.less),
 		keys("ticketPlaces", &x.ticketPlaces, ticketKey.less),
 		keys("byPool", &x.byPool, poolKey.less),
@@ -103,6 +107,7 @@ func (t *tables) indexLease(d direction, l *Lease) {
 func (t *tables) indexLeaseEnd(d direction, l *Lease) {
 	if l.Borrow {
 		updateIndex(&t.due, d, borrowDeadline(l))
+		t.indexBorrow(d, l)
 	} else {
 		updateIndex(&t.leaseDue, d, l.deadline())
 	}

@@ -149,7 +149,7 @@ func (s *State) newLease(r *request, held seats) *Lease {
 		l.session = &session{key: x.key, sharing: x.sharing, machine: x.machine, count: r.ask.Count, byLogin: x.user != "" && x.user != l.User}
 	}
 	if r.ask.BorrowDays > 0 {
-		l.Borrow, l.TTL, l.EndsMs = true, 0, r.borrowEndsMs(held)
+		l.Borrow, l.TTL, l.EndsMs = true, 0, r.endsMs
 		return l
 	}
 	if l.TTL == 0 {
@@ -366,8 +366,9 @@ func (s *State) returnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	if err != nil {
 		return nil, refuseDocument(TokenInvalid, err)
 	}
-	l, refusal := s.lease(token.Lease)
-	if refusal == nil {
+	_, refusal := s.lease(token.Lease)
+	l, stored := s.leases.get(token.Lease)
+	if refusal == nil || stored && s.stillCounts(l) {
 		refusal = s.returnRefusal(l)
 	}
 	switch {
@@ -453,11 +454,15 @@ func (t *tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 
 // leaseEndsMs returns the wall time at which a lease ends unless it is renewed.
 func (t *tables) leaseEndsMs(p *Pool, l *Lease) int64 {
-	ends := l.EndsMs
-	if !l.Borrow {
-		ends += t.clock.PauseMs
+	return min(t.wallEndMs(l), t.heldUntilMs(p, t.chargeOf(p, l)))
+}
+
+// wallEndMs returns a lease's own end on the wall clock.
+func (t *tables) wallEndMs(l *Lease) int64 {
+	if l.Borrow {
+		return l.EndsMs
 	}
-	return min(ends, t.heldUntilMs(p, t.chargeOf(p, l)))
+	return l.EndsMs + t.clock.PauseMs
 }
 
 // BorrowToken returns the unsigned content of a borrow's token (rule K4).
@@ -499,7 +504,7 @@ func (t *tables) hasLeases(p *Pool) bool { return len(t.poolLeases(p, 1)) > 0 }
 // undrained reports whether a pool has tickets, or leases that were not withdrawn.
 func (t *tables) undrained(p *Pool) bool {
 	first := t.poolLeases(p, 1)
-	return len(first) > 0 && !first[0].withdrawn() || t.hasTickets(p)
+	return len(first) > 0 && !first[0].drained(p) || t.hasTickets(p)
 }
 
 // Lease looks up a lease by its id. It returns a refusal if the lease has ended or never existed.

@@ -67,9 +67,9 @@ func (t *tables) requestOf(h occupant) *fsmpb.Checkout {
 	return ask
 }
 
-// outlasts reports whether a contract lasts as long as the token of a borrow that it would take over.
-func (c *Contract) outlasts(h occupant) bool {
-	return h.lease == nil || !h.lease.Borrow || c.endsMs() >= h.lease.EndsMs
+// endsBy reports whether an occupant can be made to stop by a wall time. A borrow's token can't.
+func (h occupant) endsBy(ms int64) bool {
+	return h.lease == nil || !h.lease.Borrow || h.lease.EndsMs <= ms
 }
 
 // chargeOf returns the charge of the seats that a lease uses.
@@ -144,7 +144,7 @@ func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, last int)
 	all := s.sourcesFor(p, ask, nil)
 	s.shiftUse(p, h.product, h.held.taken())
 	for j, x := range all {
-		if leaves(x.Contract) || !x.outlasts(h) || !takesOver(x.Contract, from[i], h.product, h.held.charge.GetUnits()) {
+		if leaves(x.Contract) || !h.endsBy(x.lastsMs()) || !takesOver(x.Contract, from[i], h.product, h.held.charge.GetUnits()) {
 			all[j].free = [tiers]uint64{}
 		}
 	}

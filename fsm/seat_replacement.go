@@ -13,17 +13,17 @@ import (
 // maxReplaced is how many sessions that share a seat can make way for one borrow.
 const maxReplaced = 64
 
-// findReplaced finds the leases that make way for the request. If the one that it names has ended, there are none,
-// except in a watched pool (rule O4).
+// findReplaced finds the leases that make way for the request. If it names none, or one that has ended, that can still
+// be its machine's borrow (rule K11), or what is left of that lease in a watched pool (rule O4).
 func (r *request) findReplaced() *fsmpb.Refusal {
 	named, t := r.ask.Replaces, r.t
 	if named == nil || !t.follows(CheckoutsReplaceLeases) {
-		return nil
+		return r.findBorrow()
 	}
 	l, refusal := t.heldLease(named.Lease, named.Holder)
 	if code := Code(refusal.GetCode()); code == LeaseEnded || code == LeaseNotFound {
 		if l = r.leftBehind(); l == nil {
-			return nil
+			return r.findBorrow()
 		}
 		// Other pools may yet be asked the same.
 		r.regains, r.ask = true, clone(r.ask)
@@ -54,8 +54,24 @@ func (r *request) makeWay(l *Lease) *fsmpb.Refusal {
 	}
 	if l.pool == r.pool.ID {
 		r.own = l
+	} else if t.follows(replacementsCrossPools) {
+		r.vacates = l
 	}
 	return nil
+}
+
+// changesPool reports whether the request only takes its seats along to a pool in which nobody waits. Tickets of other
+// pools lose nothing by that.
+func (r *request) changesPool() bool {
+	return r.vacates != nil && r.t.use(r.pool).waiting == 0 && r.keepsContracts(r.vacates)
+}
+
+// keepsContracts reports whether the request's seats are charged just as those of a lease are.
+func (r *request) keepsContracts(l *Lease) bool {
+	held := r.t.occupantOf(l).held
+	was := r.t.poolNumbered(l.pool).borneBy(held.charge, held.count)
+	same := func(a, b *fsmpb.Quantity) bool { return a.Name == b.Name && a.N == b.N }
+	return slices.EqualFunc(was, r.pool.borneBy(r.seats.charge, r.seats.count), same)
 }
 
 // isForeign reports whether a lease is for another person or machine than the request.
@@ -89,7 +105,11 @@ func (r *request) checkCovers() *fsmpb.Refusal {
 		return nil
 	}
 	old := r.replaced[0]
-	next := &Lease{pool: r.pool.ID, Product: old.Product, Borrow: true, held: r.seats, EndsMs: r.borrowEndsMs(r.seats)}
+	if r.resumes && r.keepsContracts(old) {
+		// These seats are taken until then anyway. The new token still ends with the pool or contract.
+		r.endsMs = max(r.endsMs, old.EndsMs)
+	}
+	next := &Lease{pool: r.pool.ID, Product: old.Product, Borrow: true, held: r.seats, EndsMs: r.endsMs}
 	switch {
 	case next.EndsMs < old.EndsMs:
 		return notReplaced(old.ID, "it lasts until "+time.UnixMilli(old.EndsMs).UTC().Format(time.RFC3339)+", which is longer")
@@ -113,7 +133,7 @@ func (s *State) replace(r *request) *Lease {
 			s.endLease(l, causeReplaced)
 		}
 	}
-	if r.own == nil {
+	if r.own == nil && r.vacates == nil {
 		defer end()
 	} else {
 		end()

@@ -146,9 +146,14 @@ type source struct {
 	// left is what other pools leave, and uncapped what is free without the product's own quantity. own is
 	// what the pool has promised and doesn't use.
 	left, uncapped, own uint64
+	// roomMs is until when it has room for a borrow (rule K10). It is 0 for other requests.
+	roomMs int64
 	// leads marks the first source of a group.
 	leads bool
 }
+
+// lastsMs returns until when the source can bear the request.
+func (x source) lastsMs() int64 { return cmp.Or(x.roomMs, x.endsMs()) }
 
 // source looks at a contract's line for a product, of which a seat takes cost.
 func (t *tables) source(p *Pool, c *Contract, product string, cost uint64) source {
@@ -200,6 +205,10 @@ func (t *tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources 
 		}
 		x, at := t.source(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost), 0
 		x.leads = true
+		if ask.BorrowDays > 0 {
+			g := sources{x}
+			x.roomMs = t.roomUntilMs(c, linesOf(ask.Product, g.charge(nil), g.weight(ask)), c.endsMs())
+		}
 		apart := func(y source) bool { return t.provesFor(lead, ask) && t.prover([]*Contract{c, y.Contract}) == nil }
 		for g := range list.groups {
 			if at += len(g); g[0].cost == x.cost && !slices.ContainsFunc(g, apart) {
@@ -266,7 +275,7 @@ func (g sources) share(n uint64, last int) (parts Quantities) {
 
 // lasting returns the sources whose contracts last until the given time.
 func (g sources) lasting(untilMs int64) sources {
-	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.endsMs() < untilMs })
+	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.lastsMs() < untilMs })
 }
 
 // shareUntil is like share, but prefers the contracts that last until the given time.

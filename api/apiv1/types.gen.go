@@ -2336,7 +2336,7 @@ type Lease struct {
 	// Reserved How many seats came from it.
 	Reserved uint64 `json:"reserved,omitempty"`
 
-	// Revoked It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8).
+	// Revoked It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8). A borrow whose pool or contract has ended keeps its seats until `ends` (rule K10).
 	Revoked bool `json:"revoked,omitempty"`
 
 	// RideUntil With `anchor`: when it ends at the latest if that site is cut off.

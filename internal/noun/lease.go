@@ -62,6 +62,8 @@ func LeaseState(x apiv1.Lease) string {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
 		return "revoked, ends " + Text(leaseEnd(x))
+	case x.Revoked && x.Borrow:
+		return "borrowed, withdrawn"
 	case x.Revoked:
 		return "revoked, stopping"
 	case x.Riding:
@@ -106,7 +108,7 @@ func leaseEnd(x lease) any {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
 		return Latest{"when " + x.Anchor + " is back, at ", *x.RideUntil}
-	case x.Revoked:
+	case x.Revoked && !x.Borrow:
 		return Latest{"when its job has stopped, at ", x.Ends}
 	case x.Riding && x.RideUntil != nil:
 		return Until{"rides out the cut of " + x.Anchor + " until ", *x.RideUntil}

@@ -1,0 +1,237 @@
+package fsm
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/seatmix"
+)
+
+// laptop is a machine with the signed borrows that it got, each in the place of the one before. It may have kept
+// them all, whatever the cluster knows of them.
+type laptop struct {
+	name   string
+	tokens []*signed.Borrow
+	// text is the newest token, as it was signed.
+	text string
+	// seats is what the newest token was last charged to.
+	seats []seatsOfRow
+}
+
+func (l *laptop) lease() uint64 { return l.tokens[len(l.tokens)-1].Lease }
+
+// worksAt returns how many seats a laptop can use offline at a time.
+func (l *laptop) worksAt(at time.Time) (count uint64) {
+	for _, b := range l.tokens {
+		if at.Before(b.Expiry) {
+			count = max(count, b.Count)
+		}
+	}
+	return count
+}
+
+// followTokens notes the token that a command has signed, and drops the laptops whose borrows were returned, moved or
+// revoked. It goes by commands and their results, and never by what the cluster still counts.
+func (x *mixedStep) followTokens() (signedFor *laptop) {
+	x.laptops = slices.DeleteFunc(x.laptops, func(l *laptop) bool {
+		ended := x.outcome.GetLeaseEnded()
+		deleted := x.outcome.GetPool().GetDeleted() && x.body.GetDeletePool().Pool == l.seats[0].pool
+		return ended.GetLease() == l.lease() && !ended.Already || deleted || l.worksAt(x.now.clock.Wall()) == 0
+	})
+	if status := x.outcome.GetLease(); status.GetLease().GetBorrow() {
+		signedFor = x.laptopFor(status.Lease)
+		text, err := BorrowToken(testCluster, status).Sign(clusterKey)
+		if err != nil {
+			x.t.Fatal(err)
+		}
+		token, err := signed.VerifyBorrow(text, []ed25519.PublicKey{public(clusterKey)})
+		if err != nil {
+			x.t.Fatal(err)
+		}
+		signedFor.tokens, signedFor.text = append(signedFor.tokens, token), text
+	}
+	for _, l := range x.laptops {
+		other := func(row seatsOfRow) bool { return row.row != fmt.Sprint("lease ", l.lease()) }
+		if rows := slices.DeleteFunc(slices.Clone(x.after), other); len(rows) > 0 {
+			l.seats = rows
+		}
+	}
+	return signedFor
+}
+
+// laptopFor returns the laptop of a new borrow. That is a further one, unless the borrow has replaced one of the
+// same machine.
+func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
+	name := fmt.Sprint(loginOf(l.User), " ", l.Client)
+	for _, c := range x.outcome.SeatChanges {
+		i := slices.IndexFunc(x.laptops, func(old *laptop) bool { return old.lease() == c.Lease })
+		if i >= 0 && c.Cause == causeReplaced && x.laptops[i].name == name {
+			x.reached("borrowed again without the handle", x.body.GetCheckout().Replaces == nil)
+			return x.laptops[i]
+		}
+	}
+	x.laptops = append(x.laptops, &laptop{name: name})
+	return x.laptops[len(x.laptops)-1]
+}
+
+// soldAt returns what the documents of a contract sell of a line at a time.
+func soldAt(c *Contract, line string, at time.Time) uint64 {
+	doc := c.Doc
+	for _, next := range c.waiting() {
+		if !at.Before(next.Doc.Start) {
+			doc = next.Doc
+		}
+	}
+	return doc.Products[line].Quantity + doc.Products[line].Overdraft + doc.ExtraAt(at)[line]
+}
+
+func (x *mixedStep) offlineAt(contract, line string, at time.Time) (n uint64) {
+	for _, l := range x.laptops {
+		if l.worksAt(at) > 0 {
+			n += sumOf(l.seats, "", contract, line)
+		}
+	}
+	return n
+}
+
+func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(x seatsOfRow) bool { return len(x.leases) > 0 && x.leases[0].Borrow })
+}
+
+func (x *mixedStep) offline() string {
+	now, signedFor := x.now.clock.Wall(), x.followTokens()
+	for _, row := range x.after {
+		same := func(was seatsOfRow) bool { return was.row == row.row && was.contract == row.contract }
+		x.reached("withdrawn borrow", len(row.leases) > 0 && row.leases[0].Borrow && row.leases[0].withdrawn())
+		if slices.ContainsFunc(x.before, same) || x.body.GetObserve() != nil ||
+			sumOf(x.after, "", row.contract, row.line) <= sumOf(x.before, "", row.contract, row.line) {
+			continue
+		}
+		used := x.offlineAt(row.contract, row.line, now) + sumOf(withoutBorrows(x.after), "", row.contract, row.line)
+		if sold, _ := x.contract(row.contract).line(row.line); used > sold.Quantity+sold.Overdraft {
+			return fmt.Sprintf("with %s, %d of %s are in use or work offline, of %v", row.row, used, row.line, sold)
+		}
+	}
+	if signedFor == nil {
+		return ""
+	}
+	return x.outlasts(signedFor)
+}
+
+// outlasts checks a new token against what is known to be sold until it expires.
+func (x *mixedStep) outlasts(l *laptop) string {
+	now, earlier := x.now.clock.Wall(), &laptop{tokens: l.tokens[:len(l.tokens)-1]}
+	for _, row := range l.seats {
+		c := x.contract(row.contract)
+		times := []time.Time{now}
+		for _, revision := range append(c.waiting(), c) {
+			times = append(times, revision.Doc.Start)
+			for _, extra := range revision.Doc.Extra {
+				times = append(times, extra.Expiry)
+			}
+		}
+		for _, at := range times {
+			x.reached("borrow ends with extra seats", at.After(now) && at.Equal(l.tokens[len(l.tokens)-1].Expiry))
+			used, sold := x.offlineAt(row.contract, row.line, at), soldAt(c, row.line, at)
+			if !at.Before(now) && l.worksAt(at) > earlier.worksAt(at) && used > sold {
+				return fmt.Sprintf("at %v, %d of %s work offline, and %s sells %d", at, used, row.line, row.contract, sold)
+			}
+		}
+	}
+	return ""
+}
+
+// activate borrows as a laptop does. If the response to its last request was lost, it lacks that handle.
+func (m *mixedRun) activate(t *rapid.T) {
+	p := m.drawPool(t)
+	if p == nil {
+		return
+	}
+	ask := worldOf(t, m.now).Borrow(p.Pool)
+	ask.Holder = holder(1)
+	if len(m.laptops) > 0 && oneIn(t, 2, "again") {
+		b := pick(t, "token", pick(t, "laptop", m.laptops...).tokens...)
+		ask.Pool, ask.Product, ask.User, ask.Client = pick(t, "pool", b.Pool, p.Name), b.Product, b.User, b.Client
+		ask.Replaces = pick(t, "handle", nil, &fsmpb.Replaced{Lease: b.Lease, Holder: holder(1)})
+	}
+	if oneIn(t, 4, "any pool") {
+		ask.Pool, ask.Choice = "", new(fsmpb.Choice)
+	}
+	m.step(checkoutBody(ask))
+}
+
+func (m *mixedRun) giveBack(t *rapid.T) {
+	if len(m.laptops) == 0 {
+		m.activate(t)
+		return
+	}
+	token := pick(t, "laptop", m.laptops...).text
+	m.step(&fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: &fsmpb.ReturnBorrow{Token: token}}})
+}
+
+// amend ends, restores, shrinks or enlarges a contract.
+func (m *mixedRun) amend(t *rapid.T) {
+	id := pick(t, "contract", "a", "a", "b")
+	m.docs[id] = worldOf(t, m.now).Amend(m.docs[id])
+	waits := &fsmpb.PutContract{Document: mustSign(t, m.docs[id], vendorKey), Waits: true}
+	m.step(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: waits}})
+	if !oneIn(t, 4, "the leader is late") {
+		m.step(expireBody())
+	}
+}
+
+func (m *mixedRun) travel(t *rapid.T) {
+	m.now = m.now.Add(pick(t, "hours", 7*time.Hour, 30*time.Hour))
+	m.wait(t)
+}
+
+func playBorrows(t *rapid.T, met map[[2]string]bool) {
+	m := &mixedRun{replica: newReplica(t), docs: map[string]*signed.Contract{}, met: met}
+	m.follow(Rules)
+	m.twin, m.asks = m.s.View().Fork(), map[uint64]*fsmpb.Checkout{}
+	w := worldOf(t, m.now)
+	for _, id := range w.Contracts {
+		m.docs[id] = w.Contract(id, signed.Terms{})
+		m.step(contractBody(mustSign(t, m.docs[id], vendorKey)))
+	}
+	for _, name := range []string{"p0", "p1"} {
+		p := w.Pool(name, seatmix.Without("limits", "restriction", "borrowing", "end", "stricter seat"))
+		p.Contract, p.MoreContracts = "a", pick(t, "more contracts", nil, []string{"b"})
+		p.Shared = cmp.Or(p.Shared, name == "p0")
+		m.step(poolBody(p, true))
+		m.step(activatePoolBody(name, true))
+	}
+	actions := map[string]func(*rapid.T){
+		"checkout": m.checkout, "lease": m.touchLease, "pool": m.changePool, "return": m.giveBack, "travel": m.travel,
+	}
+	for i := range 4 {
+		actions[fmt.Sprint("activate ", i)], actions[fmt.Sprint("amend ", i%3)] = m.activate, m.amend
+	}
+	for range 2 {
+		t.Repeat(actions)
+	}
+}
+
+// K10, K11: laptops borrow and lose responses, while contracts end, come back and shrink. What works offline never
+// lets a grant exceed what was sold.
+func TestMixedBorrows(t *testing.T) {
+	t.Parallel()
+	met := map[[2]string]bool{}
+	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met) })
+	for _, name := range []string{"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats"} {
+		for seed := 0; seed < 300 && !met[[2]string{name, ""}]; seed++ {
+			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met); return 0 }).Example(seed)
+		}
+		if !met[[2]string{name, ""}] {
+			t.Errorf("this never happened: %s", name)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package seatmix
+
+import (
+	"maps"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// Borrow draws a laptop's request for a borrow. It lacks the holder.
+func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
+	return &fsmpb.Checkout{
+		Pool: p.Name, Product: p.Products[0].Name, User: Pick(w.Dice, "user", "ann", "bob"),
+		Client: Pick(w.Dice, "client", "h1", "h2"), Count: Pick[uint64](w.Dice, "count", 1, 1, 1, 2),
+		BorrowDays: Pick[uint32](w.Dice, "days", signed.MaxBorrowDays, 1, 3),
+	}
+}
+
+// Amend draws the next revision of a purchase. It ends or restores the purchase, changes its seats now or tomorrow, or
+// adds some for a few hours.
+func (w World) Amend(old *signed.Contract) *signed.Contract {
+	doc, now := *old, w.Now.Truncate(time.Second)
+	doc.Revision++
+	doc.Start, doc.Expiry, doc.Products = now.AddDate(0, 0, -1), now.AddDate(50, 0, 0), maps.Clone(old.Products)
+	sell := func(n uint64) {
+		doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n}
+		doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 3*n + 1}
+	}
+	switch Pick(w.Dice, "amendment", "restore", "end", "seats", "fair", "seats tomorrow", "end soon") {
+	case "end":
+		doc.Expiry = now.Add(-time.Hour)
+	case "end soon":
+		doc.Expiry = now.Add(5 * time.Hour)
+	case "seats tomorrow":
+		doc.Start = now.AddDate(0, 0, 1)
+		fallthrough
+	case "seats":
+		sell(Pick[uint64](w.Dice, "quantity", 1, 2, 4))
+	case "fair":
+		sell(1)
+		ends := now.Add(Pick(w.Dice, "hours of the fair", 5*time.Hour, 36*time.Hour))
+		doc.Extra = []signed.Extra{
+			{Product: "cad", Quantity: 2, Start: doc.Start, Expiry: ends},
+			{Product: "units", Quantity: 6, Start: doc.Start, Expiry: ends},
+		}
+	}
+	return &doc
+}
