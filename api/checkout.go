@@ -24,7 +24,8 @@ func (f *form) ask() *fsmpb.Checkout {
 		BorrowDays: f.small("borrow_days", fsm.MaxCheckoutDays), Queue: f.flag("queue"), ReleasedMs: f.millis("released"),
 		CostCentre: f.optional("cost_centre", fsm.CheckCostCentre), Choice: f.choice(),
 		Seat: f.optional("seat", signed.CheckName), Job: f.optional("job", fsm.CheckLine), HeadStart: f.small("head_start", fsm.MaxTTL),
-		Replaces: f.replaced(),
+		Replaces: f.replaced(), Fingerprint: f.optional("fingerprint", signed.CheckFingerprint),
+		Portable: f.flag("portable"), Move: f.flag("move"),
 	}
 }
 
@@ -54,6 +55,7 @@ func (s *service) checkout(c *call) (*answer, error) {
 	}
 	sent := sentNamesOf(ask)
 	ask.Holder = holder(handle)
+	c.vouch(ask)
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if err != nil {
 		return nil, err
@@ -79,7 +81,15 @@ var laterFields = []struct {
 	{"naming the job", "the names of jobs", fsm.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", fsm.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{"naming a lease to replace", "checkouts that replace a lease", fsm.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
+	{"a fingerprint", "borrows that are locked or moved", fsm.BorrowsHaveLocks, namesMachine},
 }
+
+func namesMachine(ask *fsmpb.Checkout) bool {
+	return ask.GetFingerprint() != "" || ask.GetPortable() || ask.GetMove()
+}
+
+// vouch tells the state machine whether the caller of a move could also revoke the user's borrow (rule K13).
+func (c *call) vouch(ask *fsmpb.Checkout) { ask.MayRevoke = ask.Move && c.principal.MayRevoke() }
 
 func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool {
 	var unset T
@@ -219,6 +229,7 @@ func (s *service) explainCheckout(c *call) (*answer, error) {
 	}
 	spellAsk(v, ask)
 	s.suppose(c, v, ask)
+	c.vouch(ask)
 	// The holder doesn't affect the decision, so a dummy will do.
 	ask.Holder = make([]byte, fsm.HolderSize)
 	if ask.Choice != nil {
@@ -278,6 +289,7 @@ func (s *service) bulk(c *call) (*answer, error) {
 			return nil, err
 		}
 		b.handles[i], ask.Holder, b.sent[i] = handle, holder(handle), sentNamesOf(ask)
+		c.vouch(ask)
 	}
 	cluster, err := s.clusterForBorrows(c, b.asks...)
 	if err != nil {

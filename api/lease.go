@@ -166,6 +166,7 @@ func leaseOf(x *fsmpb.LeaseStatus) apiv1.Lease {
 		Since: time.UnixMilli(l.GetSinceMs()).UTC(), Ends: time.UnixMilli(x.GetEndsMs()).UTC(),
 		Borrow: l.GetBorrow(), Lingering: l.GetLingering(), Renewals: l.GetRenewals(), CostCentre: l.GetCostCentre(),
 		Units: max(l.GetCount(), 1) * l.GetCharge().GetCost(), Contracts: contractsOfCharge(l.GetCharge()),
+		Locked: l.GetLocked(), Replaced: x.GetReplaced(), Moved: x.GetMoved(),
 		Seat: l.GetSeat(), Idle: l.GetIdle(), IdleAfter: x.GetIdleAfter(), Warned: l.GetWarned(),
 		Anchor: siteOf(x.GetAnchor()), RideUntil: untilOf(x.GetAnchor()), Riding: x.GetAnchor().GetRiding(),
 		Revoked: x.GetAnchor() != nil && l.GetAnchorage() != nil || l.GetAnchorage().GetAwaitsHolder(),

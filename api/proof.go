@@ -150,15 +150,18 @@ func proofVersion(h http.Header) (uint64, error) {
 	return n, nil
 }
 
-// signBorrow adds the token and the validity to a borrow, and the proof with its grant if the contract is bound to
-// this cluster.
+// signBorrow adds the token, the validity and the lock to a borrow, and the proof with its grant if the contract is
+// bound to this cluster.
 func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease *apiv1.Lease) error {
 	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: o.GetIndex()})
 	if err != nil {
 		return err
 	}
 	record := o.GetLease().GetLease()
-	contract, grant := v.ProvingContract(o), v.Grant(record)
+	contract, grant, lock := v.ProvingContract(o), v.Grant(record), v.Lock(record)
+	if lock != nil {
+		b.RequireLock()
+	}
 	if _, origin := v.Origin(contract); origin != nil && len(grant.Values) > 0 {
 		b.RequireGrant()
 	}
@@ -170,6 +173,15 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
 			return err
 		}
+	}
+	if lock != nil {
+		lock.SHA256 = signed.Sum([]byte(lease.Token))
+		document, err := s.Node.Sign(v, lock.Sign)
+		if err != nil {
+			return err
+		}
+		// Released programs would drop a field of its own when they store the borrow.
+		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
 	lease.Proof, err = s.proveUntil(c, v, contract, "", []byte(lease.Token), b.Expiry.UnixMilli())
 	if err != nil || lease.Proof == "" || !c.readsNewProofs() {

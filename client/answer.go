@@ -39,6 +39,8 @@ type Meta struct {
 	Attempts int
 	// Revision is that of what was read, for WithRevision (rule E4).
 	Revision uint64
+	// Date is the time of the answer on the node's clock, in whole seconds.
+	Date time.Time
 }
 
 func metaOf(h http.Header) Meta {
@@ -46,9 +48,10 @@ func metaOf(h http.Header) Meta {
 	term, _ := strconv.ParseUint(h.Get("Licet-Term"), 10, 64)
 	age, _ := strconv.ParseUint(h.Get("Licet-Age-Ms"), 10, 32)
 	revision, _ := strconv.ParseUint(strings.Trim(h.Get("ETag"), `W/"`), 10, 64)
+	date, _ := http.ParseTime(h.Get("Date"))
 	return Meta{
-		Revision: revision,
-		Index:    index, Term: term, Node: h.Get("Licet-Node"), RequestID: h.Get("Idempotency-Key"), ExchangeID: h.Get("Licet-Request-Id"),
+		Revision: revision, Date: date,
+		Index: index, Term: term, Node: h.Get("Licet-Node"), RequestID: h.Get("Idempotency-Key"), ExchangeID: h.Get("Licet-Request-Id"),
 		Age: time.Duration(age) * time.Millisecond, Repeated: h.Get("Licet-Repeated") == "true", DryRun: h.Get("Licet-Dry-Run") == "true",
 	}
 }

@@ -57,7 +57,7 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 	lease := &apiv1.Lease{
 		ID: b.Lease, Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Count: b.Count, Since: b.Issued, Ends: b.Expiry, Borrow: true, Token: token,
 	}
-	lease.Validity = validityOf(b)
+	lease.Validity, lease.Locked = validityOf(b), b.Lock != nil
 	switch g := b.Grant; {
 	case g == nil && ask.Released != nil && proven:
 		return nil, fmt.Errorf("%w: the borrow does not say which releases it covers; borrow again from an upgraded cluster", signed.ErrUnproven)

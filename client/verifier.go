@@ -51,6 +51,9 @@ type Verifier struct {
 	// User is the application's user, and Client is the host or device as named in the checkout. A
 	// borrow for another user or client is refused (rule K4).
 	User, Client string
+	// Fingerprint identifies this machine, as in the checkout (see Fingerprint). A locked borrow must then have the
+	// same, and its client's name doesn't matter (rule K12). Without it, the Verifier doesn't check locks.
+	Fingerprint string
 	// Mark stores the latest time that the Verifier has seen.
 	Mark ClockMark
 	// Tolerance is how far the clock may go back. 0 means DefaultTolerance.
@@ -105,8 +108,15 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 	if b.Validity, err = from.validity(text, token); err != nil {
 		return nil, false, err
 	}
+	lock, err := from.lock(text, token)
+	if err != nil {
+		return nil, false, err
+	}
+	if !b.AttachLock(lock) && v.Fingerprint != "" {
+		return nil, false, fmt.Errorf("%w: the borrow is locked to a machine, and its lock is missing", signed.ErrMalformed)
+	}
 	now, clock := v.observe(b.Issued)
-	return b, from.proof != nil, errors.Join(borrowFaults(b, v.User, v.Client, now), from.fault(ErrBorrowEnded, now), clock)
+	return b, from.proof != nil, errors.Join(v.borrowFaults(b, now), from.fault(ErrBorrowEnded, now), clock)
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
@@ -211,6 +221,15 @@ func (o origin) validity(text, token string) (*signed.Validity, error) {
 		return nil, err
 	}
 	return signed.VerifyValidity(document, o.keys, token)
+}
+
+// lock returns the lock for a borrow token, or nil if text has none.
+func (o origin) lock(text, token string) (*signed.Lock, error) {
+	document, err := signed.ReceivedBeside(text, signed.LockKind)
+	if err != nil || document == "" {
+		return nil, err
+	}
+	return signed.VerifyLock(document, o.keys, token)
 }
 
 // origin returns the cluster key that the proof in text establishes. It returns the Verifier's own

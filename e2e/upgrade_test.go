@@ -29,6 +29,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	// Revision 5 of the rules came together with this command.
 	code, _, _ := runBy(t, *older, nil, "help", "customer")
 	lacksRevision5 := code != 0
+	// Revision 6 came together with this term.
+	_, terms, _ := runBy(t, *older, nil, "help", "vendor", "sign")
+	lacksRevision6 := !strings.Contains(terms, "moves:")
 	closed := "You can't roll back to version " + before.version
 	// The certificates end soon. A reminder of that must not prevent the rollback.
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots, tlsFlags: []string{"--days", "50"}})
@@ -66,7 +69,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		// Status mentions a rollback only if the earlier build lacks something that this one has.
 		said := c.on(c.Leader(), "status")
 		offered := strings.Contains(said, "from version "+before.version+" can still be undone")
-		if step.to == now && (lacksRevision5 && !offered || strings.Contains(said, closed)) {
+		if step.to == now && (lacksRevision6 && !offered || strings.Contains(said, closed)) {
 			t.Errorf("after the %s, status says\n%s", step.name, said)
 		}
 	}

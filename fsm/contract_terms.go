@@ -13,6 +13,8 @@ import (
 // RulesForContract returns the revision of the rules that a contract document needs (rule C1).
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
+	case signed.MovesContractKind:
+		return RulesOfActivation
 	case signed.TermsContractKind:
 		return RulesOfYears
 	case signed.FullContractKind:

@@ -18,7 +18,9 @@ import (
 // laptop is a machine with the signed borrows that it got, each in the place of the one before. It may have kept
 // them all, whatever the cluster knows of them.
 type laptop struct {
-	name   string
+	name string
+	// lock is the fingerprint to which its tokens are locked, or "".
+	lock   string
 	tokens []*signed.Borrow
 	// text is the newest token, as it was signed.
 	text string
@@ -44,10 +46,19 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 	x.laptops = slices.DeleteFunc(x.laptops, func(l *laptop) bool {
 		ended := x.outcome.GetLeaseEnded()
 		deleted := x.outcome.GetPool().GetDeleted() && x.body.GetDeletePool().Pool == l.seats[0].pool
-		return ended.GetLease() == l.lease() && !ended.Already || deleted || l.worksAt(x.now.clock.Wall()) == 0
+		moved := x.outcome.GetLease().GetMoved() && x.outcome.GetLease().Replaced == l.lease()
+		x.reached("moved", moved)
+		early, expired := ended.GetLease() == l.lease() && !ended.Already || deleted || moved, l.worksAt(x.now.clock.Wall()) == 0
+		if early && !expired {
+			x.givenUp = append(x.givenUp, l.seats...)
+		}
+		return early || expired
 	})
 	if status := x.outcome.GetLease(); status.GetLease().GetBorrow() {
 		signedFor = x.laptopFor(status.Lease)
+		if lock := x.now.Lock(status.Lease); lock != nil {
+			signedFor.lock = lock.Fingerprint
+		}
 		text, err := BorrowToken(testCluster, status).Sign(clusterKey)
 		if err != nil {
 			x.t.Fatal(err)
@@ -73,7 +84,8 @@ func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
 	name := fmt.Sprint(loginOf(l.User), " ", l.Client)
 	for _, c := range x.outcome.SeatChanges {
 		i := slices.IndexFunc(x.laptops, func(old *laptop) bool { return old.lease() == c.Lease })
-		if i >= 0 && c.Cause == causeReplaced && x.laptops[i].name == name {
+		if i >= 0 && c.Cause == causeReplaced && x.laptops[i].name == name &&
+			(x.laptops[i].lock == "" || l.Locked && l.Fingerprint == x.laptops[i].lock) {
 			x.reached("borrowed again without the handle", x.body.GetCheckout().Replaces == nil)
 			return x.laptops[i]
 		}
@@ -149,6 +161,25 @@ func (x *mixedStep) outlasts(l *laptop) string {
 	return ""
 }
 
+// moves needs offline to have run. No history lasts for twelve months.
+func (x *mixedStep) moves() string {
+	x.returned = append(x.returned, x.givenUp...)
+	for _, row := range x.givenUp {
+		var n uint64
+		for _, y := range x.returned {
+			if y.contract == row.contract && y.product == row.product {
+				n += (y.n + max(y.cost, 1) - 1) / max(y.cost, 1)
+			}
+		}
+		terms := x.contract(row.contract).Doc.Terms[row.product].Borrow
+		if terms != nil && (terms.Moves == nil && !terms.EarlyReturn || terms.Moves != nil && n > uint64(*terms.Moves)) {
+			return fmt.Sprintf("with %s, %d have ended early", row.row, n)
+		}
+	}
+	x.reached("out of moves", fact(x.outcome.Refusal, "moves") != nil)
+	return ""
+}
+
 // activate borrows as a laptop does. If the response to its last request was lost, it lacks that handle.
 func (m *mixedRun) activate(t *rapid.T) {
 	p := m.drawPool(t)
@@ -220,13 +251,15 @@ func playBorrows(t *rapid.T, met map[[2]string]bool) {
 	}
 }
 
-// K10, K11: laptops borrow and lose responses, while contracts end, come back and shrink. What works offline never
-// lets a grant exceed what was sold.
+// K10 to K13: laptops borrow, move and lose responses, while contracts end, come back and shrink. What works
+// offline never lets a grant exceed what was sold.
 func TestMixedBorrows(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met) })
-	for _, name := range []string{"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats"} {
+	for _, name := range []string{
+		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats", "moved", "out of moves",
+	} {
 		for seed := 0; seed < 300 && !met[[2]string{name, ""}]; seed++ {
 			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met); return 0 }).Example(seed)
 		}

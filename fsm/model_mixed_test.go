@@ -33,6 +33,8 @@ type mixedRun struct {
 	lines map[string][]*fsmpb.ObservedLine
 	// laptops have the signed borrows that are still valid.
 	laptops []*laptop
+	// returned holds the seats of the borrows that have ended early.
+	returned []seatsOfRow
 }
 
 func pick[T any](t *rapid.T, what string, values ...T) T {
@@ -362,6 +364,9 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 	for i := range 3 {
 		actions[fmt.Sprint("checkout ", i)], actions[fmt.Sprint("lease ", i)] = m.checkout, m.touchLease
 		actions[fmt.Sprint("pool ", i%2)], actions[fmt.Sprint("ticket ", i%2)] = m.changePool, m.touchTicket
+	}
+	if m.asks != nil {
+		actions["activate"] = m.activate
 	}
 	for range 3 {
 		t.Repeat(actions)

@@ -20,6 +20,7 @@ var mixedRules = []struct {
 	{"U1, H1: seats are charged to contracts that would grant their requests", (*mixedStep).charges},
 	{"P1, P2, W3: nothing grows beyond its contract, pool or limit", (*mixedStep).growth},
 	{"K10: no grant exceeds what was sold, counting the tokens that work offline", (*mixedStep).offline},
+	{"C8, K13: no more borrows end early than the vendor allows", (*mixedStep).moves},
 	{"U1: overdraft comes last", (*mixedStep).overdraft},
 	{"U1: a program ends with its contract only if no other has room", (*mixedStep).losses},
 	{"P1, U1: a request is refused only for want of seats", (*mixedStep).refusal},
@@ -55,6 +56,8 @@ type mixedStep struct {
 	// before and after are what is out. settled is false while Expire has work.
 	before, after []seatsOfRow
 	settled       bool
+	// givenUp holds the seats of the borrows that the command has ended early.
+	givenUp []seatsOfRow
 }
 
 func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
@@ -70,7 +73,10 @@ func (m *mixedRun) checkRules(was *View, c *fsmpb.Command, o *fsmpb.Outcome) {
 		x.ask = t.Ask
 	}
 	if l := o.GetLease().GetLease(); x.ask != nil && l != nil {
-		m.asks[l.Id] = x.ask
+		m.asks[l.Id] = clone(x.ask)
+		if l.Locked {
+			m.asks[l.Id].Fingerprint = l.Fingerprint // it may have inherited the lock
+		}
 	}
 	due, pending := x.now.nextDue()
 	x.before, x.after, x.settled = rowsOut(was), rowsOut(x.now), !pending || due > x.now.clock.WallMs
@@ -169,7 +175,8 @@ func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 	until, limited := c.Doc.Updates[ask.Product]
 	borrow := c.Doc.Terms[ask.Product].Borrow
 	return !c.ended(x.now.clock) && c.startMs() <= x.now.clock.WallMs && (!limited || ask.ReleasedMs < until.UnixMilli()) &&
-		(borrow == nil || ask.BorrowDays <= borrow.Days)
+		(borrow == nil || ask.BorrowDays <= borrow.Days) &&
+		(borrow == nil || borrow.Moves == nil || ask.BorrowDays == 0 || ask.Fingerprint != "")
 }
 
 // serving returns the contracts of a pool that would grant a request. The first one in force says what a seat is.
@@ -334,6 +341,9 @@ func (x *mixedStep) newcomer() *Pool {
 	if due, pending := x.was.nextDue(); x.body.GetCheckout() == nil || x.body.GetCheckout().Replaces != nil || pending && due <= x.now.clock.WallMs || x.was.lingering.keys.Len() > 0 {
 		return nil
 	}
+	if x.ask.BorrowDays > 0 && x.was.borrowers.keys.Len() > 0 && (x.ask.Fingerprint != "" || x.resumed()) {
+		return nil
+	}
 	return p
 }
 
@@ -484,7 +494,7 @@ func (x *mixedStep) replaced() string {
 	switch {
 	case stays != (next == nil):
 		return fmt.Sprintf("lease %d is there: %t", id, stays)
-	case next != nil && old.Borrow && next.EndsMs < old.EndsMs:
+	case next != nil && old.Borrow && next.Lease.EndsMs < old.EndsMs:
 		return fmt.Sprintf("lease %d would have lasted longer", id)
 	}
 	return ""

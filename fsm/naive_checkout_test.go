@@ -305,6 +305,9 @@ func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 			r.reserved, _ = n.room(r.pool, ask.Product, r.ask.Count, r.lane)
 		}
 		out.Result = n.leaseResult(n.grant(r))
+		if r.own.GetBorrow() {
+			out.GetLease().Replaced = r.own.Id
+		}
 		return
 	}
 	short := slices.Contains([]string{string(PoolFull), string(CapReached), string(SeatsReserved), string(QuantityReached), string(QueueAhead), string(LimitReached)}, refusal.Code)

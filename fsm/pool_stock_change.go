@@ -137,7 +137,7 @@ func (s *State) leaveContracts(old, next *Pool) *fsmpb.Refusal {
 	for _, h := range s.occupants(next, gone) {
 		if h.lease != nil {
 			// The borrow's token would go on working beside the next holder of its seats (rule C8).
-			if refusal := s.returnRefusal(h.lease); refusal != nil {
+			if refusal := s.endRefusal(h.lease, true); refusal != nil {
 				return refusal
 			}
 		}

@@ -468,6 +468,11 @@ func reachBorrow(v *View, cmd *fsmpb.ReturnBorrow) target {
 	return target{pool: b.Pool, user: b.User}
 }
 
+// MayRevoke reports whether a principal may revoke the leases of a user for whom it may check out.
+func (p Principal) MayRevoke() bool {
+	return p.Lacks(MayEndSeats) == "" && (p.Role != OfClient || p.Scope.User != "")
+}
+
 // Forbid builds the refusal for a principal who lacks permission.
 func Forbid(p Principal, reason string) *fsmpb.Refusal {
 	return refuse(Forbidden, "role", string(p.Role), "reason", reason)

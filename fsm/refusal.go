@@ -90,6 +90,9 @@ func Detail(r *fsmpb.Refusal) string {
 	if fact(r, "pools") != nil {
 		detail += " No other pool can serve you either."
 	}
+	if fact(r, "own_lease") != nil {
+		detail += fill(" You already have a borrow on another machine (lease {own_lease}, until {own_until}).", r)
+	}
 	if r.Hint != "" {
 		detail = strings.TrimSuffix(detail, ".") + ": " + signed.Explain(r.Hint)
 	}
@@ -108,7 +111,7 @@ func Next(r *fsmpb.Refusal) string {
 
 // meaningOf returns the texts of a refusal. Some facts call for other words than the code's own.
 func meaningOf(r *fsmpb.Refusal) meaning {
-	m := meanings[Code(r.Code)].ofShare(r)
+	m := meanings[Code(r.Code)].ofShare(r).ofBorrow(r)
 	switch code, none := Code(r.Code), fact(r, "max") != nil && fact(r, "max").GetNumber() == 0; {
 	case code == CountAboveLimit && none:
 		return neverMeanings[NoneFree(fact(r, "why").GetText())]

@@ -163,6 +163,16 @@ var (
 	CustomerLimitReached = newDenial("customer_limit_reached", 409, 0, "With this, you would have {asked} {what}, and a customer's share is {max}.", "Make room if you can, or ask whoever runs this cluster to do this for you.")
 )
 
+// The refusals of borrows that are locked to machines.
+var (
+	BorrowNotMovable = newDenial("borrow_not_movable", 409, 0,
+		"Lease {lease} is a borrow on another machine until {until}, and contract {contract} allows no moves of {product}.",
+		"Wait until it ends, or ask the vendor for other terms.")
+	BorrowNeedsLock = newDenial("borrow_needs_lock", 409, 0,
+		"Contract {contract} locks each borrow of {product} to a machine, and the request has no fingerprint.",
+		"Borrow with a current `licet-seat borrow` on that machine, or with its request file (--request).")
+)
+
 // The refusals of watched pools.
 var (
 	PoolStale      = newDenial("pool_stale", 409, notNow|queues, "Pool {pool} is stale: licet last saw it on server {server} at {seen}, and doesn't know what is free now.", "Wait in the queue (`licet checkout` with --queue). An operator should check that server, and the job that runs `licet observe {server}`.")

@@ -174,6 +174,8 @@ const (
 	// borrowsCountUntilTheyEnd keeps the seats of a borrow whose pool or contract has ended, and ends a new borrow
 	// before its contract has too few seats (K10).
 	borrowsCountUntilTheyEnd RuleChange = RulesOfActivation
+	// BorrowsHaveLocks lets a borrow name its machine by a fingerprint, and move to another (K11 to K13).
+	BorrowsHaveLocks RuleChange = RulesOfActivation
 	// replacementsCrossPools frees a replaced lease's seats for a checkout in another pool (K9).
 	replacementsCrossPools RuleChange = RulesOfActivation
 )

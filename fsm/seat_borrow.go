@@ -2,14 +2,19 @@ package fsm
 
 import (
 	"slices"
-	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// borrowRefusal checks a borrow's length against the vendor's terms (rule C8).
-func (c *Contract) borrowRefusal(product string, days uint32) *fsmpb.Refusal {
+// borrowRefusal checks a borrow against the vendor's terms (rule C8).
+func (c *Contract) borrowRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
+	product, days := ask.Product, ask.BorrowDays
+	if days == 0 {
+		return nil
+	}
 	switch terms := c.Doc.Terms[product].Borrow; {
+	case ask.Fingerprint == "" && c.demandsLock(product):
+		return refuse(BorrowNeedsLock, "contract", c.Key(), "product", product)
 	case terms == nil || days <= terms.Days:
 		return nil
 	case terms.Days == 0:
@@ -24,7 +29,7 @@ func (c *Contract) borrowRefusal(product string, days uint32) *fsmpb.Refusal {
 func (r *request) borrowEndsMs() int64 {
 	t, held := r.t, r.seats
 	ends := t.clock.WallMs + int64(r.ask.BorrowDays)*dayMs
-	if r.resumes {
+	if r.continues() {
 		ends = max(ends, r.replaced[0].EndsMs)
 	}
 	ends = min(ends, t.heldUntilMs(r.pool, held.charge))
@@ -75,59 +80,6 @@ func (s *State) settleDays(ask *fsmpb.Checkout, actor string) bool {
 	}
 	ask.BorrowDays = chosen
 	return true
-}
-
-// returnRefusal refuses to end a running borrow unless the vendor allows early returns (rule C8).
-// A copy of its token would go on working beside the next holder of the seat.
-func (t *tables) returnRefusal(l *Lease) *fsmpb.Refusal {
-	if !t.stillCounts(l) {
-		return nil
-	}
-	for _, c := range t.contractsOf(t.poolNumbered(l.pool), l.held.charge) {
-		if terms := c.Doc.Terms[l.Product].Borrow; terms != nil && !terms.EarlyReturn {
-			until := time.UnixMilli(l.EndsMs).UTC().Format(time.RFC3339)
-			return refuse(BorrowNotReturnable, "lease", l.ID, "until", until, "contract", c.Key(), "product", l.Product)
-		}
-	}
-	return nil
-}
-
-// borrowsRefusal refuses to end a pool at wall time ms if that would cut a borrow short which can't
-// be returned early. It names the oldest such borrow.
-func (t *tables) borrowsRefusal(p *Pool, ms int64) *fsmpb.Refusal {
-	if !t.follows(contractsHaveTerms) || t.use(p).borrowed == 0 {
-		return nil
-	}
-	for _, l := range t.leasesByAge(p) {
-		if refusal := t.returnRefusal(l); refusal != nil && ms < l.EndsMs {
-			return refusal
-		}
-	}
-	return nil
-}
-
-// cutsBorrows refuses a change that would free such a borrow's seats: an earlier end of its pool, or
-// a move to another contract. old is nil for a new pool.
-func (t *tables) cutsBorrows(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
-	switch {
-	case old == nil:
-	case old.Contract != next.Contract && !slices.Contains(next.MoreContracts, old.Contract) && old.Stock == nil:
-		return t.borrowsRefusal(old, 0)
-	case next.ValidUntilMs != 0 && next.ValidUntilMs != old.ValidUntilMs:
-		return t.borrowsRefusal(old, next.ValidUntilMs)
-	}
-	return nil
-}
-
-// meterReturn counts a borrow that ends before its token does, however that comes about. The
-// borrow's seats must already be free.
-func (s *State) meterReturn(l *Lease) {
-	if s.follows(metersHaveDetails) && l.EndsMs > s.clock.WallMs {
-		s.meterSeats(l, l.held, func(row *Meter, n uint64) {
-			row.EarlyReturns += n
-			row.ReturnedSeconds += n * uint64(l.EndsMs-s.clock.WallMs) / 1000 //nolint:gosec // G115: it is positive
-		})
-	}
 }
 
 // meterSeats notes what has happened to a lease's seats, in the meter of each contract that bears some.

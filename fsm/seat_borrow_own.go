@@ -2,50 +2,112 @@ package fsm
 
 import (
 	"cmp"
-	"iter"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// A borrow can outlive its user's knowledge of it. The next borrow of that machine then takes its place without a
-// handle, so that nobody is locked out by their own borrow (rule K11).
+// A user may have lost a borrow's token, or the whole machine. The next borrow then takes its place without a handle,
+// so that nobody is locked out by their own borrow (rules K11, K13).
 
-// borrowerKey groups a user's borrows of a product on one machine.
+// anyMachine stands for all machines of a user in the index of borrowers.
+const anyMachine = ""
+
+// machineKey tells machines apart. The host name counts, too, because the containers of one image may share an id.
+func machineKey(machine, fingerprint string) string { return host(machine) + " " + fingerprint }
+
+// borrowerKey groups a user's borrows of a product on a machine.
 func borrowerKey(pool uint64, user, product, machine string, id uint64) poolKey {
-	return poolKey{pool, loginHash(user) ^ hash64(product+" "+host(machine)), id}
+	return poolKey{pool, loginHash(user) ^ hash64(product+" "+machine), id}
 }
 
 func (t *tables) indexBorrow(d direction, l *Lease) {
-	machine := lower(l.Client)
-	if l.payer != nil {
-		machine = cmp.Or(l.payer.machine, machine)
-	}
 	updateIndex(&t.borrows, d, borrowKey(l.pool, l.EndsMs, l.ID))
-	updateIndex(&t.borrowers, d, borrowerKey(l.pool, l.User, l.Product, machine, l.ID))
+	updateIndex(&t.borrowers, d, borrowerKey(l.pool, l.User, l.Product, anyMachine, l.ID))
+	// Without a fingerprint, a second request for the same names means a second seat, unless the first was withdrawn.
+	if x := cmp.Or(l.payer, new(payer)); x.fingerprint != "" || l.withdrawn() {
+		machine := machineKey(cmp.Or(x.machine, lower(l.Client)), x.fingerprint)
+		updateIndex(&t.borrowers, d, borrowerKey(l.pool, l.User, l.Product, machine, l.ID))
+	}
 }
 
-// borrowsOn yields the user's borrows of the request's pool and product on a machine, the oldest first.
-func (r *request) borrowsOn(machine string) iter.Seq[*Lease] {
+// borrowOn returns the user's oldest borrow of the request's pool and product on a machine, or nil.
+func (r *request) borrowOn(machine string) *Lease {
 	t, from := r.t, borrowerKey(r.pool.ID, r.ask.User, r.ask.Product, machine, 0)
 	grouped := rowsBy(t.leases, t.borrowers, from, func(k poolKey) (uint64, bool) {
 		return k.id, k.pool == from.pool && k.group == from.group
 	})
-	return where(grouped, func(l *Lease) bool {
-		return t.stillCounts(l) && l.Product == r.ask.Product && t.personIn(r.pool, l.User) == t.personIn(r.pool, r.ask.User)
-	})
+	user := t.personIn(r.pool, r.ask.User)
+	return firstOf(where(grouped, func(l *Lease) bool {
+		return t.stillCounts(l) && l.Product == r.ask.Product && t.personIn(r.pool, l.User) == user
+	}))
 }
 
-// findBorrow has a borrow continue the one that its machine has in the pool, if there is one.
+// findBorrow has a borrow continue the one that its machine has in the pool. If there is none, it may move one.
 func (r *request) findBorrow() *fsmpb.Refusal {
 	if r.ask.BorrowDays == 0 || r.beside {
 		return nil
 	}
-	l := firstOf(where(r.borrowsOn(machineOf(r.ask)), (*Lease).withdrawn))
+	machine := machineOf(r.ask)
+	l := cmp.Or(r.borrowOn(machineKey(machine, r.ask.Fingerprint)), r.borrowOn(machineKey(machine, "")))
 	if l == nil {
-		return nil
+		return r.findMoved()
 	}
 	// The old token may still be in use, so the new borrow is no smaller. Other pools may yet be asked the same.
 	r.resumes, r.ask = true, clone(r.ask)
 	r.ask.Count = max(r.ask.Count, l.count())
 	return r.makeWay(l)
 }
+
+// continues reports whether the request prolongs its machine's borrow. It then gets at least the time that is left,
+// whereas other replacements are refused if they ask for less.
+func (r *request) continues() bool {
+	return r.resumes || r.ask.Fingerprint != "" && len(r.replaced) > 0 && r.replaced[0].Borrow && !r.moves
+}
+
+// findMoved has the user's borrow on another machine make way, if the request asks for that.
+func (r *request) findMoved() *fsmpb.Refusal {
+	if !r.ask.Move {
+		return nil
+	}
+	l := r.borrowOn(anyMachine)
+	if l == nil {
+		return nil
+	}
+	if refusal := r.moveRefusal(l); refusal != nil {
+		return refusal
+	}
+	r.moves = true
+	return r.makeWay(l)
+}
+
+// moveRefusal refuses to move a borrow that can't be returned. Anybody can claim a name with a shared API token, so
+// such a caller also needs the vendor's limit on moves.
+func (r *request) moveRefusal(l *Lease) *fsmpb.Refusal {
+	if refusal := r.t.returnRefusal(l); refusal != nil {
+		refusal.Code = string(BorrowNotMovable)
+		return refusal
+	}
+	if !r.ask.MayRevoke && r.t.returnsOf(l) == returnsFree {
+		return refuse(BorrowNotMovable, "lease", l.ID, "until", l.until(), "user", r.ask.User)
+	}
+	return nil
+}
+
+// pointToOwn adds to a machine's denial for lack of seats that its user has a borrow elsewhere.
+func (r *request) pointToOwn(refusal *fsmpb.Refusal) {
+	scarce := lacksSeats(refusal) || Code(refusal.Code) == BorrowLowWater
+	if !scarce || r.ask.Fingerprint == "" || r.replaced != nil {
+		return
+	}
+	if l := r.borrowOn(anyMachine); l != nil {
+		facts := []any{"own_lease", l.ID, "own_until", l.until()}
+		if r.moveRefusal(l) == nil {
+			facts = append(facts, "movable", l.ID)
+		}
+		refusal.Facts = append(refusal.Facts, refuse("", facts...).Facts...)
+	}
+}
+
+// until writes when a borrow ends.
+func (l *Lease) until() string { return time.UnixMilli(l.EndsMs).UTC().Format(time.RFC3339) }

@@ -30,7 +30,7 @@ func normalAsk(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		ifGiven(CheckLine, "project", x.Project), ifGiven(CheckLine, "machine", x.Machine), ifGiven(signed.CheckName, "seat", x.Seat),
 		faultIf(x.Seat != "" && x.Count > 1, "count: a request that names a seat gets that one, and not %d", x.Count),
 		ifGiven(CheckLine, "job", x.Job), ifGiven(CheckCostCentre, "cost_centre", x.CostCentre),
-		checkEach("groups", x.Groups, signed.CheckName),
+		checkEach("groups", x.Groups, signed.CheckName), checkLocking(x),
 		faultIf(x.ReleasedMs < 0 || x.ReleasedMs > maxDateMs, "released: it is not between 1970 and 9900"))
 	if err != nil {
 		return nil, err
@@ -91,6 +91,7 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		}
 	}
 	s.tellLostAsk(ask, false)
+	r.pointToOwn(refusal)
 	if o.Refusal = refusal; r.pool != nil {
 		s.noteDenial(r.pool, ask.Product, refusal.Code)
 	}

@@ -33,6 +33,8 @@ type request struct {
 	// resumes is true if licet has found the machine's own borrow, which the new one continues (rule K11). With
 	// beside, it doesn't look for one.
 	resumes, beside bool
+	// moves is true if the replaced borrow is on another machine, and so counts as returned (rule K13).
+	moves bool
 	// endsMs is when a borrow would end.
 	endsMs int64
 	// regains is true if the job has the seats of own at a watched server, and so gets them whatever is free (rule O4).
@@ -241,7 +243,7 @@ func (r *request) checkBorrow() *fsmpb.Refusal {
 	if days == 0 {
 		return nil
 	}
-	if refusal := r.contract.borrowRefusal(r.ask.Product, days); refusal != nil {
+	if refusal := r.contract.borrowRefusal(r.ask); refusal != nil {
 		return refusal
 	}
 	if days <= most {

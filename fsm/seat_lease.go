@@ -64,10 +64,14 @@ type payer struct {
 	// outside and lines are for leases of a watched pool (rules O2, O3).
 	outside bool
 	lines   []*fsmpb.LineSeats
+	// fingerprint is that of the machine that asked for a borrow. If it is locked, only that machine can use it (rule K12).
+	fingerprint string
+	locked      bool
 }
 
 func newPayer(x payer) *payer {
-	if x.costCentre == "" && x.job == "" && x.ip == "" && x.machine == "" && x.releasedMs == 0 && !x.proof && len(x.groups)+len(x.vouched)+len(x.numbers)+len(x.lines) == 0 {
+	if x.costCentre == "" && x.job == "" && x.ip == "" && x.machine == "" && x.fingerprint == "" && x.releasedMs == 0 &&
+		!x.proof && len(x.groups)+len(x.vouched)+len(x.numbers)+len(x.lines) == 0 {
 		return nil
 	}
 	return new(x)
@@ -86,6 +90,7 @@ func (l *Lease) record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Ip, into.VouchedGroups, into.SpelledClient = l.payer.ip, l.payer.vouched, l.payer.machine
 		into.SeatNumbers, into.ReleasedMs, into.Proof, into.TrustedKeys = l.payer.numbers, l.payer.releasedMs, l.payer.proof, l.payer.trusted
 		into.Outside, into.Lines = l.payer.outside, l.payer.lines
+		into.Fingerprint, into.Locked = l.payer.fingerprint, l.payer.locked
 	}
 	if l.session != nil {
 		l.session.describe(into)
@@ -100,7 +105,10 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		ID: r.Id, Pool: p.Name, pool: p.ID, Product: r.Product, User: r.User, Client: r.Client, Project: r.Project,
 		held: heldSeats(r.Count, r.Reserved, r.Reservation, r.Charge), SinceMs: r.SinceMs, TTL: r.Ttl, EndsMs: r.EndsMs,
 		Borrow: r.Borrow, Lingering: r.Lingering, Renewals: r.Renewals, apiToken: r.ApiToken, anchorage: r.Anchorage,
-		HeardMs: r.HeardMs, payer: newPayer(payer{r.CostCentre, r.Job, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs, r.Proof, r.TrustedKeys, r.Outside, r.Lines}),
+		HeardMs: r.HeardMs, payer: newPayer(payer{
+			r.CostCentre, r.Job, r.Groups, r.Ip, r.VouchedGroups, r.SpelledClient, r.SeatNumbers, r.ReleasedMs, r.Proof,
+			r.TrustedKeys, r.Outside, r.Lines, r.Fingerprint, r.Locked,
+		}),
 	}
 	copy(l.Holder[:], r.Holder)
 	if l.session = sessionFromProto(r); r.Seat != "" {
@@ -422,6 +430,9 @@ func endedAlready(lease uint64) fsmpb.Result {
 func (r *request) grantResult(l *Lease) fsmpb.Result {
 	status := r.t.leaseStatus(r.pool, l)
 	status.HasValues = len(r.contract.Doc.Terms[r.ask.Product].Values)+len(r.pool.MoreContracts) > 0
+	if r.resumes || r.moves {
+		status.Replaced, status.Moved = r.replaced[0].ID, r.moves
+	}
 	return &fsmpb.Outcome_Lease{Lease: status}
 }
 

@@ -61,6 +61,7 @@ func (t *tables) requestOf(h occupant) *fsmpb.Checkout {
 			ask.TrustedKeys = append(ask.TrustedKeys, x.trusted...)
 		}
 		if l.Borrow {
+			ask.Fingerprint = l.lockedTo()
 			ask.BorrowDays = uint32(max(1, (l.EndsMs-t.clock.WallMs+dayMs-1)/dayMs)) //nolint:gosec // G115: at most MaxCheckoutDays
 		}
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -85,8 +84,10 @@ func (r *request) whyNotReplace(l *Lease) string {
 	p := r.t.poolNumbered(l.pool)
 	removed := func(n uint32) bool { return p.seatNumbered(n) == nil }
 	switch {
-	case r.isForeign(l) || l.Product != r.ask.Product || VendorOf(p.Contract) != VendorOf(r.pool.Contract):
+	case r.isForeign(l) && !r.moves || l.Product != r.ask.Product || VendorOf(p.Contract) != VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
+	case l.lockedTo() != "" && r.ask.Fingerprint != "" && r.ask.Fingerprint != l.lockedTo() && !r.moves:
+		return "it is locked to another machine"
 	case l.Project != "" || r.ask.Project != "":
 		return "the connections of a project can't be replaced"
 	case l.Borrow && r.ask.BorrowDays == 0:
@@ -101,22 +102,24 @@ func (r *request) whyNotReplace(l *Lease) string {
 // checkCovers refuses a borrow that would free the seats of the borrow that it replaces any sooner. A copy of
 // the old token goes on working.
 func (r *request) checkCovers() *fsmpb.Refusal {
-	if len(r.replaced) == 0 || !r.replaced[0].Borrow {
+	if len(r.replaced) == 0 || !r.replaced[0].Borrow || r.moves {
 		return nil
 	}
 	old := r.replaced[0]
-	if r.resumes && r.keepsContracts(old) {
+	if r.continues() && r.keepsContracts(old) {
 		// These seats are taken until then anyway. The new token still ends with the pool or contract.
 		r.endsMs = max(r.endsMs, old.EndsMs)
 	}
 	next := &Lease{pool: r.pool.ID, Product: old.Product, Borrow: true, held: r.seats, EndsMs: r.endsMs}
 	switch {
 	case next.EndsMs < old.EndsMs:
-		return notReplaced(old.ID, "it lasts until "+time.UnixMilli(old.EndsMs).UTC().Format(time.RFC3339)+", which is longer")
+		return notReplaced(old.ID, "it lasts until "+old.until()+", which is longer")
 	case r.ask.Count < old.count():
 		return notReplaced(old.ID, "it has more seats")
-	case r.t.returnRefusal(old) != nil && r.t.returnRefusal(next) == nil:
+	case r.t.returnsOf(old) == returnsNever && r.t.returnsOf(next) != returnsNever:
 		return notReplaced(old.ID, "its contract allows no early return, and the new one's does")
+	case r.t.returnsOf(old) > r.t.returnsOf(next):
+		return notReplaced(old.ID, "its contract limits moves, and the new one's does not")
 	}
 	return nil
 }
@@ -128,9 +131,13 @@ func notReplaced(lease uint64, why string) *fsmpb.Refusal {
 // replace creates the lease of a request, and ends those that it replaces. They go first only if it needs their
 // seats, because otherwise it may be about to join their holding.
 func (s *State) replace(r *request) *Lease {
+	cause := causeReplaced
+	if r.moves {
+		cause = causeReturned
+	}
 	end := func() {
 		for _, l := range r.replaced {
-			s.endLease(l, causeReplaced)
+			s.endLease(l, cause)
 		}
 	}
 	if r.own == nil && r.vacates == nil {

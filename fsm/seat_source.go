@@ -35,7 +35,7 @@ func (t *tables) fitness(c *Contract, ask *fsmpb.Checkout) fitness {
 		return hasNotBegun
 	case limited && ask.ReleasedMs >= until.UnixMilli():
 		return lacksRelease
-	case c.borrowRefusal(ask.Product, ask.BorrowDays) != nil:
+	case c.borrowRefusal(ask) != nil:
 		return lacksBorrowing
 	case ask.Proof && !t.provesFor(c, ask):
 		return lacksProof

@@ -323,6 +323,7 @@ func publicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 		Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client, Count: ask.Count, Ttl: ask.Ttl, Project: ask.Project,
 		Groups: ask.Groups, BorrowDays: ask.BorrowDays, Queue: ask.Queue, ReleasedMs: ask.ReleasedMs, CostCentre: ask.CostCentre,
 		Machine: ask.Machine, Seat: ask.Seat, Job: ask.Job, HeadStart: ask.HeadStart,
+		Fingerprint: ask.Fingerprint, Portable: ask.Portable, Move: ask.Move, MayRevoke: ask.MayRevoke,
 	}
 }
 

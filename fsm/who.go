@@ -364,5 +364,6 @@ func payerOf(r *request) *payer {
 	if x.proof, x.trusted = r.ask.Proof, r.ask.TrustedKeys; r.ask.Project != "" || r.t.follows(seatsMoveAsRequests) {
 		x.releasedMs = r.ask.ReleasedMs
 	}
+	x.fingerprint, x.locked = r.lock()
 	return newPayer(x)
 }

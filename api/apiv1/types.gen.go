@@ -91,7 +91,9 @@ const (
 	CodeBorrowBeyondTerms      Code = "borrow_beyond_terms"
 	CodeBorrowForbidden        Code = "borrow_forbidden"
 	CodeBorrowLowWater         Code = "borrow_low_water"
+	CodeBorrowNeedsLock        Code = "borrow_needs_lock"
 	CodeBorrowNotAllowed       Code = "borrow_not_allowed"
+	CodeBorrowNotMovable       Code = "borrow_not_movable"
 	CodeBorrowNotRenewable     Code = "borrow_not_renewable"
 	CodeBorrowNotReturnable    Code = "borrow_not_returnable"
 	CodeBorrowTokenInvalid     Code = "borrow_token_invalid"
@@ -278,7 +280,11 @@ func (e Code) Valid() bool {
 		return true
 	case CodeBorrowLowWater:
 		return true
+	case CodeBorrowNeedsLock:
+		return true
 	case CodeBorrowNotAllowed:
+		return true
+	case CodeBorrowNotMovable:
 		return true
 	case CodeBorrowNotRenewable:
 		return true
@@ -1394,6 +1400,9 @@ type Checkout struct {
 	// Count How many seats, all or none (rule K5); default 1.
 	Count uint64 `json:"count,omitempty"`
 
+	// Fingerprint A hash that identifies this machine. The borrow is locked to it, and replaces the borrow that the user already has here (rules K11, K12). During an upgrade it is refused like `cost_centre`.
+	Fingerprint string `json:"fingerprint,omitempty"`
+
 	// Groups The groups that the user is in. Only a pool with `trust_caller_groups` believes it (rule W2).
 	Groups []string `json:"groups,omitempty"`
 
@@ -1403,8 +1412,14 @@ type Checkout struct {
 	// Job What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`.
 	Job string `json:"job,omitempty"`
 
+	// Move Takes the place of the user's oldest borrow on another machine, which counts as an early return (rule K13). It needs `fingerprint`.
+	Move bool `json:"move,omitempty"`
+
 	// Pool Absent: licet chooses among the pools that the token and the user may use (rule K8). During an upgrade that is refused as `unsupported` until the cluster has adopted this version's rules.
 	Pool string `json:"pool,omitempty"`
+
+	// Portable The borrow is for another machine than that of `fingerprint`. It is locked only if the contract demands that.
+	Portable bool `json:"portable,omitempty"`
 
 	// Product The name of a vendor, instance, area, product or pool: letters, digits, then also . _ -
 	Product Name `json:"product"`
@@ -2311,6 +2326,12 @@ type Lease struct {
 	// Lingering It was checked in and stays with its user for the pool's linger.
 	Lingering bool `json:"lingering"`
 
+	// Locked The borrow works only on the machine that asked for it (rule K12).
+	Locked bool `json:"locked,omitempty"`
+
+	// Moved `replaced` was on another machine.
+	Moved bool `json:"moved,omitempty"`
+
 	// Outside It stands for a holder at a watched server, and lasts until an observation lacks it (rule O2).
 	Outside bool `json:"outside,omitempty"`
 
@@ -2329,6 +2350,9 @@ type Lease struct {
 	// Proof What leads from the vendor to the token; absent if the contract is for any cluster.
 	Proof    string `json:"proof,omitempty"`
 	Renewals uint64 `json:"renewals"`
+
+	// Replaced The borrow whose place this one has taken without its handle (rules K11, K13); only in the answer to the checkout.
+	Replaced uint64 `json:"replaced,omitempty"`
 
 	// Reservation The reservation that seats came from.
 	Reservation string `json:"reservation,omitempty"`
@@ -2351,7 +2375,7 @@ type Lease struct {
 	// SeatNumbers Which of the company's own seats it has (rule V5).
 	SeatNumbers *[]uint32 `json:"seat_numbers,omitempty"`
 
-	// SignedValidity The `validity` of a borrow as a signed document, to keep with the token; only with `Licet-Proof-Version: 2`.
+	// SignedValidity Signed documents to keep with a borrow's token, separated by a space: its `validity`, only with `Licet-Proof-Version: 2`, and its lock if it is `locked`.
 	SignedValidity string    `json:"signed_validity,omitempty"`
 	Since          time.Time `json:"since"`
 
@@ -4382,6 +4406,9 @@ type Terms struct {
 
 	// IdleMinutes The least idle time after which you may take a seat back.
 	IdleMinutes uint32 `json:"idle_minutes,omitempty"`
+
+	// Moves How many borrowed seats can be moved, returned early or revoked in 12 calendar months. If it is present, each borrow is locked to its machine.
+	Moves *uint32 `json:"moves,omitempty"`
 
 	// Seat What counts as one seat: person_machine, person or machine. Absent if each session does.
 	Seat string `json:"seat,omitempty"`

@@ -14,6 +14,7 @@ routes:
       201: {description: The lease., schema: CheckoutDone, headers: [Licet-Proof, Location]}
       202: {description: "A ticket, because no seats are free and you set `queue`.", schema: CheckoutDone, headers: [Licet-Proof, Location]}
     problems: [head_start_too_long, lease_not_replaced, user_barred, borrow_barred, limit_reached, limit_too_small, no_pool, pool_not_found, product_ambiguous, product_not_in_pool, borrow_beyond_terms, borrow_forbidden,
+      borrow_needs_lock, borrow_not_movable,
       borrow_low_water, borrow_not_allowed, borrow_too_long, cap_reached, customer_limit_reached,
       client_limit_reached, contract_ended, contract_not_started, count_above_limit, pool_ended, pool_full, pool_inactive, pool_stale, product_not_granted,
       project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full,
@@ -88,6 +89,9 @@ schemas:
       job: {type: string, minLength: 1, maxLength: 254, description: "What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`."}
       borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow."}
       replaces: Replaced
+      fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrow is locked to it, and replaces the borrow that the user already has here (rules K11, K12). During an upgrade it is refused like `cost_centre`."}
+      portable: {type: boolean, default: false, description: "The borrow is for another machine than that of `fingerprint`. It is locked only if the contract demands that."}
+      move: {type: boolean, default: false, description: "Takes the place of the user's oldest borrow on another machine, which counts as an early return (rule K13). It needs `fingerprint`."}
       queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1).}
       head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8)."}
       released: {type: string, format: date-time, description: "When the program that asks was released, for contracts that cover releases up to a day (rule C7).", minLength: 20, maxLength: 35}

@@ -180,6 +180,7 @@ schemas:
       idle_minutes: {type: integer, format: uint32, minimum: 1, description: The least idle time after which you may take a seat back.}
       borrow_days: {type: integer, format: uint32, minimum: 0, pointer: true, description: "The longest borrow. 0 forbids borrowing. Absent if the vendor leaves borrowing to you."}
       early_return: {type: boolean, description: "With `borrow_days`, whether a borrow can end early."}
+      moves: {type: integer, format: uint32, minimum: 0, pointer: true, description: "How many borrowed seats can be moved, returned early or revoked in 12 calendar months. If it is present, each borrow is locked to its machine."}
       values: {type: object, additionalProperties: {type: string}, description: "The vendor's own, which reach the program with its seat."}
 
   ExtraSeats:

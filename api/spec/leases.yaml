@@ -178,7 +178,10 @@ schemas:
       values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values for the product (rule C8); only in the answer to the checkout or claim."}
       proof: {type: string, description: "What leads from the vendor to the token; absent if the contract is for any cluster."}
       validity: Validity
-      signed_validity: {type: string, description: "The `validity` of a borrow as a signed document, to keep with the token; only with `Licet-Proof-Version: 2`."}
+      signed_validity: {type: string, description: "Signed documents to keep with a borrow's token, separated by a space: its `validity`, only with `Licet-Proof-Version: 2`, and its lock if it is `locked`."}
+      locked: {type: boolean, description: "The borrow works only on the machine that asked for it (rule K12)."}
+      replaced: {type: integer, format: uint64, minimum: 1, description: "The borrow whose place this one has taken without its handle (rules K11, K13); only in the answer to the checkout."}
+      moved: {type: boolean, description: "`replaced` was on another machine."}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
 
   Validity:

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/licet/licet/fsm/signed"
 )
 
 // Ask is what a checkout asks for.
@@ -20,7 +22,9 @@ type Ask struct {
 	Released                             *time.Time
 	Replaces                             string
 	HeadStart                            uint32
-	Queue                                bool
+	Queue, Move                          bool
+	// Fingerprint is that of the machine that the script names.
+	Fingerprint string
 }
 
 // Checkout reads WHO POOL PRODUCT [NAME=VALUE...]. WHO is the user, too. The pool * is none.
@@ -48,6 +52,10 @@ func Checkout(ts *testscript.TestScript, args []string) Ask {
 			ask.Released = new(Moment(ts, value))
 		case "queue":
 			ask.Queue = value == "yes"
+		case "machine":
+			ask.Fingerprint = signed.Sum([]byte(value))
+		case "move":
+			ask.Move = value == "yes"
 		default:
 			if texts[name] == nil {
 				ts.Fatalf("a checkout has no %s", name)

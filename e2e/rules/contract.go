@@ -162,12 +162,15 @@ func describeGrant(ts *testscript.TestScript, c *signed.Contract, name, value st
 	case kind == "product" && product != "":
 		addProduct(ts, c, product, value)
 	case kind == "borrow" && product != "":
-		days, early := strings.CutSuffix(value, ":early")
+		days, returns, _ := strings.Cut(value, ":")
 		if c.Terms == nil {
 			c.Terms = map[string]signed.Terms{}
 		}
 		terms := c.Terms[product]
-		terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: early}
+		terms.Borrow = &signed.BorrowTerms{Days: uint32(Number(ts, days)), EarlyReturn: returns == "early"}
+		if returns != "" && returns != "early" {
+			terms.Borrow.Moves = new(uint32(Number(ts, returns)))
+		}
 		c.Terms[product] = terms
 	case describeSeat(ts, c, name, value):
 	case kind == "updates" && product != "":

@@ -46,7 +46,7 @@ func vocabulary() []word {
 
 		// Contracts. One runs through 2026 without grace and is signed by the vendor, unless it says otherwise.
 		// seat.NAME=KIND[:SESSIONS] and idle.NAME=MINUTES are terms of a product.
-		sends("contract ID [revision=N] [AREA=N...] [product.NAME=MODEL:N[:OVERDRAFT]] [cost.NAME=N:UNITS] [updates.NAME=TIME] [borrow.NAME=DAYS[:early]] [start=] [expiry=] [grace=DAYS] [answers=ID,...] [signed-by=KEY] [altered=yes]",
+		sends("contract ID [revision=N] [AREA=N...] [product.NAME=MODEL:N[:OVERDRAFT]] [cost.NAME=N:UNITS] [updates.NAME=TIME] [borrow.NAME=DAYS[:early|:MOVES]] [start=] [expiry=] [grace=DAYS] [answers=ID,...] [signed-by=KEY] [altered=yes]",
 			"load a contract", (*p).putContract),
 		sends("vendor-key [adds=KEY] [revokes=KEY] [signed-by=KEY] [expiry=TIME] [altered=yes]", "load a statement; the first KEY is called vendor", (*p).changeVendorKeys),
 		does("state contract ID in-force|ended", "whether a contract is in force", (*p).cmdContractState),
@@ -135,7 +135,8 @@ func vocabulary() []word {
 		sends("group delete GROUP", "delete it", changeGroup("delete")),
 
 		// Seats. An OPTION is one of user= login= client= count= ttl= head-start= replaces=WHO groups= project= seat= queue=yes
-		// days=7 (to borrow). With as=NAME a request shows that seat's handle, or an invalid one.
+		// days=7 (to borrow) machine=NAME (its fingerprint) move=yes.
+		// With as=NAME a request shows that seat's handle, or an invalid one.
 		sends("checkout WHO POOL PRODUCT [OPTION...]", "take seats, or connect to a project", (*p).checkout),
 		does("crowd PREFIX N POOL PRODUCT [OPTION...]", "users PREFIX1 to PREFIXN do so", (*p).cmdCrowd),
 		sends("renew WHO [ttl=] [idle=] [as=NAME]", "renew a lease", (*p).renew),

@@ -55,6 +55,14 @@ type Checkout struct {
 	HeadStart uint32 `protobuf:"varint,210,opt,name=head_start,json=headStart,proto3" json:"head_start,omitempty"`
 	// The lease whose place the new one takes (rule K9).
 	Replaces *Replaced `protobuf:"bytes,211,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	// The hash that identifies the machine which asks for a borrow (rules K11, K12).
+	Fingerprint string `protobuf:"bytes,212,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The borrow is for another machine, and is locked only if its contract demands that.
+	Portable bool `protobuf:"varint,213,opt,name=portable,proto3" json:"portable,omitempty"`
+	// Take the place of the user's borrow on another machine (rule K13). The node adds whether the
+	// caller may revoke that user's leases.
+	Move      bool `protobuf:"varint,214,opt,name=move,proto3" json:"move,omitempty"`
+	MayRevoke bool `protobuf:"varint,215,opt,name=may_revoke,json=mayRevoke,proto3" json:"may_revoke,omitempty"`
 	// Set in place of pool, if licet is to choose one (rule K8).
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
@@ -221,6 +229,34 @@ func (x *Checkout) GetReplaces() *Replaced {
 		return x.Replaces
 	}
 	return nil
+}
+
+func (x *Checkout) GetFingerprint() string {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return ""
+}
+
+func (x *Checkout) GetPortable() bool {
+	if x != nil {
+		return x.Portable
+	}
+	return false
+}
+
+func (x *Checkout) GetMove() bool {
+	if x != nil {
+		return x.Move
+	}
+	return false
+}
+
+func (x *Checkout) GetMayRevoke() bool {
+	if x != nil {
+		return x.MayRevoke
+	}
+	return false
 }
 
 func (x *Checkout) GetChoice() *Choice {
@@ -738,6 +774,10 @@ type LeaseStatus struct {
 	SeatNames []string `protobuf:"bytes,3,rep,name=seat_names,json=seatNames,proto3" json:"seat_names,omitempty"`
 	// Its pool is watched (rule O1).
 	Watched bool `protobuf:"varint,4,opt,name=watched,proto3" json:"watched,omitempty"`
+	// The borrow whose place a new one has taken without its handle, and whether that was on another
+	// machine (rules K11, K13).
+	Replaced uint64 `protobuf:"varint,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	Moved    bool   `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
 	// True if the lease was just granted and the vendor has values for its product (rule C8), or if it was
 	// renewed and its seats have moved.
 	HasValues bool `protobuf:"varint,30,opt,name=has_values,json=hasValues,proto3" json:"has_values,omitempty"`
@@ -803,6 +843,20 @@ func (x *LeaseStatus) GetSeatNames() []string {
 func (x *LeaseStatus) GetWatched() bool {
 	if x != nil {
 		return x.Watched
+	}
+	return false
+}
+
+func (x *LeaseStatus) GetReplaced() uint64 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
+func (x *LeaseStatus) GetMoved() bool {
+	if x != nil {
+		return x.Moved
 	}
 	return false
 }
@@ -945,6 +999,9 @@ type LeaseRecord struct {
 	HeardMs int64 `protobuf:"varint,20,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
 	// As in the checkout.
 	Job string `protobuf:"bytes,21,opt,name=job,proto3" json:"job,omitempty"`
+	// As in the checkout. A locked borrow works only on that machine (rule K12).
+	Fingerprint string `protobuf:"bytes,22,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Locked      bool   `protobuf:"varint,23,opt,name=locked,proto3" json:"locked,omitempty"`
 	// Which of a pool's own seats the lease has, in rising order (rule V5).
 	SeatNumbers []uint32 `protobuf:"varint,180,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
 	// What counts as one seat, if the lease shares the count of seats with other sessions (rule H1). The
@@ -1155,6 +1212,20 @@ func (x *LeaseRecord) GetJob() string {
 		return x.Job
 	}
 	return ""
+}
+
+func (x *LeaseRecord) GetFingerprint() string {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return ""
+}
+
+func (x *LeaseRecord) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
 }
 
 func (x *LeaseRecord) GetSeatNumbers() []uint32 {
@@ -1554,7 +1625,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xb0\x05\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xa5\x06\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1577,7 +1648,12 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x03job\x18\x0f \x01(\tR\x03job\x12\x1e\n" +
 	"\n" +
 	"head_start\x18\xd2\x01 \x01(\rR\theadStart\x123\n" +
-	"\breplaces\x18\xd3\x01 \x01(\v2\x16.licet.fsm.v1.ReplacedR\breplaces\x12,\n" +
+	"\breplaces\x18\xd3\x01 \x01(\v2\x16.licet.fsm.v1.ReplacedR\breplaces\x12!\n" +
+	"\vfingerprint\x18\xd4\x01 \x01(\tR\vfingerprint\x12\x1b\n" +
+	"\bportable\x18\xd5\x01 \x01(\bR\bportable\x12\x13\n" +
+	"\x04move\x18\xd6\x01 \x01(\bR\x04move\x12\x1e\n" +
+	"\n" +
+	"may_revoke\x18\xd7\x01 \x01(\bR\tmayRevoke\x12,\n" +
 	"\x06choice\x18( \x01(\v2\x14.licet.fsm.v1.ChoiceR\x06choice\x12\x18\n" +
 	"\amachine\x18- \x01(\tR\amachine\x12\x0e\n" +
 	"\x02ip\x18< \x01(\tR\x02ip\x12%\n" +
@@ -1617,13 +1693,15 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aproject\x18\x02 \x01(\tR\aproject\x12\x18\n" +
 	"\aproduct\x18\x03 \x01(\tR\aproduct\x12\x14\n" +
 	"\x05lease\x18\x04 \x01(\x04R\x05lease\x12\x16\n" +
-	"\x06holder\x18\x05 \x01(\fR\x06holder\"\x82\x02\n" +
+	"\x06holder\x18\x05 \x01(\fR\x06holder\"\xb4\x02\n" +
 	"\vLeaseStatus\x12/\n" +
 	"\x05lease\x18\x01 \x01(\v2\x19.licet.fsm.v1.LeaseRecordR\x05lease\x12\x17\n" +
 	"\aends_ms\x18\x02 \x01(\x03R\x06endsMs\x12\x1d\n" +
 	"\n" +
 	"seat_names\x18\x03 \x03(\tR\tseatNames\x12\x18\n" +
-	"\awatched\x18\x04 \x01(\bR\awatched\x12\x1d\n" +
+	"\awatched\x18\x04 \x01(\bR\awatched\x12\x1a\n" +
+	"\breplaced\x18\x05 \x01(\x04R\breplaced\x12\x14\n" +
+	"\x05moved\x18\x06 \x01(\bR\x05moved\x12\x1d\n" +
 	"\n" +
 	"has_values\x18\x1e \x01(\bR\thasValues\x12\x1d\n" +
 	"\n" +
@@ -1635,7 +1713,7 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aalready\x18\x02 \x01(\bR\aalready\x12\"\n" +
 	"\rheld_until_ms\x18\x03 \x01(\x03R\vheldUntilMs\x12\x12\n" +
 	"\x04kept\x18( \x01(\bR\x04kept\x122\n" +
-	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\xcd\b\n" +
+	"\x06anchor\x18F \x01(\v2\x1a.licet.fsm.v1.AnchorStatusR\x06anchor\"\x87\t\n" +
 	"\vLeaseRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x18\n" +
@@ -1659,7 +1737,9 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"costCentre\x12\x16\n" +
 	"\x06groups\x18\x13 \x03(\tR\x06groups\x12\x19\n" +
 	"\bheard_ms\x18\x14 \x01(\x03R\aheardMs\x12\x10\n" +
-	"\x03job\x18\x15 \x01(\tR\x03job\x12\"\n" +
+	"\x03job\x18\x15 \x01(\tR\x03job\x12 \n" +
+	"\vfingerprint\x18\x16 \x01(\tR\vfingerprint\x12\x16\n" +
+	"\x06locked\x18\x17 \x01(\bR\x06locked\x12\"\n" +
 	"\fseat_numbers\x18\xb4\x01 \x03(\rR\vseatNumbers\x12\x12\n" +
 	"\x04seat\x18( \x01(\tR\x04seat\x12\x1a\n" +
 	"\bsessions\x18) \x01(\rR\bsessions\x12\x18\n" +

@@ -31,6 +31,8 @@ type Borrow struct {
 	Grant *Grant `json:"-"`
 	// Validity is not part of the token either. It is nil unless its document stood beside the token.
 	Validity *Validity `json:"-"`
+	// Lock is another such document. It is nil unless the borrow is locked to a machine.
+	Lock *Lock `json:"-"`
 }
 
 // Sign validates the borrow and returns it as a signed token.

@@ -14,11 +14,13 @@ import (
 )
 
 // ContractKind is the prefix of a plain contract. FullContractKind is the prefix of a contract with
-// a trial, extra seats or update dates. TermsContractKind is the prefix of one that also has Terms.
+// a trial, extra seats or update dates. TermsContractKind is the prefix of one that also has Terms, and
+// MovesContractKind of one whose terms limit moves.
 const (
 	ContractKind      = "licet-contract-v1"
 	FullContractKind  = "licet-contract-v2"
 	TermsContractKind = "licet-contract-v3"
+	MovesContractKind = "licet-contract-v4"
 )
 
 // Limits for a contract.
@@ -110,14 +112,19 @@ func (f *fullContract) Validate() error {
 type termsContract struct {
 	fullContract
 	Terms map[string]Terms `json:"terms"`
+	// kind is the document's prefix.
+	kind string
 }
 
 // Validate completes the embedded Contract, and then validates it.
 func (t *termsContract) Validate() error {
 	t.unpack()
 	t.Contract.Terms = t.Terms
-	if t.Kind() != TermsContractKind {
+	switch {
+	case len(t.Terms) == 0:
 		return fmt.Errorf("terms: none is set, so use %s", t.Kind())
+	case t.Kind() != t.kind:
+		return fmt.Errorf("terms: these need %s", t.Kind())
 	}
 	return t.Contract.Validate()
 }
@@ -164,6 +171,8 @@ func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 // as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
+	case c.hasMoves():
+		return MovesContractKind
 	case len(c.Terms) > 0:
 		return TermsContractKind
 	case c.TrialDays > 0 || len(c.Extra)+len(c.Updates) > 0:
@@ -173,7 +182,9 @@ func (c *Contract) Kind() string {
 }
 
 // ContractKinds returns the prefixes of all contract formats, oldest first.
-func ContractKinds() []string { return []string{ContractKind, FullContractKind, TermsContractKind} }
+func ContractKinds() []string {
+	return []string{ContractKind, FullContractKind, TermsContractKind, MovesContractKind}
+}
 
 // Kind returns the prefix of a document, without verifying anything.
 func Kind(document string) string {
@@ -186,8 +197,8 @@ func (c *Contract) payload(kind string) payload {
 	switch kind {
 	case FullContractKind:
 		return c.full()
-	case TermsContractKind:
-		return &termsContract{*c.full(), c.Terms}
+	case TermsContractKind, MovesContractKind:
+		return &termsContract{*c.full(), c.Terms, kind}
 	}
 	return c
 }

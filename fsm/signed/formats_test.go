@@ -35,6 +35,9 @@ func examples() []example {
 	more.TrialDays = 30
 	more.Extra = []Extra{{Product: "viewer", Quantity: 10, Start: at, Expiry: at.AddDate(0, 0, 14)}}
 	more.Updates = map[string]time.Time{"reven": at.AddDate(1, 0, 0)}
+	moves := testContract()
+	moves.Terms = map[string]Terms{"viewer": {Borrow: &BorrowTerms{Days: 30, Moves: new(uint32(3))}}}
+	lock := &Lock{SHA256: Sum([]byte("token")), Fingerprint: strings.Repeat("5a", 32), Sessions: 1}
 	limited := testStatement()
 	limited.Revokes = ""
 	limited.Limits = &Limits{Customers: []string{"Böhm & Söhne <GmbH>"}, Products: map[string]uint64{"viewer": 50}, Until: at.AddDate(1, 0, 0)}
@@ -57,6 +60,14 @@ func examples() []example {
 		}},
 		{"A grant", cluster, &Grant{SHA256: Sum([]byte("token")), UpdatesUntil: &at, Values: map[string]string{"edition": "pro"}}, func(text string, keys []ed25519.PublicKey) error {
 			_, err := VerifyGrant(text, keys, "token")
+			return err
+		}},
+		{"A contract with moves", vendor, moves, func(text string, keys []ed25519.PublicKey) error {
+			_, _, err := VerifyContract(text, keys)
+			return err
+		}},
+		{"A lock", cluster, lock, func(text string, keys []ed25519.PublicKey) error {
+			_, err := VerifyLock(text, keys, "token")
 			return err
 		}},
 		{"A statement that limits a key", vendor, limited, func(text string, keys []ed25519.PublicKey) error {

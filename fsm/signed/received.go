@@ -172,7 +172,7 @@ func cut(kind, text string) (document, name string, err error) {
 // its kind.
 func nameOf(kind string, content []byte) (string, error) {
 	switch kind {
-	case ContractKind, FullContractKind, TermsContractKind:
+	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind:
 		c := new(Contract)
 		err := decode(content, c.payload(kind))
 		return fmt.Sprintf("contract %s in revision %d", c.ID, c.Revision), err
@@ -210,6 +210,8 @@ func nameOf(kind string, content []byte) (string, error) {
 		return "a grant", decode(content, new(Grant))
 	case ValidityKind:
 		return "a validity", decode(content, new(Validity))
+	case LockKind:
+		return "a lock", decode(content, new(Lock))
 	case ProofKind:
 		return "a proof", decode(content, new(Proof))
 	}

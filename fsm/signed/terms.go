@@ -3,6 +3,8 @@ package signed
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -53,11 +55,20 @@ type BorrowTerms struct {
 	// EarlyReturn allows a borrow to end before its expiry. The borrower may have kept a copy of the
 	// token, which works until then.
 	EarlyReturn bool `json:"early_return,omitempty" yaml:"early_return,omitempty"`
+	// Moves, if it is set, is how many borrowed seats may end early in twelve months, whatever EarlyReturn says. All
+	// borrows are then locked to their machines.
+	Moves *uint32 `json:"moves,omitempty" yaml:"moves,omitempty"`
 }
 
 // IsZero reports whether no term is set.
 func (t Terms) IsZero() bool {
 	return t.Seat == SeatSession && t.Sessions == 0 && t.Uses == "" && t.Cost == 0 && t.IdleMinutes == 0 && t.Borrow == nil && len(t.Values) == 0
+}
+
+func (c *Contract) hasMoves() bool {
+	return slices.ContainsFunc(slices.Sorted(maps.Keys(c.Terms)), func(name string) bool {
+		return c.Terms[name].Borrow != nil && c.Terms[name].Borrow.Moves != nil
+	})
 }
 
 func (c *Contract) validateTerms() error {
@@ -90,6 +101,7 @@ func (t Terms) validate(field string) error {
 		errs = append(errs,
 			checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays),
 			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field),
+			faultIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing, so moves means nothing", field),
 		)
 	}
 	return errors.Join(errs...)

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/sharedfile"
 )
 
 // The error codes that this package adds to those of the client.
@@ -34,15 +36,25 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	defer discard(file)
 	done := s.awaitTurn(ctx)
 	defer done()
-	earlier, err := s.borrowsAt(ctx, c, &r)
+	if err := s.identify(&r); err != nil {
+		return apiv1.Lease{}, notStored(err)
+	}
+	found, err := s.borrowsAt(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
+	earlier := slices.DeleteFunc(slices.Clone(found), Entry.isLockedElsewhere)
 	if len(earlier) > 0 {
 		r.Ask.Count = cmp.Or(r.Ask.Count, s.inUse(r))
 	}
-	if at := slices.IndexFunc(earlier, func(e Entry) bool { return r.isMetBy(ctx, c, e) }); at >= 0 {
-		return earlier[at].Lease, nil
+	var ended []Entry
+	for _, e := range earlier {
+		// Another cluster of the vendor may have had a lease of the same number.
+		if e.Of(c.Endpoints()) && e.hasEnded(ctx, c) {
+			ended = append(ended, e)
+		} else if r.isMetBy(e) {
+			return e.Lease, nil
+		}
 	}
 	running, err := r.ofVendor(ctx, c, s.leases(r))
 	if err == nil {
@@ -58,21 +70,48 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
 	lease, old, err := r.replace(context.WithoutCancel(ctx), c, slices.Concat(earlier, running))
 	if err != nil {
+		if !inDoubt(err) {
+			// Their seats may have moved to another machine. After a lost response, they may be all that the user has.
+			removeAll(ended)
+		}
 		return apiv1.Lease{}, err
 	}
 	e := r.entryOf(*lease, old, c.Endpoints(), keys.Value.SigningKeys)
 	if err := s.commit(file, &e); err != nil {
-		_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), e.Lease.Token) // else it ends by itself
+		if len(earlier) == 0 {
+			// Otherwise the earlier token goes on working, and needs the seat.
+			_, _ = c.ReturnBorrow(context.WithoutCancel(ctx), e.Lease.Token) // else it ends by itself
+		}
 		return apiv1.Lease{}, notStored(err)
 	}
-	old.Remove()
+	removeAll(ended)
+	e.succeed(ctx, c, old, found)
+	s.learnVendor(ctx, c, r, e)
+	return *lease, nil
+}
+
+func removeAll(entries []Entry) {
+	for _, e := range entries {
+		e.Remove()
+	}
+}
+
+// succeed clears away the entry that a new borrow has replaced, and the user's earlier borrows of its pool.
+func (e Entry) succeed(ctx context.Context, c *client.Client, old Entry, earlier []Entry) {
+	if e.Predecessor == nil {
+		old.Remove()
+	} else {
+		_ = sharedfile.Remove(old.path) // its program removes the rest
+	}
 	for _, x := range earlier {
-		if x.path != old.path && x.Lease.Pool == lease.Pool {
+		switch {
+		case x.path == old.path || x.Lease.Pool != e.Lease.Pool:
+		case x.Lease.ID == e.Lease.Replaced && x.Of(e.Endpoints):
+			x.Remove()
+		case !x.isLockedElsewhere():
 			_ = giveBack(ctx, c, x) // else it ends by itself
 		}
 	}
-	s.learnVendor(ctx, c, r, e)
-	return e.Lease, nil
 }
 
 // entryOf makes the entry of a new borrow. old is the entry that it replaces, or empty.
@@ -80,6 +119,9 @@ func (r Request) entryOf(lease apiv1.Lease, old Entry, endpoints []string, keys 
 	e := Entry{
 		Endpoints: endpoints, Lease: lease, Vendor: old.Vendor, Machine: r.seal(lease.Handle),
 		Groups: r.inPlaceOf(old).Groups, Own: r.Child || r.UserUnsaid || old.Own,
+	}
+	if lock := old.beside(".lock"); old.Follows && isHeld(lock) {
+		e.Predecessor = &Predecessor{filepath.Base(lock), old.Lease.Count}
 	}
 	if r.Ask.Pool == "" { // beside a pool, the cluster has not checked the vendor
 		e.Vendor = cmp.Or(e.Vendor, r.Ask.Vendor)
@@ -126,18 +168,13 @@ func (s Store) inUse(r Request) (most uint64) {
 	return most
 }
 
-// isMetBy reports whether a borrow is large and long enough. It is not if the cluster answers, and has ended it.
-// Only the cluster knows what is longest today. A borrow that it has ended goes even if no new one can be had,
-// because its seat may have moved to another machine.
-func (r Request) isMetBy(ctx context.Context, c *client.Client, e Entry) bool {
+// isMetBy reports whether a borrow is large and long enough. Only the cluster knows what is longest today.
+func (r Request) isMetBy(e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.text())
 	if err != nil {
 		return false
 	}
-	enough := b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))
-	// Another cluster of the vendor may have had a lease of the same number.
-	ended := e.Of(c.Endpoints()) && e.hasEnded(ctx, c)
-	return enough && !ended
+	return b.Count >= r.Ask.Count && r.Ask.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry))
 }
 
 // IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.
@@ -154,13 +191,17 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 			continue
 		}
 		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
+			if i == 0 && old.isLocked() && time.Now().Before(l.Ends) {
+				// A borrow whose response was lost may have taken its place, under the names of that time.
+				r.Ask = namedAs(r.Ask, old)
+			}
 			continue
 		}
 		ask := r.inPlaceOf(old)
-		ask.Pool = r.lastingPool(ctx, c, ask)
+		ask.Pool = r.bestPool(ctx, c, ask)
 		lease, err := checkout(ctx, c, ask)
 		switch code := client.CodeOf(err); {
-		case code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest:
+		case isTooOld(err):
 			lease, err = borrowBeside(ctx, c, ask, old)
 			return lease, Entry{}, err
 		case !l.Borrow && r.mayPassOver(code):
@@ -177,25 +218,30 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 	return lease, Entry{}, err
 }
 
-// lastingPool returns the pool for a request that replaces a lease. That is the lease's own, unless the borrow is to
-// be the longest and another lends for longer, as when a trial was followed by a purchase.
-func (r Request) lastingPool(ctx context.Context, c *client.Client, ask apiv1.Checkout) string {
-	if r.Ask.Pool != "" || r.Ask.BorrowDays != client.Longest {
-		return ask.Pool
+// bestPool returns the pool for a request that replaces a lease. That is the lease's own, unless only another can grant
+// the borrow, or the borrow is to be the longest and another grants more, as when a trial was followed by a purchase.
+func (r Request) bestPool(ctx context.Context, c *client.Client, ask apiv1.Checkout) string {
+	best := ask.Pool
+	if r.Ask.Pool != "" {
+		return best
 	}
-	dry, own := client.WithDryRun(ctx), ask.Pool
-	best, err := checkout(dry, c, r.Ask)
-	if err != nil || best.Pool == own {
-		return own
+	pools, _ := poolsFor(ctx, c, r.Ask, r.Ask.Vendor) // the checkout itself reports what is wrong
+	others := slices.DeleteFunc(pools, func(pool string) bool { return pool == best })
+	if len(others) == 0 {
+		return best
 	}
-	if here, err := checkout(dry, c, ask); err == nil && !best.Ends.After(here.Ends) {
-		return own
+	var ends time.Time
+	for _, ask.Pool = range append([]string{best}, others...) {
+		lease, err := checkout(client.WithDryRun(ctx), c, ask)
+		// Each dry run counts its days from a later moment.
+		if err == nil && lease.Ends.After(ends.Add(time.Hour)) {
+			best, ends = ask.Pool, lease.Ends
+		}
+		if err == nil && r.Ask.BorrowDays != client.Longest {
+			break
+		}
 	}
-	ask.Pool = best.Pool
-	if _, err := checkout(dry, c, ask); err != nil {
-		return own
-	}
-	return best.Pool
+	return best
 }
 
 // isTooSmallFor reports whether a running program could not go on with the borrow.
@@ -210,16 +256,23 @@ func (r Request) mayPassOver(code apiv1.Code) bool {
 
 // inPlaceOf returns the request for a borrow that covers all that an entry does.
 func (r Request) inPlaceOf(old Entry) apiv1.Checkout {
-	ask, l := r.Ask, old.Lease
-	ask.Pool, ask.Vendor, ask.User, ask.Client = l.Pool, "", l.User, l.Client
+	ask, l := namedAs(r.Ask, old), old.Lease
+	ask.Pool, ask.Vendor = l.Pool, ""
 	ask.Count, ask.Released = max(ask.Count, l.Count), cmp.Or(ask.Released, old.Released)
-	if ask.CostCentre = cmp.Or(ask.CostCentre, l.CostCentre); ask.Groups == nil {
-		ask.Groups = old.Groups
-	}
 	if l.Borrow {
 		ask.BorrowDays = max(ask.BorrowDays, uint32(max(time.Until(l.Ends)+day-1, 0)/day)) //nolint:gosec // G115: a Duration has fewer days
 	}
 	ask.Replaces = &apiv1.Replaced{Lease: l.ID, Handle: l.Handle}
+	return ask
+}
+
+// namedAs gives a request the user and the client of an entry, and its cost centre and groups unless it has its own.
+func namedAs(ask apiv1.Checkout, old Entry) apiv1.Checkout {
+	ask.User, ask.Client = old.Lease.User, old.Lease.Client
+	ask.CostCentre = cmp.Or(ask.CostCentre, old.Lease.CostCentre)
+	if ask.Groups == nil {
+		ask.Groups = old.Groups
+	}
 	return ask
 }
 
@@ -240,7 +293,38 @@ func borrowBeside(ctx context.Context, c *client.Client, ask apiv1.Checkout, old
 	return lease, err
 }
 
+// isTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
+func isTooOld(err error) bool {
+	code := client.CodeOf(err)
+	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
+}
+
+// checkout borrows. A cluster that is too old for fingerprints grants a borrow for the host name, as it always has.
 func checkout(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
+	lease, err := checkoutAsIs(ctx, c, ask)
+	switch {
+	case !isTooOld(err):
+		return lease, err
+	case ask.Move:
+		return nil, explainTooOld(err)
+	}
+	ask.Fingerprint, ask.Portable = "", false
+	return checkoutAsIs(ctx, c, ask)
+}
+
+// explainTooOld rewords the refusal of a cluster that knows no fingerprints, for a request that needs one.
+func explainTooOld(err error) error {
+	var e *client.Error
+	if !errors.As(err, &e) || e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
+		return err
+	}
+	return &client.Error{
+		Code: apiv1.CodeUnsupported, Status: e.Status, Next: "Ask whoever looks after the licenses to finish its upgrade.",
+		Detail: "The license server is too old to lock a borrow to a machine, or to move one. Nothing was borrowed.",
+	}
+}
+
+func checkoutAsIs(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*apiv1.Lease, error) {
 	a, err := c.Checkout(ctx, ask)
 	switch {
 	case err != nil:
@@ -269,35 +353,4 @@ func notStored(err error) error {
 		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be stored: %v.", err),
 		Next: "Check that you may write to your own directory, and that the disk has room.",
 	}
-}
-
-// Return gives borrowed seats back early, and returns their leases.
-func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returned []apiv1.Lease, err error) {
-	found, err := s.borrowsAt(ctx, c, &r)
-	if err != nil {
-		return nil, err
-	}
-	if len(found) == 0 {
-		return nil, &client.Error{
-			Code: CodeNotBorrowed, Detail: fmt.Sprintf("%s has borrowed no seat of %s on this machine.", r.Ask.User, r.Ask.Product),
-			Next: "There is nothing to give back.",
-		}
-	}
-	for _, e := range found {
-		if failed := giveBack(ctx, c, e); failed != nil {
-			err = errors.Join(err, failed)
-		} else {
-			returned = append(returned, e.Lease)
-		}
-	}
-	return returned, err
-}
-
-func giveBack(ctx context.Context, c *client.Client, e Entry) error {
-	_, err := e.ReturnBorrow(ctx, c)
-	if err != nil && time.Now().Before(e.Lease.Ends) {
-		return err
-	}
-	e.Remove()
-	return nil
 }

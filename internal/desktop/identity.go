@@ -67,6 +67,9 @@ func (r Request) seal(handle string) string {
 func (r Request) isMine(e Entry) bool {
 	login, account := logins()
 	user := names.Key(e.Lease.User)
-	return (user == names.Key(r.Ask.User) || r.Ask.User == login && user == names.Key(account)) &&
-		(names.Machine(e.Lease.Client) == names.Machine(r.Ask.Client) || e.Machine != "" && e.Machine == r.seal(e.Lease.Handle))
+	if user != names.Key(r.Ask.User) && (r.Ask.User != login || user != names.Key(account)) {
+		return false
+	}
+	return names.Machine(e.Lease.Client) == names.Machine(r.Ask.Client) ||
+		e.Machine != "" && e.Machine == r.seal(e.Lease.Handle) || r.IsForHere() && e.isLockedHere()
 }

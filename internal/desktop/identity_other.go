@@ -23,3 +23,6 @@ func machineID() string {
 	id, _ := os.ReadFile("/etc/machine-id")
 	return strings.TrimSpace(string(id))
 }
+
+// firmwareID is empty, because only root can read it on Linux. On a Mac, machineID already is the hardware's.
+func firmwareID() string { return "" }

@@ -1,6 +1,8 @@
 package desktop
 
 import (
+	"unsafe"
+
 	"golang.org/x/sys/windows"
 	"golang.org/x/sys/windows/registry"
 )
@@ -26,4 +28,24 @@ func machineID() string {
 	defer key.Close() //nolint:errcheck // it was only read
 	id, _, _ := key.GetStringValue("MachineGuid")
 	return id
+}
+
+// firmwareID returns the UUID of the hardware, or "". Unlike machineID, it survives a reinstallation, and disk images
+// don't copy it.
+func firmwareID() string {
+	const rawSMBIOS, header = 'R'<<24 | 'S'<<16 | 'M'<<8 | 'B', 8
+	read := windows.NewLazySystemDLL("kernel32.dll").NewProc("GetSystemFirmwareTable")
+	if read.Find() != nil {
+		return ""
+	}
+	size, _, _ := read.Call(rawSMBIOS, 0, 0, 0)
+	if size <= header {
+		return ""
+	}
+	table := make([]byte, size)
+	n, _, _ := read.Call(rawSMBIOS, 0, uintptr(unsafe.Pointer(&table[0])), size) //nolint:gosec // G103: the call fills it
+	if n <= header || n > size {
+		return ""
+	}
+	return systemUUID(table[header:n])
 }

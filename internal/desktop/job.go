@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -25,12 +26,14 @@ const afterKill = 11 * time.Second
 
 var errBusy = errors.New("another job has it")
 
-// Seat is the seat of a job.
+// Seat is the seat of a job or an application.
 type Seat struct {
 	*client.Seat
 	// rigs are the own seats of a borrow that the job has to itself.
 	rigs  []apiv1.LentSeat
 	locks []*flock.Flock
+	// place is its part of a borrow that limits its programs, or nil.
+	place atomic.Pointer[place]
 }
 
 // Lease also has the own seats of a borrow, of which its token says nothing.
@@ -52,6 +55,7 @@ func (s *Seat) Close() error {
 		_ = os.Remove(inUse(lock)) // else the next job starts later
 	}
 	unlock(s.locks)
+	s.place.Swap(nil).leave()
 	return s.Seat.Close()
 }
 
@@ -136,6 +140,7 @@ func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.Len
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	if e.hasEnded(ctx, c) {
+		e.Remove()
 		return nil, errors.New("the cluster has ended it")
 	}
 	if a, err := c.Pool(ctx, e.Lease.Pool); err == nil {

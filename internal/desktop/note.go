@@ -8,8 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/licet/licet/client"
 )
 
 // lookEvery is how soon a seat that is held notices a new borrow.
@@ -19,7 +17,7 @@ const lookEvery = 500 * time.Millisecond
 type Note struct {
 	store     Store
 	r         Request
-	seat      *client.Seat
+	seat      *Seat
 	givenBack atomic.Bool
 
 	mu      sync.Mutex
@@ -29,7 +27,7 @@ type Note struct {
 }
 
 // Follow makes the Note of a seat. r is the request that got it.
-func (s Store) Follow(seat *client.Seat, r Request) *Note {
+func (s Store) Follow(seat *Seat, r Request) *Note {
 	n := &Note{store: s, r: r, seat: seat}
 	if lease := seat.Lease(); lease.Borrow {
 		n.entry.Lease = lease
@@ -41,6 +39,9 @@ func (s Store) Follow(seat *client.Seat, r Request) *Note {
 	}
 	seat.BeforeLoss(func(ctx context.Context) {
 		s.awaitTurn(ctx)()
+		n.mu.Lock()
+		n.files = nil // a borrow that was full may have room by now
+		n.mu.Unlock()
 		n.look()
 	})
 	n.look()
@@ -115,7 +116,7 @@ func (n *Note) move(gone bool) bool {
 	}
 	for _, e := range n.store.borrows(n.r) {
 		if now.Borrow && !gone && !e.Lease.Ends.After(now.Ends) || !reflect.DeepEqual(e.Lease.SeatNumbers, now.SeatNumbers) ||
-			e.Lease.Pool != now.Pool && (!n.r.isOfVendor(e) || now.SeatNumbers != nil) || n.seat.UseBorrow(n.r.verifier(e), e.text()) != nil {
+			e.Lease.Pool != now.Pool && (!n.r.isOfVendor(e) || now.SeatNumbers != nil) || !n.use(e) {
 			continue
 		}
 		if !now.Borrow {
@@ -125,6 +126,23 @@ func (n *Note) move(gone bool) bool {
 		return true
 	}
 	return false
+}
+
+// use has the seat go on with a borrow, if that covers the request and has room for the program.
+func (n *Note) use(e Entry) bool {
+	has := n.seat.place.Load()
+	next, err := e.admit(n.seat.Context(), n.r.Ask.Count, n.entry, has)
+	if err != nil {
+		return false
+	}
+	used, spare := n.seat.UseBorrow(n.r.verifier(e), e.text()) == nil, next
+	if used {
+		spare = n.seat.place.Swap(next)
+	}
+	if next != has {
+		spare.leave()
+	}
+	return used
 }
 
 // files returns the names in the store, which change with each new entry.

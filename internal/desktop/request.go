@@ -35,10 +35,12 @@ func (r Request) verifier(e Entry) *client.Verifier {
 		trusted = []byte(e.Keys)
 	}
 	keys, _ := client.ParsePublicKeys(trusted) // without keys, the Verifier refuses
+	v := &client.Verifier{Keys: keys, User: r.Ask.User, Client: r.Ask.Client, Mark: client.FileMark(e.markPath())}
 	if r.isMine(e) {
-		r.Ask.User, r.Ask.Client = e.Lease.User, e.Lease.Client
+		v.User, v.Client = e.Lease.User, e.Lease.Client
 	}
-	return &client.Verifier{Keys: keys, User: r.Ask.User, Client: r.Ask.Client, Mark: client.FileMark(e.markPath())}
+	v.Fingerprint = e.store().fingerprint(r.Ask.Product)
+	return v
 }
 
 // ofProduct returns the entries of the request's product, the newest first, whoever they are for.
@@ -49,7 +51,8 @@ func (s Store) ofProduct(r Request) (found []Entry) {
 			(r.VendorKeys == nil || !e.Lease.Borrow) && r.Endpoints != nil && !e.Of(r.Endpoints) {
 			continue
 		}
-		if b, _ := r.verifier(e).VerifyBorrow(e.text()); b != nil || !e.Lease.Borrow {
+		e.signed, _ = r.verifier(e).VerifyBorrow(e.text())
+		if e.signed != nil || !e.Lease.Borrow {
 			found = append(found, e)
 		}
 	}

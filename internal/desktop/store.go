@@ -18,6 +18,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/sharedfile"
 	"github.com/licet/licet/internal/text"
@@ -55,9 +56,13 @@ type Entry struct {
 	// Own says that the seat was not borrowed for somebody else. Its user need not be the login, because
 	// a program may know the person by another name.
 	Own bool `json:"own,omitempty"`
+	// Predecessor is set if the borrow has replaced the lease of a running program.
+	Predecessor *Predecessor `json:"predecessor,omitempty"`
 
 	path string
 	lock *flock.Flock
+	// signed is the content of a borrow's token, once ofProduct has verified it.
+	signed *signed.Borrow
 }
 
 // Of reports whether the seat is from the cluster with these addresses.
@@ -142,12 +147,18 @@ func (e *Entry) tryLock(flag int) bool {
 // awaitTurn waits until no other process borrows, and keeps others from it until the result is called.
 // It waits for a minute at most, and not at all if the file system has no locks.
 func (s Store) awaitTurn(ctx context.Context) func() {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	lock := flock.New(filepath.Join(s.dir, "borrow.lock"))
-	if s.dir != "" {
-		_, _ = lock.TryLockContext(ctx, 50*time.Millisecond)
+	if s.dir == "" {
+		return func() {}
 	}
+	return awaitLock(ctx, filepath.Join(s.dir, "borrow.lock"), time.Minute)
+}
+
+// awaitLock tries to lock a file for a time, and returns the function that unlocks it.
+func awaitLock(ctx context.Context, path string, within time.Duration) func() {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	lock := flock.New(path)
+	_, _ = lock.TryLockContext(ctx, 50*time.Millisecond)
 	return func() { _ = lock.Close() }
 }
 
@@ -171,12 +182,22 @@ func (s Store) begin() (*os.File, error) {
 // commit writes an entry into a file from begin, and gives the file its name.
 func (s Store) commit(file *os.File, e *Entry) error {
 	e.path = s.pathOf(e.Lease)
-	err := json.NewEncoder(file).Encode(e)
-	if err == nil && e.Lease.Borrow {
+	content, err := json.Marshal(e)
+	if err != nil {
+		discard(file)
+		return err
+	}
+	return finish(file, append(content, '\n'), e.path, e.Lease.Borrow)
+}
+
+// finish fills a file from begin, and gives it its name. A lasting one survives a loss of power.
+func finish(file *os.File, content []byte, path string, lasting bool) error {
+	_, err := file.Write(content)
+	if err == nil && lasting {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
-		err = sharedfile.Rename(file.Name(), e.path)
+		err = sharedfile.Rename(file.Name(), path)
 	}
 	if err != nil {
 		discard(file)

@@ -19,17 +19,20 @@ const glance = 2 * time.Second
 // askEvery is how often a job that waits for a borrowed seat asks the cluster for another.
 const askEvery = 30 * time.Second
 
-// Take gives a job a borrowed seat if there is one, and otherwise asks the cluster.
+// Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*Seat, error) {
 	for asked := (time.Time{}); ; {
-		borrowed, unusable := s.forJob(ctx, c, r)
+		borrowed, unusable := s.borrowed(ctx, c, r)
+		if doubtsClock(unusable) && s.resetMarks(ctx, c, r) {
+			borrowed, unusable = s.borrowed(ctx, c, r)
+		}
 		if borrowed != nil {
 			return borrowed, nil
 		}
 		// In the cluster's queue, the job might wait for the end of its own borrow.
 		waits, now := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy), r
 		if now.Ask.Queue = r.Ask.Queue && !waits; !waits || time.Since(asked) > askEvery {
-			seat, err := s.Checkout(ctx, c, now, tell...)
+			seat, err := s.checkout(ctx, c, now, tell...)
 			if err == nil {
 				return &Seat{Seat: seat}, nil
 			}
@@ -45,8 +48,29 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...fu
 	}
 }
 
-// forJob is like Hold. No other job gets the company's own seats that it returns.
-func (s Store) forJob(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+func doubtsClock(err error) bool {
+	return errors.Is(err, client.ErrClockTurnedBack) || errors.Is(err, client.ErrMarkUnreadable)
+}
+
+// resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if it still has them. A
+// clock that was once ahead would otherwise block them until that time comes. It reports whether it has reset any.
+func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request) (some bool) {
+	ctx, cancel := context.WithTimeout(ctx, glance)
+	defer cancel()
+	for _, e := range s.borrows(r) {
+		a, err := c.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
+		if err == nil && !a.Date.IsZero() && r.verifier(e).Trust(a.Date) == nil {
+			some = true
+		}
+	}
+	return some
+}
+
+// borrowed is like Hold. If the request is a job's, no other job gets the company's own seats that it returns.
+func (s Store) borrowed(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
+	if r.Child {
+		return s.Hold(ctx, r)
+	}
 	brief, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	entries, _ := r.ofVendor(brief, c, slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Lease.Borrow }))
@@ -55,12 +79,19 @@ func (s Store) forJob(ctx context.Context, c *client.Client, r Request) (*Seat, 
 
 // Hold returns a seat that was borrowed before, and contacts no node. If there is none, the seat is
 // nil. The error then says why the newest borrow does not serve, if there is a borrow at all.
-func (s Store) Hold(ctx context.Context, r Request) (*client.Seat, error) {
-	seat, unusable := r.hold(ctx, s.ofProduct(r), func(Entry, *Seat) error { return nil })
-	if seat == nil {
-		return nil, unusable
+func (s Store) Hold(ctx context.Context, r Request) (*Seat, error) {
+	return r.hold(ctx, s.ofProduct(r), func(Entry, *Seat) error { return nil })
+}
+
+// BorrowedFrom returns the pool of a borrow that serves the request, even if it is in use, or "".
+func (s Store) BorrowedFrom(ctx context.Context, r Request) string {
+	for _, e := range s.borrows(r) {
+		if seat, err := r.verifier(e).Hold(ctx, r.Ask, e.text()); err == nil {
+			_ = seat.Close() // the borrow stays
+			return e.Lease.Pool
+		}
 	}
-	return seat.Seat, nil
+	return ""
 }
 
 // hold uses the first borrow that serves. One of the company's own seats must also pass own.
@@ -71,21 +102,33 @@ func (r Request) hold(ctx context.Context, entries []Entry, own func(Entry, *Sea
 		}
 		held, err := r.verifier(e).Hold(ctx, r.Ask, e.text())
 		if seat := (&Seat{Seat: held}); err == nil {
-			if r.Ask.Seat != "" && len(r.rigsFor(e)) == 0 {
-				err = errors.New("it is not seat " + r.Ask.Seat)
-			} else if e.Lease.SeatNumbers != nil {
-				err = own(e, seat)
-			}
-			if err == nil {
+			if err = r.enter(ctx, e, seat, own); err == nil {
 				return seat, nil
 			}
-			_ = held.Close() // the borrow stays
+			_ = seat.Close() // the borrow stays
 		}
 		if unusable == nil || errors.Is(unusable, client.ErrOtherUser) || errors.Is(err, errBusy) {
 			unusable = fmt.Errorf("borrowed seat of %s can't be used: %w", r.Ask.Product, err)
 		}
 	}
 	return nil, unusable
+}
+
+// enter gives a seat its part of a valid borrow.
+func (r Request) enter(ctx context.Context, e Entry, seat *Seat, own func(Entry, *Seat) error) error {
+	switch {
+	case !r.IsForHere() && !r.isMine(e):
+		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
+	case r.Ask.Seat != "" && len(r.rigsFor(e)) == 0:
+		return errors.New("it is not seat " + r.Ask.Seat)
+	case e.Lease.SeatNumbers != nil:
+		if err := own(e, seat); err != nil {
+			return err
+		}
+	}
+	p, err := e.admit(ctx, r.Ask.Count, Entry{}, nil)
+	seat.place.Store(p)
+	return err
 }
 
 // WithBorrow adds to the cluster's error why a borrow did not serve. A user who has borrowed knows
@@ -101,9 +144,12 @@ func WithBorrow(err, unusable error) error {
 		return err
 	}
 	next := "Borrow again when you are back at the company or on its VPN."
-	if errors.Is(unusable, client.ErrClockTurnedBack) {
-		next = "Set this machine's date and time correctly."
-	} else if errors.Is(unusable, errBusy) {
+	switch {
+	case errors.Is(unusable, client.ErrClockTurnedBack):
+		next = "Set this machine's date and time correctly. If they are right, connect to the license server once."
+	case errors.As(unusable, new(fullError)):
+		next = "Close another program that uses it, and try again."
+	case errors.Is(unusable, errBusy):
 		next = "Try again when that job has ended."
 	}
 	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + why, Next: next}
@@ -127,9 +173,9 @@ func isGone(err error) bool {
 	return slices.Contains([]apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeForbidden}, client.CodeOf(err))
 }
 
-// Checkout asks the cluster for a seat. If a process of the user's has died here with such a seat,
+// checkout asks the cluster for a seat. If a process of the user's has died here with such a seat,
 // the new lease takes its place. It is not just renewed, because the user can change the store.
-func (s Store) Checkout(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*client.Seat, error) {
+func (s Store) checkout(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*client.Seat, error) {
 	dead, err := r.ofVendor(ctx, c, s.abandoned(r))
 	if err != nil {
 		return nil, err
@@ -167,14 +213,10 @@ func (e Entry) isAbandoned() bool {
 	return dead
 }
 
-// hasEnded asks the cluster briefly, and removes an entry whose lease it has ended.
+// hasEnded asks the cluster briefly whether it has ended an entry's lease.
 func (e Entry) hasEnded(ctx context.Context, c *client.Client) bool {
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	_, err := c.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle))
-	ended := client.CodeOf(err) == apiv1.CodeLeaseEnded
-	if ended {
-		e.Remove()
-	}
-	return ended
+	return client.CodeOf(err) == apiv1.CodeLeaseEnded
 }

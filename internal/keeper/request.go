@@ -47,6 +47,8 @@ func readRequest(text string) (request, error) {
 		return r, errors.New("days: the value is missing")
 	case r.word != "borrow" && r.Ask.BorrowDays != 0:
 		return r, errors.New("days: only a borrow has days")
+	case r.word != "borrow" && r.Ask.Move:
+		return r, errors.New("move: only a borrow can be moved")
 	case r.word != "take" && r.Ask.Queue:
 		return r, errors.New("wait: only take can wait")
 	}
@@ -75,9 +77,9 @@ func (r *request) set(name, value string) (err error) {
 	case "days":
 		ask.BorrowDays, err = small(value, 3650)
 	case "wait":
-		if ask.Queue = value == "1"; value != "0" && value != "1" {
-			err = errors.New("it is neither 0 nor 1")
-		}
+		ask.Queue, err = flag(value)
+	case "move":
+		ask.Move, err = flag(value)
 	case "released":
 		var at time.Time
 		at, err = noun.Time(value, false)
@@ -89,6 +91,13 @@ func (r *request) set(name, value string) (err error) {
 		*texts[name] = value
 	}
 	return err
+}
+
+func flag(value string) (bool, error) {
+	if value != "0" && value != "1" {
+		return false, errors.New("it is neither 0 nor 1")
+	}
+	return value == "1", nil
 }
 
 func small(value string, most uint32) (uint32, error) {

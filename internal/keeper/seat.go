@@ -67,7 +67,7 @@ func (k *keeper) wake() {
 
 // holding is a seat with what belongs to it.
 type holding struct {
-	*client.Seat
+	*desktop.Seat
 	// client is nil if there is no connection file, and the seat is borrowed.
 	client *client.Client
 	note   *desktop.Note
@@ -101,7 +101,10 @@ func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 	seat, unusable := k.store.Hold(ctx, k.Request)
 	if seat == nil && err == nil && old.kept {
 		// To give the lease back and ask again would let the queue have it.
-		seat, err = c.Resume(ctx, k.Ask, old.Lease())
+		var resumed *client.Seat
+		if resumed, err = c.Resume(ctx, k.Ask, old.Lease()); err == nil {
+			seat = &desktop.Seat{Seat: resumed}
+		}
 		// Other refusals may pass: a node that has just started knows no tokens yet.
 		if old.kept = err != nil && !endedOnPurpose(err) && client.CodeOf(err) != apiv1.CodeLeaseNotFound; !old.kept {
 			old.note.Stop(nil)
@@ -111,7 +114,11 @@ func (k *keeper) take(ctx context.Context, old *holding) (*holding, error) {
 		}
 	}
 	if seat == nil && err == nil {
-		seat, err = k.store.Checkout(ctx, c, k.Request, k.sayTicket)
+		r := k.Request
+		r.Waits = k.sayBorrowBusy
+		// Its error says why a borrow doesn't serve.
+		seat, err = k.store.Take(ctx, c, r, k.sayTicket)
+		unusable = nil
 	}
 	if seat != nil {
 		return &holding{Seat: seat, client: c, note: k.store.Follow(seat, k.Request)}, nil
@@ -131,6 +138,11 @@ func (k *keeper) sayTicket(t apiv1.Ticket) {
 		l = append(l, "estimate", number(t.EstimatedWait))
 	}
 	k.say(func() line { return l })
+}
+
+// sayBorrowBusy tells an application that it waits for the user's other programs to leave the borrow.
+func (k *keeper) sayBorrowBusy() {
+	k.sayTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1})
 }
 
 func (k *keeper) sayLost(why error, retry bool) {
@@ -168,7 +180,7 @@ func (h *holding) held() line {
 func (k *keeper) watch(ctx context.Context, h *holding) error {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	k.follow(h.Seat)
+	k.follow(h.Seat.Seat)
 	var said time.Time
 	for {
 		// After a sleep nothing is left, and nothing is said until the seat is back or lost.

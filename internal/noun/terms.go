@@ -15,7 +15,7 @@ func TermsOf(t signed.Terms) *apiv1.Terms {
 	}
 	out := &apiv1.Terms{Seat: string(t.Seat), Sessions: t.Sessions, Uses: t.Uses, Cost: t.Cost, IdleMinutes: t.IdleMinutes, Values: t.Values}
 	if b := t.Borrow; b != nil {
-		out.BorrowDays, out.EarlyReturn = new(b.Days), b.EarlyReturn
+		out.BorrowDays, out.EarlyReturn, out.Moves = new(b.Days), b.EarlyReturn, b.Moves
 	}
 	return out
 }
@@ -42,6 +42,9 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 	case t.BorrowDays == nil:
 	case *t.BorrowDays == 0:
 		say("%s can't be borrowed", product)
+	case t.Moves != nil:
+		say("%s can be borrowed for at most %s, locked to a machine, with %s in 12 months",
+			product, Count(*t.BorrowDays, "day"), Count(*t.Moves, "move"))
 	default:
 		say("%s can be borrowed for at most %s, and %s returned early", product, Count(*t.BorrowDays, "day"), either(t.EarlyReturn, "can be", "can't be"))
 	}

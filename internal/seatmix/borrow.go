@@ -10,11 +10,16 @@ import (
 
 // Borrow draws a laptop's request for a borrow. It lacks the holder.
 func (w World) Borrow(p *fsmpb.Pool) *fsmpb.Checkout {
-	return &fsmpb.Checkout{
+	ask := &fsmpb.Checkout{
 		Pool: p.Name, Product: p.Products[0].Name, User: Pick(w.Dice, "user", "ann", "bob"),
 		Client: Pick(w.Dice, "client", "h1", "h2"), Count: Pick[uint64](w.Dice, "count", 1, 1, 1, 2),
 		BorrowDays: Pick[uint32](w.Dice, "days", signed.MaxBorrowDays, 1, 3),
 	}
+	if !w.OneIn(4, "an older program") {
+		ask.Fingerprint = signed.Sum([]byte(Pick(w.Dice, "machine", "one", "two")))
+		ask.Move, ask.MayRevoke, ask.Portable = w.OneIn(3, "move"), w.OneIn(2, "own token"), w.OneIn(5, "portable")
+	}
+	return ask
 }
 
 // Amend draws the next revision of a purchase. It ends or restores the purchase, changes its seats now or tomorrow, or

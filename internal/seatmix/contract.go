@@ -31,7 +31,10 @@ var Terms = map[string]func(doc *signed.Contract, product string) bool{
 	"units":            func(doc *signed.Contract, product string) bool { return doc.Terms[product].Uses != "" },
 	"one seat":         func(doc *signed.Contract, product string) bool { return doc.Terms[product].Seat != "" },
 	"terms of borrows": func(doc *signed.Contract, product string) bool { return doc.Terms[product].Borrow != nil },
-	"releases":         func(doc *signed.Contract, product string) bool { return !doc.Updates[product].IsZero() },
+	"moves": func(doc *signed.Contract, product string) bool {
+		return doc.Terms[product].Borrow != nil && doc.Terms[product].Borrow.Moves != nil
+	},
+	"releases": func(doc *signed.Contract, product string) bool { return !doc.Updates[product].IsZero() },
 	"overdraft": func(doc *signed.Contract, _ string) bool {
 		return doc.Products["cad"].Overdraft+doc.Products["units"].Overdraft > 0
 	},
@@ -53,6 +56,9 @@ func (w World) Contract(id string, seat signed.Terms) *signed.Contract {
 		},
 	}
 	seat.Borrow = Pick(w.Dice, "terms of borrows", Borrows...)
+	if w.OneIn(4, "with moves") {
+		seat.Borrow = &signed.BorrowTerms{Days: 3, Moves: new(Pick[uint32](w.Dice, "moves", 2, 1, 0))}
+	}
 	modeller, solver := seat, seat
 	modeller.Uses, modeller.Cost, solver.Uses, solver.Cost = "units", cost, "units", cost+1
 	if doc.Terms = map[string]signed.Terms{"modeller": modeller, "solver": solver}; !seat.IsZero() {

@@ -34,6 +34,7 @@ const contractFileHelp = `CONTRACT.yaml looks like this; - reads standard input:
       borrow:             # without it, the customer decides
         days: 14          # the longest borrow; 0 forbids borrowing
         early_return: true                      # a borrow can be returned or revoked (default: false)
+        moves: 3          # instead: so many moves or early returns in 12 months; borrows must be locked to a machine
       values: {edition: pro, order: 4711}       # your own; your program gets them with its seat
   extra:                  # more seats for a time
     - {product: editor, quantity: 10, start: 2026-07-01, expiry: 2026-07-14}

@@ -158,7 +158,11 @@ func noteTerms(s *command.Session, c *signed.Contract) {
 		if len(c.Terms[name].Values) > 0 {
 			s.Note("programs built with the client of b008f8e get seats of %s, but not its values", name)
 		}
-		if b := c.Terms[name].Borrow; b != nil && b.Days > 0 && !b.EarlyReturn {
+		switch b := c.Terms[name].Borrow; {
+		case b == nil:
+		case b.Moves != nil:
+			s.Note("%s has `moves`, so clusters and licet-seat of release a773668 or earlier can't borrow it", name)
+		case b.Days > 0 && !b.EarlyReturn:
 			s.Note("a borrow of %s can't be returned early or revoked; `early_return: true` allows that", name)
 		}
 	}

@@ -42,7 +42,8 @@ func DesktopBorrow() *cli.Command {
 			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed", Required: true},
 			&cli.StringFlag{Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you have, or 1)"},
 			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
-			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"}),
+			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
+			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine; this counts as an early return"}),
 		About: "The seat is stored in your own directory. Applications and `licet run` use it until it ends or you return it.\n" +
 			"If a program of yours has a seat on this machine, that one becomes the borrow. A borrow that you have is prolonged.",
 	}.Command()
@@ -119,7 +120,8 @@ func desktopBorrow(s *command.Session) error {
 		return err
 	}
 	defer c.Close()
-	if r.Ask.BorrowDays = days; s.IsSet("count") {
+	r.Ask.BorrowDays, r.Ask.Move = days, s.Bool("move")
+	if s.IsSet("count") {
 		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
 			return s.Usagef("--count: %v", err)
 		}
@@ -129,12 +131,19 @@ func desktopBorrow(s *command.Session) error {
 		return forPeople(err)
 	}
 	if days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
-		s.Note("this borrow is shorter than the %s that you asked for, because its pool or contract ends. "+
+		s.Note("this borrow is shorter than the %s that you asked for, because its pool, contract or extra seats end. "+
 			"If you need it for longer, ask whoever looks after the licenses", noun.Count(days, "day"))
+	}
+	if lease.Locked && !r.IsForHere() {
+		s.Note("the contract locks each borrow to the machine that asks, so this one works only here, and only for programs "+
+			"that call this machine %s", lease.Client)
 	}
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
+		if lease.Moved {
+			p.Line("It was moved from another machine, whose lease %d has ended.", lease.Replaced)
+		}
 		if v := lease.Validity; v != nil && v.Ends != nil {
 			p.Line("The %s lasts until %s.", map[bool]string{false: "license", true: "trial"}[v.Trial], noun.When(*v.Ends))
 		}

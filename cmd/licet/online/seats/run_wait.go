@@ -79,7 +79,7 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 	var note *desktop.Note
 	var looks <-chan time.Time
 	if x.s.Program.Desktop {
-		note, looks = desktop.Open(x.s.Getenv).Follow(seat.Seat, desktop.Request{Ask: k.ask, Endpoints: x.c.Endpoints()}), time.Tick(lookEvery)
+		note, looks = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Ask: k.ask, Endpoints: x.c.Endpoints()}), time.Tick(lookEvery)
 	}
 	defer func() {
 		err := x.returnSeat(seat)
@@ -168,12 +168,7 @@ func borrowedFrom(s *command.Session, c *client.Client, ask apiv1.Checkout) stri
 	if !s.Program.Desktop {
 		return ""
 	}
-	seat, _ := desktop.Open(s.Getenv).Hold(s.Ctx(), desktop.Request{Ask: ask, Endpoints: c.Endpoints()})
-	if seat == nil {
-		return ""
-	}
-	_ = seat.Close() // the borrow stays
-	return seat.Lease().Pool
+	return desktop.Open(s.Getenv).BorrowedFrom(s.Ctx(), desktop.Request{Ask: ask, Endpoints: c.Endpoints()})
 }
 
 // leases returns those that the job has now.

@@ -1,0 +1,103 @@
+package api_test
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// sellBorrows sells cad under some terms, in a pool lab of one seat.
+func (f *fixture) sellBorrows(terms signed.Terms) {
+	f.putContract("acme", 1, nil, sampleProducts, func(c *signed.Contract) {
+		c.Terms = map[string]signed.Terms{"cad": terms}
+	})
+	f.pool(`{"name":"lab","contract":"acme","size":1,"products":{"cad":{"max_checkout_days":30}}}`)
+}
+
+// borrowOn borrows for ann on a machine. token is empty for the operator's.
+func (f *fixture) borrowOn(token, machine, more string) *reply {
+	f.t.Helper()
+	return f.do(request{
+		method: "POST", path: "/v1/checkouts", usual: token, header: http.Header{"Licet-Proof-Version": {"2"}},
+		body: fmt.Sprintf(`{"pool":"lab","product":"cad","user":"ann","client":"laptop","borrow_days":7,"fingerprint":%q%s}`,
+			client.Fingerprint(machine, "cad"), more),
+	})
+}
+
+// K12: a locked borrow verifies on its machine under any host name, and nowhere else.
+func TestBorrowIsLocked(t *testing.T) {
+	f := newFixture(t)
+	f.sellBorrows(signed.Terms{Seat: signed.SeatPerson, Sessions: 3})
+	verify := func(machine, host, text string) (*signed.Borrow, error) {
+		v := &client.Verifier{
+			Keys: []ed25519.PublicKey{public(clusterKey)}, User: "ann", Client: host, Now: f.node.Wall,
+			Mark: client.FileMark(t.TempDir() + "/mark"),
+		}
+		if machine != "" {
+			v.Fingerprint = client.Fingerprint(machine, "cad")
+		}
+		return v.VerifyBorrow(text)
+	}
+	portable := lease(f.borrowOn("", "one", `,"portable":true`).want(201))
+	locked := lease(f.borrowOn("", "one", "").want(201))
+	if portable.Locked || !locked.Locked || locked.Replaced != portable.ID || locked.Moved {
+		t.Errorf("%+v\n%+v", portable, locked)
+	}
+	text := client.BorrowText(locked)
+	if b, err := verify("one", "renamed", text); err != nil || b.Lock.Sessions != 3 || strings.Contains(b.Cluster, ".") {
+		t.Errorf("%+v, %v", b, err)
+	}
+	again := lease(f.borrowOn("", "one", `,"portable":true`).want(201))
+	for name, tt := range map[string]struct {
+		machine, host, text string
+		want                error
+	}{
+		"another machine":                {"two", "laptop", text, client.ErrOtherClient},
+		"without the lock":               {"two", "laptop", locked.Token, signed.ErrMalformed},
+		"another borrow's lock":          {"one", "laptop", again.SignedValidity + " " + locked.Token, signed.ErrMalformed},
+		"prolonged as a portable one":    {"two", "laptop", client.BorrowText(again), client.ErrOtherClient},
+		"a program without locks":        {"", "laptop", text, nil},
+		"the same on another host":       {"", "renamed", text, client.ErrOtherClient},
+		"a portable one":                 {"two", "laptop", client.BorrowText(portable), nil},
+		"a portable one on another host": {"one", "renamed", client.BorrowText(portable), client.ErrOtherClient},
+	} {
+		if _, err := verify(tt.machine, tt.host, tt.text); !errors.Is(err, tt.want) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// K13: without the vendor's limit, only a caller who could revoke a borrow can move it.
+func TestWhoMovesABorrow(t *testing.T) {
+	f := newFixture(t)
+	f.sellBorrows(signed.Terms{Borrow: &signed.BorrowTerms{Days: 7, EarlyReturn: true}})
+	shared := f.issue("desks", fsm.OfClient, fsm.Scope{Pools: []string{"lab"}})
+	own := f.issue("ann", fsm.OfClient, fsm.Scope{Pools: []string{"lab"}, User: "ann"})
+	f.borrowOn(shared, "one", "").want(201)
+	f.borrowOn(shared, "two", `,"move":true`).want(409).refused(apiv1.CodeBorrowNotMovable)
+	if l := lease(f.borrowOn(own, "two", `,"move":true`).want(201)); !l.Moved {
+		t.Errorf("%+v", l)
+	}
+	f.putContract("acme", 2, nil, sampleProducts, func(c *signed.Contract) {
+		c.Terms = map[string]signed.Terms{"cad": {Borrow: &signed.BorrowTerms{Days: 7, Moves: new(uint32(2))}}}
+	})
+	f.take("lab", "cad", "bob", `,"borrow_days":1`).want(409).refused(apiv1.CodeBorrowNeedsLock)
+	if l := lease(f.borrowOn(shared, "three", `,"move":true,"portable":true`).want(201)); !l.Moved || !l.Locked {
+		t.Errorf("%+v", l)
+	}
+	f.borrowOn(own, "four", `,"move":true`).want(409).refused(apiv1.CodeBorrowNotMovable)
+}
+
+// A node of the previous release couldn't read a fingerprint in the log.
+func TestFingerprintAwaitsTheRules(t *testing.T) {
+	f := newFixtureWith(t, fsm.RulesOfCounts)
+	f.borrowOn("", "one", "").refused(apiv1.CodeUnsupported)
+}

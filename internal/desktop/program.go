@@ -1,0 +1,107 @@
+package desktop
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/noun"
+)
+
+// A locked borrow runs as many programs as its seats would online (rule K12). Each program locks a file that says how
+// many seats it uses, so a crash leaves nothing taken.
+
+// place is a program's part of a borrow.
+type place struct {
+	// of is the same for a borrow and for those that prolong it.
+	of   string
+	lock *flock.Flock
+}
+
+func (p *place) leave() {
+	if p != nil && p.lock != nil {
+		_, _ = p.lock.Close(), os.Remove(p.lock.Path())
+	}
+}
+
+// Predecessor is a running program whose lease a borrow has replaced. Its part of the borrow is kept for it.
+type Predecessor struct {
+	// Lock is the name of the file that it locks until it has gone on with the borrow.
+	Lock  string `json:"lock"`
+	Count uint64 `json:"count"`
+}
+
+// fullError says that other programs use all of a borrow.
+type fullError struct{ room uint64 }
+
+func (e fullError) Error() string {
+	return "it is in use, and covers " + noun.Count(e.room, "program") + " at a time"
+}
+
+func (fullError) Is(target error) bool { return target == errBusy }
+
+// admit gives a program with count seats its place on a borrow, or nil if the borrow has no limit. from is the entry
+// that the program has used so far, if any, and has is its place on that.
+func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) (*place, error) {
+	if !e.isLocked() || e.signed.Lock.Sessions == 0 {
+		return nil, nil
+	}
+	b, count := e.signed, max(count, 1)
+	sum := sha256.Sum256([]byte(strings.Join([]string{b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client}, "\n")))
+	p, dir := &place{of: fmt.Sprintf("%x", sum[:8])}, filepath.Join(e.store().dir, "programs")
+	if has != nil && has.of == p.of {
+		return has, nil
+	}
+	_ = os.Mkdir(dir, 0o700) // as for rigs, all places count as free if the file system has no locks
+	defer awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)()
+	// The predecessor takes its place before it lets go of its lock, so this order never misses it.
+	used := e.keptFor(from) + usedIn(dir, p.of)
+	if room := b.Count * uint64(b.Lock.Sessions); used+count > room {
+		return nil, fullError{room}
+	}
+	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.of, count, rand.Text())))
+	_, _ = p.lock.TryLock()
+	return p, nil
+}
+
+// keptFor returns how many seats of a borrow are kept for its predecessor, unless that is the one who asks.
+func (e Entry) keptFor(asker Entry) uint64 {
+	x := e.Predecessor
+	if x == nil || x.Lock == filepath.Base(asker.beside(".lock")) || !isHeld(filepath.Join(e.store().dir, x.Lock)) {
+		return 0
+	}
+	return x.Count
+}
+
+// usedIn adds up the seats of the programs on a borrow. It removes the files of programs that have died.
+func usedIn(dir, borrow string) (used uint64) {
+	files, _ := os.ReadDir(dir) // without a directory there are no programs
+	for _, file := range files {
+		switch parts, path := strings.Split(file.Name(), "-"), filepath.Join(dir, file.Name()); {
+		case len(parts) != 3:
+		case !isHeld(path):
+			_ = os.Remove(path)
+		case parts[0] == borrow:
+			n, _ := strconv.ParseUint(parts[1], 10, 32)
+			used += n
+		}
+	}
+	return used
+}
+
+// isHeld reports whether a process has locked a file.
+func isHeld(path string) bool {
+	lock := flock.New(path, flock.SetFlag(os.O_RDWR))
+	locked, err := lock.TryLock()
+	_ = lock.Close()
+	return !locked && err == nil
+}
