@@ -35,7 +35,7 @@ func (e *Error) Advice() string {
 	}
 	var kept []string
 	for s := range strings.SplitSeq(fullStop.ReplaceAllString(aside.ReplaceAllString(e.Next, ""), "$0\n"), "\n") {
-		if s == "" || forOperators.MatchString(s) && !strings.Contains(s, "`licet-seat borrow ") {
+		if s == "" || forOperators.MatchString(s) && !strings.Contains(s, "`licet-seat borrow") {
 			continue
 		}
 		// Whoever adds accounts to an application can send the vendor a request from there.

@@ -52,6 +52,7 @@ func TestPages(t *testing.T) {
 			t.Fatalf("the pages' commands need %s: install it", tool)
 		}
 	}
+	seatProgram(t) // the pages find it beside licet
 	for _, name := range pages(t) {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
 			parts := slices.DeleteFunc(mustReadPage(t, name), func(s *section) bool {

@@ -45,8 +45,10 @@ func (r Request) verifier(e Entry) *client.Verifier {
 
 // ofProduct returns the entries of the request's product, the newest first, whoever they are for.
 // Borrows are genuine, but may have ended.
-func (s Store) ofProduct(r Request) (found []Entry) {
-	for _, e := range slices.Backward(s.All()) {
+func (s Store) ofProduct(r Request) []Entry { return r.ofProduct(s.All()) }
+
+func (r Request) ofProduct(entries []Entry) (found []Entry) {
+	for _, e := range slices.Backward(entries) {
 		if e.Lease.Product != r.Ask.Product || r.Ask.Vendor != "" && e.Vendor != "" && e.Vendor != r.Ask.Vendor ||
 			(r.VendorKeys == nil || !e.Lease.Borrow) && r.Endpoints != nil && !e.Of(r.Endpoints) {
 			continue
@@ -66,6 +68,14 @@ func (r Request) means(e Entry) bool {
 // borrows returns the borrows of the request's product, pool, user and machine.
 func (s Store) borrows(r Request) []Entry {
 	return slices.DeleteFunc(s.ofProduct(r), func(e Entry) bool { return !e.Lease.Borrow || !r.means(e) })
+}
+
+// EndpointsOf returns the cluster's addresses from the request's newest borrow, even if that doesn't serve, or nil.
+func (s Store) EndpointsOf(r Request) []string {
+	if found := s.borrows(r); len(found) > 0 {
+		return found[0].Endpoints
+	}
+	return nil
 }
 
 // leases is like borrows, for the ordinary leases whose place another may take.

@@ -93,7 +93,7 @@ func (e Entry) unlock() {
 }
 
 func (e Entry) beside(extension string) string {
-	return strings.TrimSuffix(e.path, ".json") + extension
+	return strings.TrimSuffix(e.path, filepath.Ext(e.path)) + extension
 }
 
 func (e Entry) markPath() string { return e.beside(".mark") }
@@ -103,17 +103,19 @@ func (e Entry) markPath() string { return e.beside(".mark") }
 const stale = 90 * 24 * time.Hour
 
 // All returns the entries, oldest first. It passes over files that it can't read.
-func (s Store) All() []Entry {
+func (s Store) All() []Entry { return s.entries(".json") }
+
+func (s Store) entries(ending string) []Entry {
 	files, _ := os.ReadDir(s.dir) // without a directory there are no seats
 	var all []Entry
 	for _, file := range files {
 		e := Entry{path: filepath.Join(s.dir, file.Name())}
-		if filepath.Ext(e.path) != ".json" {
+		if filepath.Ext(e.path) != ending {
 			continue
 		}
 		switch saved, err := text.ReadFile(e.path); {
 		case err != nil || json.Unmarshal(saved, &e) != nil:
-		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > stale:
+		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > stale, e.isReturned() && e.hasExpired():
 			e.Remove()
 		default:
 			all = append(all, e)
@@ -170,13 +172,17 @@ func (s Store) pathOf(l apiv1.Lease) string {
 
 // begin makes a file for a new entry, which only the user can read.
 func (s Store) begin() (*os.File, error) {
-	if s.dir == "" {
-		return nil, errors.New("the environment names no directory of the user")
-	}
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+	if err := s.makeDirectory(); err != nil {
 		return nil, err
 	}
 	return os.CreateTemp(s.dir, ".new-*")
+}
+
+func (s Store) makeDirectory() error {
+	if s.dir == "" {
+		return errors.New("the environment names no directory of the user")
+	}
+	return os.MkdirAll(s.dir, 0o700)
 }
 
 // commit writes an entry into a file from begin, and gives the file its name.

@@ -37,21 +37,32 @@ func borrowFlags(more ...cli.Flag) []cli.Flag {
 // DesktopBorrow is `licet-seat borrow`.
 func DesktopBorrow() *cli.Command {
 	return command.Verb{
-		Name: "borrow", Usage: "borrow a seat, to work without the network", Args: []string{"PRODUCT"}, Run: desktopBorrow,
+		Name: "borrow", Usage: "borrow a seat, to work without the network", Args: []string{"[PRODUCT]"}, Run: desktopBorrow,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed", Required: true},
+			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed"},
 			&cli.StringFlag{Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you have, or 1)"},
 			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
 			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
-			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine; this counts as an early return"}),
+			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine; this counts as an early return"},
+			&cli.StringFlag{Name: "request", Usage: "on a computer without a network: write the request into `FILE`"},
+			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the request in `FILE`"},
+			&cli.StringFlag{Name: "out", Usage: "with --for: write the response into `FILE`"},
+			&cli.StringFlag{Name: "load", Usage: "on the computer that wrote the request: store the response in `FILE`"}),
 		About: "The seat is stored in your own directory. Applications and `licet run` use it until it ends or you return it.\n" +
-			"If a program of yours has a seat on this machine, that one becomes the borrow. A borrow that you have is prolonged.",
+			"If a program of yours has a seat on this machine, that one becomes the borrow. A borrow that you have is prolonged.\n" +
+			"PRODUCT and --days are required, except with --for and --load.",
 	}.Command()
 }
 
 // DesktopReturn is `licet-seat return`.
 func DesktopReturn() *cli.Command {
-	return command.Verb{Name: "return", Usage: "return a borrowed seat early", Args: []string{"PRODUCT"}, Flags: borrowFlags(), Run: desktopReturn}.Command()
+	return command.Verb{
+		Name: "return", Usage: "return a borrowed seat early", Args: []string{"[PRODUCT]"}, Run: desktopReturn,
+		Flags: borrowFlags(
+			&cli.StringFlag{Name: "out", Usage: "on a computer without a network: end the borrow, and write a return `FILE`"},
+			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the return `FILE`"}),
+		About: "PRODUCT is required, except with --for.",
+	}.Command()
 }
 
 // DesktopMine is `licet-seat mine`.
@@ -80,10 +91,13 @@ func chooseVendor(s *command.Session, ask *apiv1.Checkout) {
 	}
 }
 
-// requestOf reads which borrow is meant, and connects to its cluster.
-func requestOf(s *command.Session) (r desktop.Request, c *client.Client, err error) {
+// requestOf reads which borrow is meant.
+func requestOf(s *command.Session) (r desktop.Request, err error) {
+	if len(s.Args) == 0 {
+		return r, s.Usagef("PRODUCT is missing")
+	}
 	if err := signed.CheckName("PRODUCT", s.Args[0]); err != nil {
-		return r, nil, s.Usagef("%v", err)
+		return r, s.Usagef("%v", err)
 	}
 	r.Ask = apiv1.Checkout{Pool: s.String("pool"), Product: s.Args[0], User: s.String("user"), Client: s.String("client"), CostCentre: s.String("cost-centre")}
 	chooseVendor(s, &r.Ask)
@@ -93,13 +107,8 @@ func requestOf(s *command.Session) (r desktop.Request, c *client.Client, err err
 	if !s.IsSet("client") {
 		r.Ask.Client = desktop.Host()
 	}
-	if r.Ask.Groups, err = s.List("groups"); err != nil {
-		return r, nil, err
-	}
-	if c, err = s.Client(); err == nil {
-		r.Endpoints = c.Endpoints()
-	}
-	return r, c, err
+	r.Ask.Groups, err = s.List("groups")
+	return r, err
 }
 
 func borrowDays(text string) (uint32, error) {
@@ -110,34 +119,66 @@ func borrowDays(text string) (uint32, error) {
 	return uint32(days), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 
-func desktopBorrow(s *command.Session) error {
-	days, err := borrowDays(s.String("days"))
-	if err != nil {
-		return s.Usagef("--days: %v", err)
+// borrowOf reads what to borrow.
+func borrowOf(s *command.Session) (desktop.Request, error) {
+	r, err := requestOf(s)
+	switch {
+	case err != nil:
+		return r, err
+	case !s.IsSet("days"):
+		return r, s.Usagef("--days is missing")
+	case s.IsSet("out"):
+		return r, s.Usagef("--out needs --for; to write a request file, use --request")
 	}
-	r, c, err := requestOf(s)
+	if r.Ask.BorrowDays, err = borrowDays(s.String("days")); err != nil {
+		return r, s.Usagef("--days: %v", err)
+	}
+	r.Ask.Move = s.Bool("move")
+	if s.IsSet("count") {
+		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
+			return r, s.Usagef("--count: %v", err)
+		}
+	}
+	return r, nil
+}
+
+func desktopBorrow(s *command.Session) error {
+	switch {
+	case s.IsSet("for"):
+		return respond(s)
+	case s.IsSet("load"):
+		return loadResponse(s)
+	}
+	r, err := borrowOf(s)
+	if err != nil {
+		return err
+	}
+	if s.IsSet("request") {
+		return writeRequest(s, r)
+	}
+	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	r.Ask.BorrowDays, r.Ask.Move = days, s.Bool("move")
-	if s.IsSet("count") {
-		if r.Ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return s.Usagef("--count: %v", err)
-		}
-	}
+	r.Endpoints = c.Endpoints()
 	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, r)
 	if err != nil {
 		return forPeople(err)
 	}
-	if days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
+	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("this borrow is shorter than the %s that you asked for, because its pool, contract or extra seats end. "+
 			"If you need it for longer, ask whoever looks after the licenses", noun.Count(days, "day"))
 	}
 	if lease.Locked && !r.IsForHere() {
-		s.Note("the contract locks each borrow to the machine that asks, so this one works only here, and only for programs "+
-			"that call this machine %s", lease.Client)
+		s.Note("this borrow is locked to the machine that you are on, as its contract may demand. " +
+			"To activate another machine, borrow there, or write a request file there with --request")
 	}
+	return printBorrow(s, lease, "")
+}
+
+// printBorrow describes a new borrow. next says what to do with it, or is empty.
+func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 	return s.PrintOwn(withoutSecrets(lease), func(p *command.Page) {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
@@ -146,6 +187,9 @@ func desktopBorrow(s *command.Session) error {
 		}
 		if v := lease.Validity; v != nil && v.Ends != nil {
 			p.Line("The %s lasts until %s.", map[bool]string{false: "license", true: "trial"}[v.Trial], noun.When(*v.Ends))
+		}
+		if next != "" {
+			p.Line("%s", next)
 		}
 	})
 }
@@ -156,21 +200,40 @@ func withoutSecrets(l apiv1.Lease) apiv1.Lease {
 }
 
 func desktopReturn(s *command.Session) error {
-	r, c, err := requestOf(s)
+	if s.IsSet("for") {
+		return sendReturn(s)
+	}
+	r, err := requestOf(s)
+	if err != nil {
+		return err
+	}
+	if s.IsSet("out") {
+		return writeReturn(s, r)
+	}
+	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+	r.Endpoints = c.Endpoints()
 	leases, err := desktop.Open(s.Getenv).Return(s.Ctx(), c, r)
 	if err != nil {
 		return forPeople(err)
 	}
-	var list apiv1.LeaseList
+	return printReturned(s, leases)
+}
+
+func listOf(leases []apiv1.Lease) apiv1.LeaseList {
+	list := apiv1.LeaseList{Leases: []apiv1.Lease{}}
 	for _, l := range leases {
 		list.Leases = append(list.Leases, withoutSecrets(l))
 	}
-	return s.PrintOwn(list, func(p *command.Page) {
-		for _, l := range list.Leases {
+	return list
+}
+
+func printReturned(s *command.Session, leases []apiv1.Lease) error {
+	return s.PrintOwn(listOf(leases), func(p *command.Page) {
+		for _, l := range leases {
 			p.Line("You have returned %s of %s (lease %d) to pool %s.", noun.Count(l.Count, "seat"), l.Product, l.ID, l.Pool)
 		}
 	})

@@ -76,7 +76,7 @@ func runProgram(s *command.Session) error {
 		return err
 	}
 	defer j.close()
-	c, err := s.Client()
+	c, err := jobClient(s, asks[0])
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,152 @@
+package seats
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/noun"
+)
+
+// These steps of `licet-seat borrow` and `licet-seat return` serve a computer without a network.
+
+// fileMode keeps the files from other users, because their tokens can return a seat.
+const fileMode = 0o600
+
+// readStep reads the file of a flag. The file says which borrow is meant, so only some other flags may be given.
+func readStep(s *command.Session, flag string, allowed ...string) ([]byte, error) {
+	if len(s.Args) > 0 {
+		return nil, s.Usagef("leave out %.60q: the file of --%s names the product", s.Args[0], flag)
+	}
+	for _, name := range []string{
+		"days", "count", "groups", "cost-centre", "move", "pool", "user", "client", "request", "for", "load", "out",
+	} {
+		if s.IsSet(name) && name != flag && !slices.Contains(allowed, name) {
+			return nil, s.Usagef("--%s can't be used with --%s", name, flag)
+		}
+	}
+	s.Vendor = s.String("vendor")
+	return s.ReadFile("--"+flag, s.String(flag), command.MaxInput)
+}
+
+// aboutFile is like forPeople. It keeps the advice about a bad file, which names the right command.
+func aboutFile(err error) error {
+	var e *client.Error
+	if errors.As(err, &e) && e.Code == desktop.CodeBadFile {
+		return &command.Failure{Exit: command.ExitRefused, Code: string(e.Code), Detail: e.Detail, Next: e.Next}
+	}
+	return forPeople(err)
+}
+
+func writeRequest(s *command.Session, r desktop.Request) error {
+	file, err := desktop.Open(s.Getenv).WriteRequest(s.Ctx(), r)
+	if err != nil {
+		return forPeople(err)
+	}
+	name := s.String("request")
+	if err := s.Save(name, file, fileMode); err != nil {
+		return err
+	}
+	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
+		p.Line("The request is in %s. On a connected machine, run `licet-seat borrow --for %[1]s --out RESPONSE`.", name)
+	})
+}
+
+func respond(s *command.Session) error {
+	request, err := readStep(s, "for", "out")
+	if err != nil {
+		return err
+	}
+	name := s.String("out")
+	if name == "" {
+		return s.Usagef("--out is missing: name the response file")
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	// A file that can't be written should fail before a seat is taken.
+	out, err := s.SaveTo(name, fileMode)
+	if err != nil {
+		return command.NotSaved(name, err)
+	}
+	defer out.Discard()
+	lease, response, err := desktop.Respond(s.Ctx(), c, request)
+	if err != nil {
+		return aboutFile(err)
+	}
+	if err := out.All(name, response); err != nil {
+		return err
+	}
+	return printBorrow(s, lease, "Take "+name+" to that computer, and run `licet-seat borrow --load "+name+"` there.")
+}
+
+func loadResponse(s *command.Session) error {
+	response, err := readStep(s, "load")
+	if err != nil {
+		return err
+	}
+	var endpoints []string
+	if c, err := s.Client(); err == nil { // the computer needs no connection file
+		endpoints = c.Endpoints()
+		c.Close()
+	}
+	lease, err := desktop.Open(s.Getenv).Load(s.Ctx(), response, endpoints)
+	if err != nil {
+		return aboutFile(err)
+	}
+	return printBorrow(s, lease, "")
+}
+
+func writeReturn(s *command.Session, r desktop.Request) error {
+	name := s.String("out")
+	write := func(file []byte) error { return s.Save(name, file, fileMode) }
+	leases, err := desktop.Open(s.Getenv).WriteReturn(s.Ctx(), r, write)
+	if err != nil {
+		return forPeople(err)
+	}
+	return s.PrintOwn(listOf(leases), func(p *command.Page) {
+		p.Line("This computer no longer uses %s. To free the seat, run `licet-seat return --for %s` on a connected machine.",
+			r.Ask.Product, name)
+	})
+}
+
+func sendReturn(s *command.Session) error {
+	file, err := readStep(s, "for")
+	if err != nil {
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	returned, ended, err := desktop.SendReturn(s.Ctx(), c, file)
+	if err != nil {
+		return aboutFile(err)
+	}
+	if len(returned) == 0 && len(ended) > 0 {
+		s.Note("lease %s had already ended. If there is a newer response file for that computer, load it there and "+
+			"return the seat again", noun.Number(ended[0].ID))
+	}
+	return printReturned(s, returned)
+}
+
+// jobClient returns the client for a job. A desktop that was activated by file has no connection file, and needs none
+// while its borrow lasts. Its client gets the addresses that came with the borrow.
+func jobClient(s *command.Session, ask apiv1.Checkout) (*client.Client, error) {
+	if s.Program.Desktop && !s.IsSet("endpoints") && s.Getenv("LICET_ENDPOINTS") == "" {
+		_, err := connection.Find(s.Getenv, s.Vendor, false)
+		endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Ask: ask})
+		if errors.Is(err, connection.ErrNone) && endpoints != nil {
+			// Without a token it can get no other seat, so it doesn't try for long.
+			return client.New(client.Options{Endpoints: endpoints, Timeout: glance})
+		}
+	}
+	return s.Client()
+}

@@ -1,0 +1,176 @@
+package e2e
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/client"
+)
+
+// shop is a cluster that has sold one seat of cad.
+type shop struct {
+	*Cluster
+	seat string
+}
+
+func openShop(t *testing.T, borrow string) *shop {
+	t.Helper()
+	t.Parallel()
+	s := &shop{startCluster(t, setup{nodes: sites[:1]}), seatProgram(t)}
+	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: " + borrow + "}\n"
+	s.fails(0, "contract", "apply", s.write("acme.contract", s.sign(contractYAML("acme", 1, 1)+terms)))
+	pool := "{name: desk, contract: acme, size: 1, queue_limit: 5, products: {cad: {max_checkout_days: 30}}}"
+	s.fails(0, "pool", "create", s.write("pool.yaml", pool))
+	s.fails(0, "pool", "activate", "desk")
+	s.fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", s.path("desk.licet"))
+	return s
+}
+
+// offline is the environment of a user without a connection file.
+func (s *shop) offline(name string) []string {
+	return []string{"HOME=" + s.path(name), "XDG_CONFIG_HOME=" + s.path(name), "USER=ann"}
+}
+
+func (s *shop) online(name string) []string {
+	return append(s.offline(name), "LICET_CONNECTION="+s.path("desk.licet"))
+}
+
+// wants runs licet-seat. In line, @ stands for the directory of the test, and SEAT for the program.
+func (s *shop) wants(env []string, code int, part, line string) {
+	s.t.Helper()
+	args := strings.Fields(strings.NewReplacer("@", s.path("")+"/", "SEAT", s.seat).Replace(line))
+	if got, out, errs := runBy(s.t, s.seat, env, args...); got != code || !strings.Contains(out+errs, part) {
+		s.t.Fatalf("%s: wanted exit code %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
+	}
+}
+
+func (s *shop) read(name string) []byte {
+	s.t.Helper()
+	text, err := os.ReadFile(s.path(name))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return text
+}
+
+// K11: a lost response costs the user neither the borrow, nor the chance to return it.
+func TestActivationSurvivesLostResponses(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}")
+	node, err := url.Parse(s.Endpoints()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	var loses, lost atomic.Bool
+	proxy := httputil.NewSingleHostReverseProxy(node)
+	line := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/v1/checkouts" || !loses.Load() {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		proxy.ServeHTTP(httptest.NewRecorder(), r)
+		lost.Store(true)
+		panic(http.ErrAbortHandler)
+	}))
+	defer line.Close()
+	ann := append(s.online("ann"), "LICET_ENDPOINTS="+line.URL)
+	loseResponse := func() {
+		t.Helper()
+		loses.Store(true)
+		code, _, _ := runBy(t, s.seat, ann, "borrow", "cad", "--days", "longest", "--timeout", "1s")
+		loses.Store(false)
+		if code == 0 || !lost.Swap(false) {
+			t.Fatalf("no response was lost; the exit code is %d", code)
+		}
+	}
+	loseResponse()
+	s.wants(ann, 0, "has borrowed", "borrow cad --days 1")
+	loseResponse()
+	s.wants(ann, 0, "", "run cad --wait 0 -- true")
+	s.wants(ann, 0, "You have returned", "return cad")
+	if page, err := s.http.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 0 {
+		t.Errorf("after the return: %+v, %v", page, err)
+	}
+}
+
+// K12: a borrowed seat runs one program, and a clock that was ahead doesn't block it for good.
+func TestActivationRunsOneProgram(t *testing.T) {
+	s := openShop(t, "{days: 30}")
+	ann := s.online("ann")
+	s.wants(ann, 0, "has borrowed", "run cad -- SEAT borrow cad --days 3")
+	s.wants(ann, 3, "covers 1 program at a time", "run cad -- SEAT run cad --wait 0 -- true")
+	s.wants(s.offline("ann"), 3, "allows no early return", "return cad --out @cad.return")
+
+	marks, _ := filepath.Glob(s.path("ann/licet/seats/*.mark"))
+	keys, err := client.ParsePublicKeys([]byte(s.fails(0, "keys", "--out", "-")))
+	if err != nil || len(marks) != 1 {
+		t.Fatal(marks, err)
+	}
+	runAhead := func() {
+		t.Helper()
+		v := &client.Verifier{Keys: keys, Mark: client.FileMark(marks[0])}
+		if err := v.Trust(time.Now().AddDate(1, 0, 0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runAhead()
+	s.wants(ann, 0, "", "run cad --wait 0 -- true")
+	s.Kill(s.nodes...)
+	s.wants(ann, 6, "Close another program", "run cad -- SEAT run cad --wait 0 --timeout 1s -- true")
+	runAhead()
+	s.wants(ann, 6, "connect to the license server once", "run cad --wait 0 --timeout 1s -- true")
+}
+
+// A bad file gets a clear error, and the borrow that the computer has goes on working.
+func TestActivationByBadFiles(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}")
+	lab, office := s.offline("lab"), s.online("office")
+	activate := func(name string) {
+		t.Helper()
+		s.wants(lab, 0, "The request is in", "borrow cad --days longest --request @request")
+		s.wants(office, 0, "has borrowed", "borrow --for @request --out @"+name)
+		s.wants(lab, 0, "has borrowed", "borrow --load @"+name)
+	}
+	activate("first")
+	activate("second")
+	s.wants(lab, 0, "has borrowed", "borrow --load @second")
+	good := s.read("second")
+	s.write("empty", "")
+	s.write("cut", string(good[:len(good)/2]))
+	s.write("changed", string(bytes.Replace(good, []byte(`"count": 1`), []byte(`"count": 2`), 1)))
+	for file, part := range map[string]string{
+		"first": "newer borrow", "request": "is a request file", "empty": "not a response file", "cut": "incomplete",
+		"changed": "damaged", "desk.licet": "not a response file",
+	} {
+		s.wants(lab, 3, part, "borrow --load @"+file)
+	}
+	s.wants(office, 3, "is a response file", "borrow --for @second --out @third")
+	s.wants(office, 3, "is a response file", "return --for @second")
+	s.wants(office, 2, "--out is missing", "borrow --for @request")
+	s.wants(office, 2, "--days can't be used", "borrow --for @request --out @third --days 2")
+	s.wants(lab, 1, "nowhere", "return cad --out @nowhere/return")
+	s.wants(lab, 0, "", "run cad --wait 0 -- true")
+
+	s.wants(lab, 0, "no longer uses", "return cad --out @lost")
+	s.wants(lab, 2, "connection file", "run cad --wait 0 -- true")
+	s.wants(lab, 3, "was returned", "borrow --load @second")
+	s.wants(lab, 3, "was returned", "borrow --load @first")
+	s.wants(lab, 0, "no longer uses", "return cad --out @return")
+	s.wants(office, 0, "You have returned", "return --for @return")
+	s.wants(office, 0, "had already ended", "return --for @return")
+
+	// With no moves left the seat stays taken, and the computer gets it back.
+	activate("third")
+	s.wants(lab, 0, "no longer uses", "return cad --out @return")
+	s.wants(office, 3, "start over", "return --for @return")
+	activate("fourth")
+	s.wants(lab, 0, "", "run cad --wait 0 -- true")
+}

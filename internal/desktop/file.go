@@ -1,0 +1,74 @@
+package desktop
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// CodeBadFile means that a request, response or return file is damaged, or is not for this step or this machine.
+const CodeBadFile apiv1.Code = "bad_file"
+
+// The formats of the files that people carry to and from a computer without a network.
+const (
+	requestFormat  = "licet-request-v1"
+	responseFormat = "licet-response-v1"
+	returnFormat   = "licet-return-v1"
+)
+
+// steps says what each kind of file is called, and what to do with it.
+var steps = map[string]struct{ name, use, again string }{
+	requestFormat: {
+		"request", "On a connected machine, run `licet-seat borrow --for FILE --out RESPONSE`.",
+		"Write a new one with `licet-seat borrow PRODUCT --days N --request FILE`.",
+	},
+	responseFormat: {
+		"response", "On the computer that wrote the request, run `licet-seat borrow --load FILE`.",
+		"Send the request again with `licet-seat borrow --for REQUEST --out FILE`. That takes no second seat.",
+	},
+	returnFormat: {
+		"return", "On a connected machine, run `licet-seat return --for FILE`.",
+		"Write it again with `licet-seat return PRODUCT --out FILE`.",
+	},
+}
+
+// envelope is such a file. Its checksum notices damage, which could otherwise lock a seat to no machine at all.
+type envelope struct {
+	Format  string          `json:"format"`
+	Content json.RawMessage `json:"content"`
+	SHA256  string          `json:"sha256"`
+}
+
+func pack(format string, content any) ([]byte, error) {
+	text, err := json.Marshal(content)
+	if err != nil {
+		return nil, err
+	}
+	text, err = json.MarshalIndent(envelope{format, text, signed.Sum(text)}, "", "  ")
+	return append(text, '\n'), err
+}
+
+func unpack(format string, file []byte, content any) error {
+	var x envelope
+	var text bytes.Buffer
+	want := steps[format]
+	err := json.Unmarshal(file, &x)
+	switch is, known := steps[x.Format]; {
+	case err != nil || !known:
+		return badFile(want.again, "This is not a %s file that this licet-seat knows, or it is incomplete.", want.name)
+	case x.Format != format:
+		return badFile(is.use, "This is a %s file, not a %s file.", is.name, want.name)
+	case json.Compact(&text, x.Content) != nil || signed.Sum(text.Bytes()) != x.SHA256 ||
+		json.Unmarshal(x.Content, content) != nil:
+		return badFile(want.again, "The %s file was changed or damaged.", want.name)
+	}
+	return nil
+}
+
+func badFile(next, format string, args ...any) error {
+	return &client.Error{Code: CodeBadFile, Detail: fmt.Sprintf(format, args...) + " Nothing was changed.", Next: next}
+}

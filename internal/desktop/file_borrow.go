@@ -1,0 +1,160 @@
+package desktop
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// A computer without a network borrows in three steps: it writes a request, a connected machine sends that and writes
+// the response, and the computer loads it. The request needs no signature, because the response is locked.
+
+// request is the content of a request file.
+type request struct {
+	Checkout apiv1.Checkout `json:"checkout"`
+	// Own is as in Entry.
+	Own bool `json:"own,omitempty"`
+}
+
+// response is the content of a response file.
+type response struct {
+	Entry Entry `json:"borrow"`
+	// Replaces is the lease that the request has named, or 0.
+	Replaces uint64 `json:"replaces,omitempty"`
+}
+
+// WriteRequest returns the request file for a borrow on this machine. It asks to prolong the one that the user has.
+func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
+	if err := s.makeDirectory(); err != nil {
+		return nil, notStored(err)
+	}
+	defer s.awaitTurn(ctx)()
+	if err := s.identify(&r); err != nil {
+		return nil, notStored(err)
+	}
+	// The request is for this machine, whatever it calls itself.
+	r.Ask.Portable = false
+	ask := r.Ask
+	if own := slices.DeleteFunc(s.running(&r), Entry.isLockedElsewhere); len(own) > 0 {
+		ask = r.inPlaceOf(own[0])
+		ask.Pool, ask.Vendor = r.Ask.Pool, r.Ask.Vendor
+	}
+	return pack(requestFormat, request{ask, r.UserUnsaid})
+}
+
+// running returns the request's borrows that have not expired. If the request names no user, it fills one in.
+func (s Store) running(r *Request) []Entry {
+	if r.UserUnsaid {
+		r.Ask.User = s.userOf(*r)
+	}
+	return slices.DeleteFunc(s.borrows(*r), Entry.hasExpired)
+}
+
+func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
+
+// Respond borrows what a request file asks for, and returns the response file. Repeating it takes no second seat.
+func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, []byte, error) {
+	var x request
+	if err := unpack(requestFormat, file, &x); err != nil {
+		return apiv1.Lease{}, nil, err
+	}
+	if x.Checkout.Fingerprint == "" || x.Checkout.BorrowDays == 0 {
+		return apiv1.Lease{}, nil, badFile(steps[requestFormat].again, "The request file asks for no locked borrow.")
+	}
+	keys, err := c.Keys(ctx)
+	if err != nil {
+		return apiv1.Lease{}, nil, err
+	}
+	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
+	lease, err := checkoutAsIs(context.WithoutCancel(ctx), c, x.Checkout)
+	if err != nil {
+		return apiv1.Lease{}, nil, adviseByFile(explainTooOld(err))
+	}
+	r := Request{Ask: x.Checkout, UserUnsaid: x.Own}
+	answer := response{Entry: r.entryOf(*lease, Entry{}, c.Endpoints(), keys.Value.SigningKeys)}
+	answer.Entry.Machine = ""
+	if old := x.Checkout.Replaces; old != nil {
+		answer.Replaces = old.Lease
+	}
+	file, err = pack(responseFormat, answer)
+	return *lease, file, err
+}
+
+// adviseByFile corrects the advice to move a borrow, which would move it to the connected machine.
+func adviseByFile(err error) error {
+	var e *client.Error
+	if errors.As(err, &e) && e.Facts["movable"] != (apiv1.Fact{}) {
+		e.Next = "To move that borrow, write the request again with `licet-seat borrow --request FILE --move`."
+	}
+	return err
+}
+
+// Load verifies the borrow in a response file, and stores it. endpoints are this machine's addresses for the cluster,
+// if it has any. If Load fails, the store is as it was.
+func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1.Lease, error) {
+	var x response
+	if err := unpack(responseFormat, file, &x); err != nil {
+		return apiv1.Lease{}, err
+	}
+	defer s.awaitTurn(ctx)()
+	e := x.Entry
+	e.path, e.Endpoints = s.pathOf(e.Lease), slices.Concat(e.Endpoints, endpoints)
+	r := Request{Ask: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
+	if err := r.checkResponse(e); err != nil {
+		return apiv1.Lease{}, err
+	}
+	var replaced []Entry
+	for _, old := range slices.Concat(s.borrows(r), s.returned(r)) {
+		switch samePool := old.Lease.Pool == e.Lease.Pool; {
+		case !old.isOfCluster(e) || old.isLockedElsewhere():
+		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
+			return apiv1.Lease{}, badFile(steps[requestFormat].again, "The borrow in this response file was returned.")
+		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
+			return apiv1.Lease{}, badFile("Go on using that borrow.", "This machine already has a newer borrow than the file's.")
+		case old.path != e.path && (samePool || old.Lease.ID == x.Replaces):
+			replaced = append(replaced, old)
+		}
+	}
+	if err := s.save(&e, false); err != nil {
+		return apiv1.Lease{}, notStored(err)
+	}
+	removeAll(replaced)
+	return e.Lease, nil
+}
+
+// checkResponse refuses a borrow that would not work here and now.
+func (r Request) checkResponse(e Entry) error {
+	v := r.verifier(e)
+	v.Mark = noMark{}
+	b, err := v.VerifyBorrow(e.text())
+	switch {
+	case b == nil || b.Lock == nil || !e.Lease.Borrow:
+		return badFile(steps[responseFormat].again, "The response file has no genuine borrow.")
+	case errors.Is(err, client.ErrOtherClient):
+		return badFile(steps[responseFormat].use, "The response file is for another machine, called %s.", b.Client)
+	case err != nil:
+		next := "Check this machine's date and time. If they are right, send a new request."
+		return badFile(next, "The borrow in the response file can't be used: %s.", strings.ReplaceAll(err.Error(), "\n", "; "))
+	}
+	return nil
+}
+
+// isOfCluster reports whether the keys that came with an entry have also signed another.
+func (e Entry) isOfCluster(other Entry) bool {
+	keys, _ := client.ParsePublicKeys([]byte(e.Keys)) // without keys, nothing verifies
+	_, err := signed.VerifyBorrow(other.Lease.Token, keys)
+	return err == nil
+}
+
+// noMark lets a borrow be verified without a trace in the store.
+type noMark struct{}
+
+func (noMark) Load() ([]byte, error) { return nil, nil }
+
+func (noMark) Store([]byte) error { return nil }

@@ -1,0 +1,95 @@
+package desktop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/sharedfile"
+)
+
+// A computer without a network stops using its borrow and writes the token into a return file, which a connected
+// machine sends. The entry stays beside the others until it expires, so that a lost file can be written again, and its
+// response file can't be loaded again.
+
+const returnedEnding = ".returned"
+
+// returnFile is the content of a return file.
+type returnFile struct {
+	Leases []apiv1.Lease `json:"borrows"`
+}
+
+func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedEnding }
+
+// returned is like running, for the borrows that went into a return file.
+func (s Store) returned(r Request) []Entry {
+	return slices.DeleteFunc(r.ofProduct(s.entries(returnedEnding)), func(e Entry) bool { return !r.means(e) })
+}
+
+// WriteReturn ends the request's borrows on this machine, once write has saved their return file.
+func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) error) ([]apiv1.Lease, error) {
+	defer s.awaitTurn(ctx)()
+	running := s.running(&r)
+	if at := slices.IndexFunc(running, func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }); at >= 0 {
+		l := running[at].Lease
+		return nil, &client.Error{
+			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
+			Detail: fmt.Sprintf("The contract allows no early return of %s, so the borrow stays here.", l.Product),
+			Next:   "Wait until it ends on " + noun.When(l.Ends) + ". If the terms have changed, activate again first.",
+		}
+	}
+	var x returnFile
+	for _, e := range slices.Concat(running, s.returned(r)) {
+		x.Leases = append(x.Leases, e.Lease)
+	}
+	if x.Leases == nil {
+		return nil, r.notBorrowed()
+	}
+	file, err := pack(returnFormat, x)
+	if err != nil {
+		return nil, err
+	}
+	if err := write(file); err != nil {
+		return nil, err
+	}
+	for _, e := range running {
+		if err := sharedfile.Rename(e.path, e.beside(returnedEnding)); err != nil {
+			return nil, &client.Error{
+				Code: CodeStorage, Detail: fmt.Sprintf("The borrow can't be ended here: %v.", err),
+				Next: "Don't send the file. Check that you may write to your own directory, and try again.",
+			}
+		}
+		_ = os.Remove(e.markPath()) // it does no harm
+	}
+	return x.Leases, nil
+}
+
+// SendReturn gives back the borrows in a return file. It returns those that the cluster still had, and those that had
+// already ended.
+func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, ended []apiv1.Lease, err error) {
+	var x returnFile
+	if err := unpack(returnFormat, file, &x); err != nil {
+		return nil, nil, err
+	}
+	for _, l := range x.Leases {
+		switch a, failed := c.ReturnBorrow(ctx, l.Token); {
+		case client.CodeOf(failed) == apiv1.CodeBorrowNotReturnable:
+			again := "To use it on that computer again, start over with `licet-seat borrow --request`."
+			err = errors.Join(err, advise(failed, "The seat stays taken. "+again))
+		case failed != nil:
+			err = errors.Join(err, failed)
+		case a.Value.Already:
+			ended = append(ended, l)
+		default:
+			returned = append(returned, l)
+		}
+	}
+	return returned, ended, err
+}
