@@ -56,8 +56,12 @@ func (v *Verifier) borrowFaults(b *signed.Borrow, now time.Time) error {
 	case !locked && names.Machine(v.Client) != names.Machine(b.Client):
 		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, b.Client))
 	}
-	if !now.Before(b.Expiry) {
-		errs = append(errs, fmt.Errorf("%w at %s", ErrBorrowEnded, b.Expiry.Format(time.RFC3339)))
+	switch at := b.Expiry.Format(time.RFC3339); {
+	case now.Before(b.Expiry):
+	case b.Validity != nil && b.Validity.Ends != nil && !b.Expiry.Before(*b.Validity.Ends):
+		errs = append(errs, fmt.Errorf("%w at %s, when the %w", ErrBorrowEnded, at, ErrLicenseEnded))
+	default:
+		errs = append(errs, fmt.Errorf("%w at %s", ErrBorrowEnded, at))
 	}
 	return errors.Join(errs...)
 }

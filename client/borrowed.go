@@ -36,6 +36,7 @@ func (v *Verifier) Hold(ctx context.Context, ask apiv1.Checkout, token string) (
 	s := seatFor(ctx, ask, lease)
 	go func() {
 		defer close(s.over)
+		defer close(s.idle.events)
 		s.keepBorrow(borrowed{v, lease})
 	}()
 	return s, nil
@@ -142,6 +143,7 @@ func (s *Seat) keepBorrow(b borrowed) {
 		if b.v.Now != nil {
 			now = b.v.Now
 		}
+		s.warnOfLicense(now())
 		select {
 		case b = <-s.borrows:
 		case <-time.After(min(borrowEvery, max(b.lease.Ends.Sub(now()), time.Second))):

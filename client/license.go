@@ -10,7 +10,8 @@ import (
 	"github.com/licet/licet/internal/keyfile"
 )
 
-// ErrLicenseEnded means that a genuine license key is past its expiry and grace (rule C5).
+// ErrLicenseEnded means that a genuine license key is past its expiry and grace (rule C5). It also comes with
+// ErrBorrowEnded if a borrow has ended with its contract or pool.
 var ErrLicenseEnded = errors.New("license ended")
 
 // Phase says whether a license is valid, in grace or ended (rule C5).

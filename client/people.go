@@ -33,9 +33,12 @@ func (e *Error) Advice() string {
 	if own := e.adviceOnServer(); own != "" {
 		return own
 	}
+	if e.Facts["movable"] != (apiv1.Fact{}) {
+		return e.Next // its command is one for users
+	}
 	var kept []string
 	for s := range strings.SplitSeq(fullStop.ReplaceAllString(aside.ReplaceAllString(e.Next, ""), "$0\n"), "\n") {
-		if s == "" || forOperators.MatchString(s) && !strings.Contains(s, "`licet-seat borrow") {
+		if s == "" || forOperators.MatchString(s) {
 			continue
 		}
 		// Whoever adds accounts to an application can send the vendor a request from there.
@@ -61,6 +64,9 @@ func (e *Error) adviceOnServer() string {
 			return "Check this machine's date and time." + ifItGoesOn
 		}
 		return "Check your network or VPN connection, and try again." + ifItGoesOn
+	}
+	if causeOf(e) == "license_ended" {
+		return "Save your work, and ask whoever looks after the licenses to renew it."
 	}
 	if e.Status != 0 && ended(e) {
 		return "Save your work, and start the program again."

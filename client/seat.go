@@ -64,6 +64,7 @@ type Seat struct {
 	idle     idling
 	cut      riding
 	sleeps   sleeping
+	license  licenseWatch
 
 	// Only the keep goroutine uses the remaining fields. Their times are on the client's clock.
 
@@ -186,7 +187,7 @@ func (c *Client) newSeat(ctx context.Context, ask apiv1.Checkout, lease *apiv1.L
 	own.preferred.Store(c.preferred.Load())
 	s := seatFor(ctx, ask, lease)
 	s.c = &own
-	s.idle.poked, s.idle.events = make(chan struct{}, 1), make(chan SeatEvent, keptEvents)
+	s.idle.poked = make(chan struct{}, 1)
 	return s
 }
 
@@ -194,6 +195,7 @@ func seatFor(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat 
 	ask.Replaces = nil
 	s := &Seat{ask: ask, over: make(chan struct{}), borrows: make(chan borrowed, 1)}
 	s.lease.Store(lease)
+	s.idle.events = make(chan SeatEvent, keptEvents)
 	s.ctx, s.end = context.WithCancelCause(withoutRequestID(ctx))
 	s.leased, s.leave = context.WithCancel(s.ctx)
 	return s
@@ -369,6 +371,7 @@ func (s *Seat) keepLease() {
 			break
 		}
 		s.warnIfDue(now)
+		s.warnOfLicense(time.Now())
 		if !asking && s.renewalDue(now) {
 			asking = true
 			s.begin(now)

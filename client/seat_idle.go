@@ -37,14 +37,17 @@ const (
 	// SeatLapsed says that the process slept past the end of its lease; see WaitAfterSleep. The program
 	// must not work until SeatRegained.
 	SeatLapsed
+	// SeatLicenseEnding warns that the seat's contract or pool ends after Left. It comes a week before, and again a
+	// quarter of an hour before.
+	SeatLicenseEnding
 )
 
 // SeatEvent is something that happened to a seat that is idle (rule L2), cut off or was asleep.
 type SeatEvent struct {
 	Kind SeatEventKind
-	// Left is the time until the seat ends, for SeatWarned, SeatCutOff and SeatEnding.
+	// Left is the time until the seat ends, for SeatWarned, SeatCutOff, SeatEnding and SeatLicenseEnding.
 	Left time.Duration
-	// Message tells the user of SeatCutOff, SeatEnding and SeatAllWell. It is empty for the others.
+	// Message tells the user of SeatCutOff, SeatEnding, SeatAllWell and SeatLicenseEnding. It is empty for the others.
 	Message string
 	// Ticket is the place in the queue, for SeatWaiting. It is nil if Err says why there is none.
 	Ticket *apiv1.Ticket
@@ -111,7 +114,8 @@ func (s *Seat) Held() bool {
 
 // Events returns the channel on which the Seat tells of warnings, of giving an idle seat back, and of
 // taking one again once the program is used. None of these ends the Seat or its context. The channel
-// keeps the last 16 events, and is closed when the Seat has ended. A borrow has no channel.
+// keeps the last 16 events, and is closed when the Seat has ended.
+// It also warns before the license ends.
 //
 // It also tells of a cut. Until Events is called, those messages go to the standard logger, so that
 // the user hears of them in any case.

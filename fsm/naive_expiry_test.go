@@ -157,6 +157,9 @@ func (n *naive) drain(p *naivePool, done *fsmpb.Expired, deleted bool) (withdraw
 			l.Anchorage = &fsmpb.Anchorage{Withdrawn: n.index, Cause: int32(causePoolEnded), AwaitsHolder: true}
 			withdrawn = append(withdrawn, l.Id)
 		default:
+			if !deleted && !l.Borrow && !l.Lingering {
+				n.endings = append(slices.Clip(n.endings), &fsmpb.EndingRecord{Lease: l.Id, Holder: l.Holder, LicenseEnded: true})
+			}
 			n.endLease(l)
 			done.Leases = append(done.Leases, l.Id)
 		}

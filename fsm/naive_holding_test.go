@@ -295,12 +295,16 @@ func (n *naive) noteEnding(l *fsmpb.LeaseRecord, idle uint32, reason string) {
 // whyEnded tells a holder that its lease was revoked or taken back (K6, L2).
 func (n *naive) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	list := n.endings
-	if l := n.leaseWith(id); l.GetWarned() {
+	if l := n.leaseWith(id); l != nil && n.over(n.pool(l.Pool)) {
+		list = []*fsmpb.EndingRecord{{Lease: id, Holder: l.Holder, LicenseEnded: true}}
+	} else if l.GetWarned() {
 		list = []*fsmpb.EndingRecord{{Lease: id, Holder: l.Holder, Idle: l.Idle}}
 	}
 	for _, x := range list {
 		switch {
 		case x.Lease != id || !bytes.Equal(x.Holder, holder):
+		case x.LicenseEnded:
+			return refuse(LeaseEnded, "lease", id, "cause", "license_ended")
 		case x.Idle != 0:
 			return refuse(LeaseEnded, "lease", id, "cause", "idle", "idle", uint64(x.Idle))
 		case x.Reason != "":

@@ -120,6 +120,8 @@ func meaningOf(r *fsmpb.Refusal) meaning {
 		m.next = "Try again later. An operator can give it a queue: `licet pool change --name {pool} --queue-limit N`."
 	case fact(r, "server") != nil:
 		m.next = cmp.Or(watchedAdvice[code], m.next)
+	case endedWithLicense(r):
+		m.next = "Renew the contract, or prolong the pool if it has its own end: `licet pool list` shows which has ended."
 	case code == RequestTooLarge && none:
 		m.next = "Move seats from an area that has some, or ask for more."
 	case code == NoPool && fact(r, "vendor") != nil:

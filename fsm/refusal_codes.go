@@ -170,7 +170,7 @@ var (
 		"Wait until it ends, or ask the vendor for other terms.")
 	BorrowNeedsLock = newDenial("borrow_needs_lock", 409, 0,
 		"Contract {contract} locks each borrow of {product} to a machine, and the request has no fingerprint.",
-		"Borrow with a current `licet-seat borrow` on that machine, or with its request file (--request).")
+		"Update the program that borrows. By hand, use a current `licet-seat borrow` on that machine.")
 )
 
 // The refusals of watched pools.

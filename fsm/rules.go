@@ -176,6 +176,8 @@ const (
 	borrowsCountUntilTheyEnd RuleChange = RulesOfActivation
 	// BorrowsHaveLocks lets a borrow name its machine by a fingerprint, and move to another (K11 to K13).
 	BorrowsHaveLocks RuleChange = RulesOfActivation
+	// holdersLearnOfTheEnd tells a holder that its lease has ended with its pool or contract (C5).
+	holdersLearnOfTheEnd RuleChange = RulesOfActivation
 	// replacementsCrossPools frees a replaced lease's seats for a checkout in another pool (K9).
 	replacementsCrossPools RuleChange = RulesOfActivation
 )

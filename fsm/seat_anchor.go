@@ -139,6 +139,9 @@ func (s *State) withdrawLease(l *Lease, cause fsmpb.SeatCause) bool {
 
 // recall ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) recall(p *Pool, l *Lease, done *fsmpb.Expired) bool {
+	if s.licenseEnded(l) {
+		s.noteEnding(l, causePoolEnded, "")
+	}
 	// Deleting a pool revokes its borrows, which the vendor's terms must allow.
 	worksOffline := s.follows(borrowsCountUntilTheyEnd) && s.stillCounts(l) && !p.Deleting
 	if s.withdrawUntil(l, causePoolEnded, worksOffline || s.mayStillRun(l)) {

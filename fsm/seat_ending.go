@@ -7,10 +7,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// MaxEndings is how many revoked and idle leases the state remembers, to tell their holders why.
+// MaxEndings is how many leases the state remembers after it has ended them, to tell their holders why.
 const MaxEndings = 10_000
 
-// ending says why a lease was taken from its holder (rules K6, L2). It is immutable.
+// ending says why a lease was taken from its holder (rules C5, K6, L2). It is immutable.
 type ending struct {
 	*fsmpb.EndingRecord
 	hashed
@@ -59,7 +59,14 @@ func (s *State) noteEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 	if cause == causeIdle {
 		r.Idle = l.idleness().seconds
 	}
+	r.LicenseEnded = cause == causePoolEnded
 	s.setEnding(r)
+}
+
+// licenseEnded reports whether a lease is in a pool that has reached its end, or that of its last contract.
+func (t *tables) licenseEnded(l *Lease) bool {
+	p := t.poolNumbered(l.pool)
+	return t.follows(holdersLearnOfTheEnd) && !p.Deleting && t.over(p)
 }
 
 // whyEnded refuses a holder whose lease has ended. Only the right handle learns the reason.
@@ -67,12 +74,16 @@ func (t *tables) whyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	var why *fsmpb.EndingRecord
 	if x, ok := t.endings.get(id); ok {
 		why = x.EndingRecord
-	} else if l, ok := t.leases.get(id); ok && l.idleness().warned {
+	} else if l, ok := t.leases.get(id); ok && t.licenseEnded(l) {
+		why = &fsmpb.EndingRecord{Holder: l.Holder[:], LicenseEnded: true}
+	} else if ok && l.idleness().warned {
 		why = &fsmpb.EndingRecord{Holder: l.Holder[:], Idle: l.idleness().seconds}
 	}
 	switch {
 	case why == nil || !bytes.Equal(why.Holder, holder):
 		return refuse(LeaseEnded, "lease", id)
+	case why.LicenseEnded:
+		return refuse(LeaseEnded, "lease", id, "cause", "license_ended")
 	case why.Idle != 0:
 		return refuse(LeaseEnded, "lease", id, "cause", "idle", "idle", uint64(why.Idle))
 	case why.Reason != "":
@@ -86,6 +97,8 @@ func endedDetail(r *fsmpb.Refusal) string {
 	switch {
 	case Code(r.Code) != LeaseEnded || fact(r, "cause") == nil:
 		return ""
+	case endedWithLicense(r):
+		return "The license has ended, and lease {lease} with it"
 	case fact(r, "idle") != nil:
 		return "Lease {lease} was taken back because nobody had used the program for " + roughly(fact(r, "idle").GetNumber())
 	case fact(r, "note") != nil:
@@ -93,6 +106,8 @@ func endedDetail(r *fsmpb.Refusal) string {
 	}
 	return "Lease {lease} was revoked"
 }
+
+func endedWithLicense(r *fsmpb.Refusal) bool { return fact(r, "cause").GetText() == "license_ended" }
 
 func roughly(seconds int64) string {
 	if seconds < 120 {

@@ -1544,7 +1544,9 @@ type EndingRecord struct {
 	Idle   uint32 `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The hosted customer whose share it counts for, if any.
-	Customer      string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The lease ended with its pool or contract, and was not revoked.
+	LicenseEnded  bool `protobuf:"varint,7,opt,name=license_ended,json=licenseEnded,proto3" json:"license_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1619,6 +1621,13 @@ func (x *EndingRecord) GetCustomer() string {
 		return x.Customer
 	}
 	return ""
+}
+
+func (x *EndingRecord) GetLicenseEnded() bool {
+	if x != nil {
+		return x.LicenseEnded
+	}
+	return false
 }
 
 var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
@@ -1773,14 +1782,15 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x06number\x18+ \x01(\x04R\x06number\x12,\n" +
 	"\x06charge\x182 \x01(\v2\x14.licet.fsm.v1.ChargeR\x06charge\"F\n" +
 	"\rProjectStatus\x125\n" +
-	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\x9f\x01\n" +
+	"\aproject\x18\x01 \x01(\v2\x1b.licet.fsm.v1.ProjectRecordR\aproject\"\xc4\x01\n" +
 	"\fEndingRecord\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\x12\x19\n" +
 	"\bended_ms\x18\x03 \x01(\x03R\aendedMs\x12\x12\n" +
 	"\x04idle\x18\x04 \x01(\rR\x04idle\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bcustomer\x18\x06 \x01(\tR\bcustomerB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12#\n" +
+	"\rlicense_ended\x18\a \x01(\bR\flicenseEndedB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_lease_proto_rawDescOnce sync.Once

@@ -1480,6 +1480,16 @@ func (m *EndingRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LicenseEnded {
+		i--
+		if m.LicenseEnded {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x38
+	}
 	if len(m.Customer) > 0 {
 		i -= len(m.Customer)
 		copy(dAtA[i:], m.Customer)
@@ -2122,6 +2132,9 @@ func (m *EndingRecord) SizeVT() (n int) {
 	l = len(m.Customer)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.LicenseEnded {
+		n += 2
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6203,6 +6216,26 @@ func (m *EndingRecord) UnmarshalVT(dAtA []byte) error {
 			}
 			m.Customer = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LicenseEnded", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.LicenseEnded = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

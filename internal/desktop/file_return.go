@@ -81,7 +81,7 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 	for _, l := range x.Leases {
 		switch a, failed := c.ReturnBorrow(ctx, l.Token); {
 		case client.CodeOf(failed) == apiv1.CodeBorrowNotReturnable:
-			again := "To use it on that computer again, start over with `licet-seat borrow --request`."
+			again := "To use it on that computer again, start over with a new request file."
 			err = errors.Join(err, advise(failed, "The seat stays taken. "+again))
 		case failed != nil:
 			err = errors.Join(err, failed)

@@ -147,12 +147,26 @@ func WithBorrow(err, unusable error) error {
 	switch {
 	case errors.Is(unusable, client.ErrClockTurnedBack):
 		next = "Set this machine's date and time correctly. If they are right, connect to the license server once."
+	case errors.Is(unusable, client.ErrLicenseEnded):
+		next = AfterLicense(unusable)
 	case errors.As(unusable, new(fullError)):
 		next = "Close another program that uses it, and try again."
 	case errors.Is(unusable, errBusy):
 		next = "Try again when that job has ended."
 	}
 	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + why, Next: next}
+}
+
+// AfterLicense returns the advice for a seat that has ended with its license, or "" if it has ended otherwise.
+func AfterLicense(err error) string {
+	var e *client.Error
+	switch {
+	case errors.Is(err, client.ErrLicenseEnded):
+		return "Ask whoever looks after the licenses to renew it, and then borrow again."
+	case errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("license_ended"):
+		return "Ask whoever looks after the licenses to renew it."
+	}
+	return ""
 }
 
 // Unanswered reports whether the cluster has given no answer that counts. A hotel's network may give

@@ -12,6 +12,7 @@ const codeIdle = "idle"
 
 var noticeCodes = map[client.SeatEventKind]string{
 	client.SeatCutOff: "cut_off", client.SeatEnding: "ending", client.SeatAllWell: "all_well",
+	client.SeatLicenseEnding: "license_ending",
 }
 
 // active notes that the user works. It also counts for seats that are taken later.

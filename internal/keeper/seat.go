@@ -1,6 +1,7 @@
 package keeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -224,7 +225,10 @@ func (h *holding) release(ctx context.Context) {
 func (k *keeper) regain(ctx context.Context, old *holding, why error) (*holding, error) {
 	retry := !endedOnPurpose(why)
 	if old.Lease().Borrow {
-		why = &client.Error{Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".", Next: "Connect to the license server."}
+		why = &client.Error{
+			Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + why.Error() + ".",
+			Next: cmp.Or(desktop.AfterLicense(why), "Connect to the license server."),
+		}
 	}
 	if !old.kept {
 		old.release(ctx)

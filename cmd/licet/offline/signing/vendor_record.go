@@ -128,6 +128,7 @@ func extends(before, after string) bool {
 type listed struct {
 	*signed.Contract
 	Updates    map[string]time.Time `json:"updates,omitempty"`
+	TrialDays  uint32               `json:"trial_days,omitempty"`
 	File       string               `json:"file"`
 	NotBegun   bool                 `json:"not_begun,omitempty"`
 	FollowedBy uint64               `json:"followed_by,omitempty"`
@@ -136,13 +137,17 @@ type listed struct {
 }
 
 func (x listed) state() string {
+	var states []string
+	if x.TrialDays > 0 {
+		states = append(states, "trial of "+noun.Count(x.TrialDays, "day"))
+	}
 	switch {
 	case x.FollowedBy != 0:
-		return fmt.Sprintf("followed by revision %d", x.FollowedBy)
+		states = append(states, fmt.Sprintf("followed by revision %d", x.FollowedBy))
 	case x.NotBegun:
-		return "not begun"
+		states = append(states, "not begun")
 	}
-	return "-"
+	return cmp.Or(strings.Join(states, ", "), "-")
 }
 
 func vendorList(s *command.Session) error {
@@ -164,7 +169,9 @@ func vendorList(s *command.Session) error {
 			s.Note("%s has no signed contract", name)
 			continue
 		}
-		list = append(list, listed{Contract: c, Updates: c.Updates, File: name, NotBegun: time.Now().Before(c.Start)})
+		list = append(list, listed{
+			Contract: c, Updates: c.Updates, TrialDays: c.TrialDays, File: name, NotBegun: time.Now().Before(c.Start),
+		})
 		revisions[c.ID] = append(revisions[c.ID], c)
 	}
 	for i, x := range list {

@@ -169,3 +169,20 @@ func listedBefore(list, first, second string) bool {
 	i, j := strings.Index(list, "\n"+first+" "), strings.Index(list, "\n"+second+" ")
 	return i >= 0 && j > i
 }
+
+// A later expiry doesn't prolong a trial, so the vendor must say that it was bought.
+func TestTrialIsNotRenewed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
+	const text = "id: a\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: 2090-01-31\n" +
+		"users: {primary: 3}\n"
+	commandtest.Write(t, "a.yaml", text+"trial_days: 14\n")
+	run.Want(t, command.ExitOK, "", "vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract")
+	run.Want(t, command.ExitOK, "trial of 14 days", "vendor", "list")
+	run.Want(t, command.ExitOK, "trial_days", "vendor", "list", "-o", "json")
+	commandtest.Write(t, "list.csv", "a,2091-01-31\n")
+	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
+	run.Want(t, command.ExitUsage, "remove trial_days from a.yaml", renew...)
+	commandtest.Write(t, "a.yaml", text)
+	run.Want(t, command.ExitOK, "\na   2 ", renew...)
+}

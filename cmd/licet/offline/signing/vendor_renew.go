@@ -22,6 +22,7 @@ contract move with it. If the contract never expires, the date is the new end of
 date, only their updates move: acme,2027-12-31,editor,viewer.
 The directory has the contracts' texts in files that end in .yaml. licet changes revision and dates there, and writes each
 signed contract beside its text, into a file that ends in .contract. If one can't be renewed, none is.
+To turn a trial into a purchase, first remove trial_days from its text.
 `
 
 func vendorRenew(s *command.Session) error {
@@ -115,6 +116,10 @@ func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document s
 	expiry, products, err := w.moves(r.contract)
 	if err != nil {
 		return next, "", err
+	}
+	if days := r.contract.TrialDays; expiry && days > 0 {
+		return next, "", fmt.Errorf("contract %s is a trial, which ends after %s whatever its expiry is; to make it a "+
+			"purchase, remove trial_days from %s", r.contract.ID, noun.Count(days, "day"), r.file)
 	}
 	text := withField(r.text, "revision", strconv.FormatUint(revision+1, 10))
 	if expiry {

@@ -55,7 +55,7 @@ func (r *running) hear(e client.SeatEvent) {
 	case client.SeatWaiting:
 		r.time.waits = true
 		r.seat.sayWait(e)
-	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell:
+	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
 		r.s.Note("%s", e.Message)
 	case client.SeatRegained:
 		r.time.idle, r.time.waits, r.time.spared = false, false, time.Time{}

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/process"
+	"github.com/licet/licet/internal/desktop"
 )
 
 // What to do with the program when its seat is lost.
@@ -147,7 +149,8 @@ func (j *job) run(seat held) error {
 	switch status := r.all.Status(); {
 	case r.lost:
 		if gone := seat.poolGone(); gone != "" {
-			return command.Failf(command.ExitSeatLost, "Ask the operator which pool to use now.", "%s, and %s; the program was ended", r.loss(), gone)
+			next := cmp.Or(desktop.AfterLicense(r.seat.Err()), "Ask the operator which pool to use now.")
+			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was ended", r.loss(), gone)
 		}
 		return command.Failf(command.ExitSeatLost, r.afterLoss(), "%s; the program was ended", r.loss())
 	case status.Err != nil:
@@ -171,7 +174,7 @@ func (r *running) afterLoss() string {
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeUnauthorized {
 		return "Ask your administrator for a new connection file or token, and start it again."
 	}
-	return "Start it again."
+	return cmp.Or(desktop.AfterLicense(r.seat.Err()), "Start it again.")
 }
 
 // watch passes signals on, and keeps the job within its seat's time.
