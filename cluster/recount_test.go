@@ -171,7 +171,7 @@ func TestLimitAdoptsTheRulesThatItNeeds(t *testing.T) {
 			}
 			return nil
 		})
-		if o := old.propose(limitOfTwo()); o.Rules != fsm.RulesOfCounts {
+		if o := old.propose(limitOfTwo()); o.Rules != fsm.Rules {
 			t.Errorf("the limit was set under revision %d", o.Rules)
 		}
 		wantAnnAtHerLimit(t, old)
