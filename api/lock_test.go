@@ -101,3 +101,17 @@ func TestFingerprintAwaitsTheRules(t *testing.T) {
 	f := newFixtureWith(t, fsm.RulesOfCounts)
 	f.borrowOn("", "one", "").refused(apiv1.CodeUnsupported)
 }
+
+// K11: one machine borrows for two others, whose names differ only in their domains.
+func TestBorrowsForOtherHostsStayApart(t *testing.T) {
+	f := newFixture(t)
+	f.sellBorrows(signed.Terms{IdleMinutes: 1})
+	ask := apiv1.Checkout{
+		Pool: "lab", Product: "cad", User: "ann", Client: "ws.lyon.example", BorrowDays: 1,
+		Fingerprint: client.Fingerprint("one", "cad"), Portable: true,
+	}
+	f.send("POST", "/v1/checkouts", ask).want(201)
+	f.send("POST", "/v1/checkouts", ask).want(201)
+	ask.Client = "ws.nice.example"
+	f.send("POST", "/v1/checkouts", ask).want(409).refused(apiv1.CodeBorrowLowWater)
+}

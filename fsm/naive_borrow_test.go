@@ -81,7 +81,7 @@ func (n *naive) crowdedOut(to *naiveContract, pool string) bool {
 func (r *naiveRequest) ownBorrow() *fsmpb.LeaseRecord {
 	for _, l := range r.n.leases {
 		mine := r.pool != nil && l.Pool == r.ask.Pool && l.Product == r.ask.Product && r.pool.same(l.User, r.ask.User) &&
-			host(lower(l.Client)) == host(lower(r.ask.Client))
+			lower(l.Client) == lower(r.ask.Client)
 		if mine && r.ask.BorrowDays > 0 && l.Anchorage != nil && r.n.worksOffline(l) {
 			return l
 		}

@@ -13,8 +13,15 @@ import (
 // anyMachine stands for all machines of a user in the index of borrowers.
 const anyMachine = ""
 
-// machineKey tells machines apart. The host name counts, too, because the containers of one image may share an id.
-func machineKey(machine, fingerprint string) string { return host(machine) + " " + fingerprint }
+// lockedKey names the machine of a locked borrow. The host name counts, too, because the containers of one image may
+// share an id.
+func lockedKey(machine, fingerprint string) string {
+	return "locked " + host(machine) + " " + fingerprint
+}
+
+// namedKey names the machine of a borrow without a lock. Only its whole name tells it from others, because one
+// machine may borrow for many.
+func namedKey(client, fingerprint string) string { return "named " + lower(client) + " " + fingerprint }
 
 // borrowerKey groups a user's borrows of a product on a machine.
 func borrowerKey(pool uint64, user, product, machine string, id uint64) poolKey {
@@ -23,11 +30,16 @@ func borrowerKey(pool uint64, user, product, machine string, id uint64) poolKey 
 
 func (t *tables) indexBorrow(d direction, l *Lease) {
 	updateIndex(&t.borrows, d, borrowKey(l.pool, l.EndsMs, l.ID))
-	updateIndex(&t.borrowers, d, borrowerKey(l.pool, l.User, l.Product, anyMachine, l.ID))
-	// Without a fingerprint, a second request for the same names means a second seat, unless the first was withdrawn.
-	if x := cmp.Or(l.payer, new(payer)); x.fingerprint != "" || l.withdrawn() {
-		machine := machineKey(cmp.Or(x.machine, lower(l.Client)), x.fingerprint)
+	on := func(machine string) {
 		updateIndex(&t.borrowers, d, borrowerKey(l.pool, l.User, l.Product, machine, l.ID))
+	}
+	on(anyMachine)
+	switch x := cmp.Or(l.payer, new(payer)); {
+	case x.locked:
+		on(lockedKey(cmp.Or(x.machine, lower(l.Client)), x.fingerprint))
+	case x.fingerprint != "" || l.withdrawn():
+		// Without a fingerprint, a second request for the same names means a second seat, unless the first was withdrawn.
+		on(namedKey(l.Client, x.fingerprint))
 	}
 }
 
@@ -48,8 +60,10 @@ func (r *request) findBorrow() *fsmpb.Refusal {
 	if r.ask.BorrowDays == 0 || r.beside {
 		return nil
 	}
-	machine := machineOf(r.ask)
-	l := cmp.Or(r.borrowOn(machineKey(machine, r.ask.Fingerprint)), r.borrowOn(machineKey(machine, "")))
+	ask := r.ask
+	l := cmp.Or(
+		r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint)), r.borrowOn(namedKey(ask.Client, ask.Fingerprint)),
+		r.borrowOn(namedKey(ask.Client, "")))
 	if l == nil {
 		return r.findMoved()
 	}
