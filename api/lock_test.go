@@ -27,8 +27,8 @@ func (f *fixture) borrowOn(token, machine, more string) *reply {
 	f.t.Helper()
 	return f.do(request{
 		method: "POST", path: "/v1/checkouts", usual: token, header: http.Header{"Licet-Proof-Version": {"2"}},
-		body: fmt.Sprintf(`{"pool":"lab","product":"cad","user":"ann","client":"laptop","borrow_days":7,"fingerprint":%q%s}`,
-			client.Fingerprint(machine, "cad"), more),
+		body: `{"pool":"lab","product":"cad","user":"ann","client":"laptop","borrow_days":7,` +
+			fmt.Sprintf(`"fingerprint":%q%s}`, client.Fingerprint(machine, "cad"), more),
 	})
 }
 
@@ -52,17 +52,19 @@ func TestBorrowIsLocked(t *testing.T) {
 		t.Errorf("%+v\n%+v", portable, locked)
 	}
 	text := client.BorrowText(locked)
-	if b, err := verify("one", "renamed", text); err != nil || b.Lock.Sessions != 3 || strings.Contains(b.Cluster, ".") {
+	b, err := verify("one", "renamed", text)
+	if err != nil || b.Lock.Sessions != 3 || strings.Contains(b.Cluster, ".") {
 		t.Errorf("%+v, %v", b, err)
 	}
 	again := lease(f.borrowOn("", "one", `,"portable":true`).want(201))
+	mixed := again.SignedValidity + " " + locked.Token
 	for name, tt := range map[string]struct {
 		machine, host, text string
 		want                error
 	}{
 		"another machine":                {"two", "laptop", text, client.ErrOtherClient},
 		"without the lock":               {"two", "laptop", locked.Token, signed.ErrMalformed},
-		"another borrow's lock":          {"one", "laptop", again.SignedValidity + " " + locked.Token, signed.ErrMalformed},
+		"another lock":                   {"one", "laptop", mixed, signed.ErrMalformed},
 		"prolonged as a portable one":    {"two", "laptop", client.BorrowText(again), client.ErrOtherClient},
 		"a program without locks":        {"", "laptop", text, nil},
 		"the same on another host":       {"", "renamed", text, client.ErrOtherClient},

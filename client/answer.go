@@ -51,7 +51,8 @@ func metaOf(h http.Header) Meta {
 	date, _ := http.ParseTime(h.Get("Date"))
 	return Meta{
 		Revision: revision, Date: date,
-		Index: index, Term: term, Node: h.Get("Licet-Node"), RequestID: h.Get("Idempotency-Key"), ExchangeID: h.Get("Licet-Request-Id"),
+		Index: index, Term: term, Node: h.Get("Licet-Node"),
+		RequestID: h.Get("Idempotency-Key"), ExchangeID: h.Get("Licet-Request-Id"),
 		Age: time.Duration(age) * time.Millisecond, Repeated: h.Get("Licet-Repeated") == "true", DryRun: h.Get("Licet-Dry-Run") == "true",
 	}
 }

@@ -113,7 +113,7 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 		return nil, false, err
 	}
 	if !b.AttachLock(lock) && v.Fingerprint != "" {
-		return nil, false, fmt.Errorf("%w: the borrow is locked to a machine, and its lock is missing", signed.ErrMalformed)
+		return nil, false, fmt.Errorf("%w: the borrow's lock is missing", signed.ErrMalformed)
 	}
 	now, clock := v.observe(b.Issued)
 	return b, from.proof != nil, errors.Join(v.borrowFaults(b, now), from.fault(ErrBorrowEnded, now), clock)

@@ -45,7 +45,7 @@ func TestWindowsJob(t *testing.T) {
 			"server cae pools 1 in use 0 of 4 seats 0",
 		},
 		{"programs side by side", `$WINE desktop.test.exe -test.v -test.run TestProgramsShareTheStore | sed '/^=== RUN/d; s/ (.*s)//'`, "--- PASS: TestProgramsShareTheStore PASS 0"},
-		{"the fingerprint", `$WINE desktop.test.exe -test.v -test.run TestFirmwareID | grep -o '^--- [A-Z]*'`, "--- PASS 0"},
+		{"the fingerprint", `$WINE desktop.test.exe -test.v -test.run FirmwareID | grep -c '^--- PASS'`, "1 0"},
 		{"a window", `$WINE job.exe console 'licet-seat.exe run rigs -- .\job.exe window'`, "0"},
 	} {
 		got := w.shell(t, dir, `export LICET_TOKEN=$(cat "$TOKEN_FILE"); set +e; `+tt.command+"; echo $?")

@@ -48,7 +48,8 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		deleted := x.outcome.GetPool().GetDeleted() && x.body.GetDeletePool().Pool == l.seats[0].pool
 		moved := x.outcome.GetLease().GetMoved() && x.outcome.GetLease().Replaced == l.lease()
 		x.reached("moved", moved)
-		early, expired := ended.GetLease() == l.lease() && !ended.Already || deleted || moved, l.worksAt(x.now.clock.Wall()) == 0
+		early := ended.GetLease() == l.lease() && !ended.Already || deleted || moved
+		expired := l.worksAt(x.now.clock.Wall()) == 0
 		if early && !expired {
 			x.givenUp = append(x.givenUp, l.seats...)
 		}
@@ -115,7 +116,8 @@ func (x *mixedStep) offlineAt(contract, line string, at time.Time) (n uint64) {
 }
 
 func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
-	return slices.DeleteFunc(slices.Clone(rows), func(x seatsOfRow) bool { return len(x.leases) > 0 && x.leases[0].Borrow })
+	borrowed := func(x seatsOfRow) bool { return len(x.leases) > 0 && x.leases[0].Borrow }
+	return slices.DeleteFunc(slices.Clone(rows), borrowed)
 }
 
 func (x *mixedStep) offline() string {
@@ -154,7 +156,7 @@ func (x *mixedStep) outlasts(l *laptop) string {
 			x.reached("borrow ends with extra seats", at.After(now) && at.Equal(l.tokens[len(l.tokens)-1].Expiry))
 			used, sold := x.offlineAt(row.contract, row.line, at), soldAt(c, row.line, at)
 			if !at.Before(now) && l.worksAt(at) > earlier.worksAt(at) && used > sold {
-				return fmt.Sprintf("at %v, %d of %s work offline, and %s sells %d", at, used, row.line, row.contract, sold)
+				return fmt.Sprintf("at %v, %d of %s work offline; %s sells %d", at, used, row.line, row.contract, sold)
 			}
 		}
 	}
@@ -172,7 +174,8 @@ func (x *mixedStep) moves() string {
 			}
 		}
 		terms := x.contract(row.contract).Doc.Terms[row.product].Borrow
-		if terms != nil && (terms.Moves == nil && !terms.EarlyReturn || terms.Moves != nil && n > uint64(*terms.Moves)) {
+		if terms != nil && (terms.Moves == nil && !terms.EarlyReturn ||
+			terms.Moves != nil && n > uint64(*terms.Moves)) {
 			return fmt.Sprintf("with %s, %d have ended early", row.row, n)
 		}
 	}
@@ -258,7 +261,8 @@ func TestMixedBorrows(t *testing.T) {
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met) })
 	for _, name := range []string{
-		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats", "moved", "out of moves",
+		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats",
+		"moved", "out of moves",
 	} {
 		for seed := 0; seed < 300 && !met[[2]string{name, ""}]; seed++ {
 			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met); return 0 }).Example(seed)

@@ -274,7 +274,8 @@ func (x *mixedStep) chargeOfLease(p *Pool, now seatsOfRow, l *Lease, fresh bool)
 
 // resumed reports whether a checkout has replaced a lease.
 func (x *mixedStep) resumed() bool {
-	return slices.ContainsFunc(x.outcome.SeatChanges, func(c *fsmpb.SeatChange) bool { return c.Cause == causeReplaced })
+	replaced := func(c *fsmpb.SeatChange) bool { return c.Cause == causeReplaced }
+	return slices.ContainsFunc(x.outcome.SeatChanges, replaced)
 }
 
 // limitsOf adds up what is out for each count of each limit, and returns the limits beside it. Sessions that share
@@ -354,7 +355,8 @@ func (x *mixedStep) overdraft() string {
 	}
 	for _, id := range p.Contracts() {
 		line, _ := x.weight(id, x.ask)
-		if used := sumOf(x.after, "", id, line); used > max(x.grant(id, line).Quantity, sumOf(x.before, "", id, line)) &&
+		used := sumOf(x.after, "", id, line)
+		if used > max(x.grant(id, line).Quantity, sumOf(x.before, "", id, line)) &&
 			slices.ContainsFunc(x.serving(p, x.ask), func(other string) bool { return x.hasRoom(x.before, p, other, x.ask, false) }) {
 			return "it took overdraft of " + id
 		}

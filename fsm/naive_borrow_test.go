@@ -80,7 +80,8 @@ func (n *naive) crowdedOut(to *naiveContract, pool string) bool {
 // ownBorrow returns the withdrawn borrow that a request continues, or nil (K11).
 func (r *naiveRequest) ownBorrow() *fsmpb.LeaseRecord {
 	for _, l := range r.n.leases {
-		mine := r.pool != nil && l.Pool == r.ask.Pool && l.Product == r.ask.Product && r.pool.same(l.User, r.ask.User) &&
+		mine := r.pool != nil && l.Pool == r.ask.Pool && l.Product == r.ask.Product &&
+			r.pool.same(l.User, r.ask.User) &&
 			lower(l.Client) == lower(r.ask.Client)
 		if mine && r.ask.BorrowDays > 0 && l.Anchorage != nil && r.n.worksOffline(l) {
 			return l
@@ -95,7 +96,8 @@ func (r *naiveRequest) borrowEnd() int64 {
 	if r.own.GetBorrow() {
 		old = r.own
 	}
-	end = n.roomUntil(n.contract(r.pool.Contract), r.ask.Product, r.ask.Count, min(max(end, old.EndsMs), n.ends(r.pool)))
+	end = min(max(end, old.EndsMs), n.ends(r.pool))
+	end = n.roomUntil(n.contract(r.pool.Contract), r.ask.Product, r.ask.Count, end)
 	if old.Count == r.ask.Count {
 		return max(end, old.EndsMs)
 	}

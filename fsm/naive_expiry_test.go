@@ -158,7 +158,8 @@ func (n *naive) drain(p *naivePool, done *fsmpb.Expired, deleted bool) (withdraw
 			withdrawn = append(withdrawn, l.Id)
 		default:
 			if !deleted && !l.Borrow && !l.Lingering {
-				n.endings = append(slices.Clip(n.endings), &fsmpb.EndingRecord{Lease: l.Id, Holder: l.Holder, LicenseEnded: true})
+				why := &fsmpb.EndingRecord{Lease: l.Id, Holder: l.Holder, LicenseEnded: true}
+				n.endings = append(slices.Clip(n.endings), why)
 			}
 			n.endLease(l)
 			done.Leases = append(done.Leases, l.Id)
@@ -168,7 +169,8 @@ func (n *naive) drain(p *naivePool, done *fsmpb.Expired, deleted bool) (withdraw
 }
 
 func (n *naive) undrained(pool string) bool {
-	return slices.ContainsFunc(n.leases, func(l *fsmpb.LeaseRecord) bool { return l.Pool == pool && l.Anchorage == nil }) ||
+	runs := func(l *fsmpb.LeaseRecord) bool { return l.Pool == pool && l.Anchorage == nil }
+	return slices.ContainsFunc(n.leases, runs) ||
 		slices.ContainsFunc(n.tickets, func(t *fsmpb.TicketRecord) bool { return n.stands(t, pool) })
 }
 

@@ -56,7 +56,9 @@ var personalFields = map[string]personal{
 
 // companions lists the fields that could still identify a person after the name in the same message
 // is erased.
-var companions = []protoreflect.Name{"client", "machine", "external_id", "id", "ip", "spelled_client", "job", "fingerprint"}
+var companions = []protoreflect.Name{
+	"client", "machine", "external_id", "id", "ip", "spelled_client", "job", "fingerprint",
+}
 
 func personalOf(m protoreflect.Message, f protoreflect.FieldDescriptor) personal {
 	if fact, ok := m.Interface().(*fsmpb.Fact); ok {

@@ -121,7 +121,7 @@ func meaningOf(r *fsmpb.Refusal) meaning {
 	case fact(r, "server") != nil:
 		m.next = cmp.Or(watchedAdvice[code], m.next)
 	case endedWithLicense(r):
-		m.next = "Renew the contract, or prolong the pool if it has its own end: `licet pool list` shows which has ended."
+		m.next = "Ask the vendor to renew the contract, or prolong the pool if it has an end of its own."
 	case code == RequestTooLarge && none:
 		m.next = "Move seats from an area that has some, or ask for more."
 	case code == NoPool && fact(r, "vendor") != nil:

@@ -166,7 +166,8 @@ var (
 // The refusals of borrows that are locked to machines.
 var (
 	BorrowNotMovable = newDenial("borrow_not_movable", 409, 0,
-		"Lease {lease} is a borrow on another machine until {until}, and contract {contract} allows no moves of {product}.",
+		"Lease {lease} is a borrow on another machine until {until}, "+
+			"and contract {contract} allows no moves of {product}.",
 		"Wait until it ends, or ask the vendor for other terms.")
 	BorrowNeedsLock = newDenial("borrow_needs_lock", 409, 0,
 		"Contract {contract} locks each borrow of {product} to a machine, and the request has no fingerprint.",

@@ -25,6 +25,12 @@ func (l *Lease) lockedTo() string {
 	return l.payer.fingerprint
 }
 
+// isLockedOut reports whether the request comes from another machine than the one to which a borrow is locked. A
+// copied handle must not move a borrow.
+func (r *request) isLockedOut(l *Lease) bool {
+	return l.lockedTo() != "" && r.ask.Fingerprint != "" && r.ask.Fingerprint != l.lockedTo() && !r.moves
+}
+
 func (c *Contract) demandsLock(product string) bool {
 	terms := c.Doc.Terms[product].Borrow
 	return terms != nil && terms.Moves != nil

@@ -38,7 +38,7 @@ func (t *tables) indexBorrow(d direction, l *Lease) {
 	case x.locked:
 		on(lockedKey(cmp.Or(x.machine, lower(l.Client)), x.fingerprint))
 	case x.fingerprint != "" || l.withdrawn():
-		// Without a fingerprint, a second request for the same names means a second seat, unless the first was withdrawn.
+		// Without a fingerprint, the same names ask for a second seat, unless the first was withdrawn.
 		on(namedKey(l.Client, x.fingerprint))
 	}
 }

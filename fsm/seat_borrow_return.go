@@ -81,11 +81,13 @@ func (t *tables) endRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 func (m meaning) ofBorrow(r *fsmpb.Refusal) meaning {
 	switch code := Code(r.Code); {
 	case fact(r, "moves") != nil && fact(r, "used") != nil:
-		m.detail = "Lease {lease} is a borrow of {seats} seat{seats:s} until {until}. Contract {contract} allows {moves} " +
-			"move{moves:s} or early return{moves:s} of {product} in 12 months, and has counted {used}."
+		m.detail = "Lease {lease} is a borrow of {seats} seat{seats:s} until {until}. " +
+			"Contract {contract} allows {moves} move{moves:s} or early return{moves:s} of {product} in 12 months, " +
+			"and has counted {used}."
 		m.next = "Wait until the borrow ends, or ask the vendor for more moves."
 	case fact(r, "moves") != nil:
-		m.detail = "Lease {lease} is a borrow until {until}, and contract {contract} counts each early return of {product}."
+		m.detail = "Lease {lease} is a borrow until {until}, " +
+			"and contract {contract} counts each early return of {product}."
 		m.next = "Revoke the pool's borrows first (`licet lease revoke {lease}`), or wait until they end."
 	case code == BorrowNotMovable && fact(r, "user") != nil:
 		m.detail = "Lease {lease} can't be moved with a shared token, because its contract has no term `moves`."
@@ -93,7 +95,7 @@ func (m meaning) ofBorrow(r *fsmpb.Refusal) meaning {
 	case fact(r, "movable") != nil:
 		m.next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
 	case fact(r, "own_lease") != nil:
-		m.next = "Return it on that machine or have an operator revoke it, if the contract allows; or wait until it ends."
+		m.next = "If the contract allows, return it there or have it revoked. Otherwise wait until it ends."
 	}
 	return m
 }

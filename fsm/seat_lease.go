@@ -64,7 +64,7 @@ type payer struct {
 	// outside and lines are for leases of a watched pool (rules O2, O3).
 	outside bool
 	lines   []*fsmpb.LineSeats
-	// fingerprint is that of the machine that asked for a borrow. If it is locked, only that machine can use it (rule K12).
+	// fingerprint is that of the machine that asked for a borrow. A locked one works only there (rule K12).
 	fingerprint string
 	locked      bool
 }

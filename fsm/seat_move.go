@@ -145,7 +145,8 @@ func (s *State) move(p *Pool, h occupant, leaves func(*Contract) bool, last int)
 	all := s.sourcesFor(p, ask, nil)
 	s.shiftUse(p, h.product, h.held.taken())
 	for j, x := range all {
-		if leaves(x.Contract) || !h.endsBy(x.lastsMs()) || !takesOver(x.Contract, from[i], h.product, h.held.charge.GetUnits()) {
+		if leaves(x.Contract) || !h.endsBy(x.lastsMs()) ||
+			!takesOver(x.Contract, from[i], h.product, h.held.charge.GetUnits()) {
 			all[j].free = [tiers]uint64{}
 		}
 	}

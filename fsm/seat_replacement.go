@@ -86,7 +86,7 @@ func (r *request) whyNotReplace(l *Lease) string {
 	switch {
 	case r.isForeign(l) && !r.moves || l.Product != r.ask.Product || VendorOf(p.Contract) != VendorOf(r.pool.Contract):
 		return "it is for another user, machine or product"
-	case l.lockedTo() != "" && r.ask.Fingerprint != "" && r.ask.Fingerprint != l.lockedTo() && !r.moves:
+	case r.isLockedOut(l):
 		return "it is locked to another machine"
 	case l.Project != "" || r.ask.Project != "":
 		return "the connections of a project can't be replaced"

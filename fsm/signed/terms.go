@@ -101,7 +101,7 @@ func (t Terms) validate(field string) error {
 		errs = append(errs,
 			checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays),
 			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field),
-			faultIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing, so moves means nothing", field),
+			faultIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing; leave moves out", field),
 		)
 	}
 	return errors.Join(errs...)

@@ -47,14 +47,9 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if len(earlier) > 0 {
 		r.Ask.Count = cmp.Or(r.Ask.Count, s.inUse(r))
 	}
-	var ended []Entry
-	for _, e := range earlier {
-		// Another cluster of the vendor may have had a lease of the same number.
-		if e.Of(c.Endpoints()) && e.hasEnded(ctx, c) {
-			ended = append(ended, e)
-		} else if r.isMetBy(e) {
-			return e.Lease, nil
-		}
+	enough, ended := r.survey(ctx, c, earlier)
+	if enough != nil {
+		return *enough, nil
 	}
 	running, err := r.ofVendor(ctx, c, s.leases(r))
 	if err == nil {
@@ -88,6 +83,19 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	e.succeed(ctx, c, old, found)
 	s.learnVendor(ctx, c, r, e)
 	return *lease, nil
+}
+
+// survey returns the first of the user's borrows that meets the request, or else those that the cluster has ended.
+func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) (enough *apiv1.Lease, ended []Entry) {
+	for _, e := range earlier {
+		// Another cluster of the vendor may have had a lease of the same number.
+		if e.Of(c.Endpoints()) && e.hasEnded(ctx, c) {
+			ended = append(ended, e)
+		} else if r.isMetBy(e) {
+			return &e.Lease, nil
+		}
+	}
+	return nil, ended
 }
 
 func removeAll(entries []Entry) {
@@ -191,10 +199,6 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 			continue
 		}
 		if _, err := c.Lease(ctx, l.ID, client.WithHandle(l.Handle)); isGone(err) {
-			if i == 0 && old.isLocked() && time.Now().Before(l.Ends) {
-				// A borrow whose response was lost may have taken its place, under the names of that time.
-				r.Ask = namedAs(r.Ask, old)
-			}
 			continue
 		}
 		ask := r.inPlaceOf(old)
@@ -211,11 +215,20 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 			return lease, old, err
 		}
 	}
-	lease, err := checkout(ctx, c, r.Ask)
+	lease, err := checkout(ctx, c, r.afresh(own))
 	if at := slices.IndexFunc(own, r.isTooSmallFor); at >= 0 && isScarce(err) {
 		err = advise(err, fmt.Sprintf("Your program has %d seats on this machine. Borrow as many, or close it first.", own[at].Lease.Count))
 	}
 	return lease, Entry{}, err
+}
+
+// afresh returns the request for a borrow that names no lease to replace. A borrow whose response was lost may have
+// taken the place of the newest entry, and the cluster finds it only under that entry's names.
+func (r Request) afresh(own []Entry) apiv1.Checkout {
+	if len(own) > 0 && own[0].isLocked() && !own[0].hasExpired() {
+		return namedAs(r.Ask, own[0])
+	}
+	return r.Ask
 }
 
 // bestPool returns the pool for a request that replaces a lease. That is the lease's own, unless only another can grant
@@ -319,7 +332,8 @@ func explainTooOld(err error) error {
 		return err
 	}
 	return &client.Error{
-		Code: apiv1.CodeUnsupported, Status: e.Status, Next: "Ask whoever looks after the licenses to finish its upgrade.",
+		Code: apiv1.CodeUnsupported, Status: e.Status,
+		Next:   "Ask whoever looks after the licenses to finish its upgrade.",
 		Detail: "The license server is too old to lock a borrow to a machine, or to move one. Nothing was borrowed.",
 	}
 }

@@ -34,7 +34,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	if err := s.makeDirectory(); err != nil {
 		return nil, notStored(err)
 	}
-	defer s.awaitTurn(ctx)()
+	done := s.awaitTurn(ctx)
+	defer done()
 	if err := s.identify(&r); err != nil {
 		return nil, notStored(err)
 	}
@@ -102,30 +103,40 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	if err := unpack(responseFormat, file, &x); err != nil {
 		return apiv1.Lease{}, err
 	}
-	defer s.awaitTurn(ctx)()
+	done := s.awaitTurn(ctx)
+	defer done()
 	e := x.Entry
 	e.path, e.Endpoints = s.pathOf(e.Lease), slices.Concat(e.Endpoints, endpoints)
 	r := Request{Ask: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
 	if err := r.checkResponse(e); err != nil {
 		return apiv1.Lease{}, err
 	}
-	var replaced []Entry
-	for _, old := range slices.Concat(s.borrows(r), s.returned(r)) {
-		switch samePool := old.Lease.Pool == e.Lease.Pool; {
-		case !old.isOfCluster(e) || old.isLockedElsewhere():
-		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
-			return apiv1.Lease{}, badFile(steps[requestFormat].again, "The borrow in this response file was returned.")
-		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
-			return apiv1.Lease{}, badFile("Go on using that borrow.", "This machine already has a newer borrow than the file's.")
-		case old.path != e.path && (samePool || old.Lease.ID == x.Replaces):
-			replaced = append(replaced, old)
-		}
+	replaced, err := s.replacedBy(r, e, x.Replaces)
+	if err != nil {
+		return apiv1.Lease{}, err
 	}
 	if err := s.save(&e, false); err != nil {
 		return apiv1.Lease{}, notStored(err)
 	}
 	removeAll(replaced)
 	return e.Lease, nil
+}
+
+// replacedBy returns the entries whose place a loaded borrow takes. It refuses a borrow that is out of date. named is
+// the lease that its request has named.
+func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, err error) {
+	for _, old := range slices.Concat(s.borrows(r), s.returned(r)) {
+		switch samePool := old.Lease.Pool == e.Lease.Pool; {
+		case !old.isOfCluster(e) || old.isLockedElsewhere():
+		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
+			return nil, badFile(steps[requestFormat].again, "The borrow in this response file was returned.")
+		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
+			return nil, badFile("Go on using it.", "This machine already has a newer borrow.")
+		case old.path != e.path && (samePool || old.Lease.ID == named):
+			replaced = append(replaced, old)
+		}
+	}
+	return replaced, nil
 }
 
 // checkResponse refuses a borrow that would not work here and now.
@@ -140,7 +151,8 @@ func (r Request) checkResponse(e Entry) error {
 		return badFile(steps[responseFormat].use, "The response file is for another machine, called %s.", b.Client)
 	case err != nil:
 		next := "Check this machine's date and time. If they are right, send a new request."
-		return badFile(next, "The borrow in the response file can't be used: %s.", strings.ReplaceAll(err.Error(), "\n", "; "))
+		why := strings.ReplaceAll(err.Error(), "\n", "; ")
+		return badFile(next, "The borrow in the response file can't be used: %s.", why)
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ func (s Store) returned(r Request) []Entry {
 
 // WriteReturn ends the request's borrows on this machine, once write has saved their return file.
 func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) error) ([]apiv1.Lease, error) {
-	defer s.awaitTurn(ctx)()
+	done := s.awaitTurn(ctx)
+	defer done()
 	running := s.running(&r)
 	if at := slices.IndexFunc(running, func(e Entry) bool { return e.isLocked() && e.signed.Lock.Final }); at >= 0 {
 		l := running[at].Lease

@@ -40,7 +40,7 @@ func responseFor(t *testing.T, s Store, r Request) []byte {
 		Issued: now, Expiry: now.Add(day),
 	}
 	b.RequireLock()
-	l := apiv1.Lease{ID: 1, Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Borrow: true, Ends: b.Expiry}
+	l := apiv1.Lease{ID: 1, Pool: "desk", Product: "cad", User: "ann", Client: b.Client, Borrow: true, Ends: b.Expiry}
 	l.Token = must(b.Sign(key))
 	lock := &signed.Lock{SHA256: signed.Sum([]byte(l.Token)), Fingerprint: x.Checkout.Fingerprint, Sessions: 2}
 	l.SignedValidity = must(lock.Sign(key))

@@ -43,7 +43,7 @@ func firmwareID() string {
 		return ""
 	}
 	table := make([]byte, size)
-	n, _, _ := read.Call(rawSMBIOS, 0, uintptr(unsafe.Pointer(&table[0])), size) //nolint:gosec // G103: the call fills it
+	n, _, _ := read.Call(rawSMBIOS, 0, uintptr(unsafe.Pointer(&table[0])), size) //nolint:gosec // G103: it is filled
 	if n <= header || n > size {
 		return ""
 	}

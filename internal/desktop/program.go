@@ -56,13 +56,14 @@ func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) 
 		return nil, nil
 	}
 	b, count := e.signed, max(count, 1)
-	sum := sha256.Sum256([]byte(strings.Join([]string{b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client}, "\n")))
+	sum := sha256.Sum256(fmt.Appendln(nil, b.Cluster, b.Pool, b.Product, names.Key(b.User), b.Client))
 	p, dir := &place{of: fmt.Sprintf("%x", sum[:8])}, filepath.Join(e.store().dir, "programs")
 	if has != nil && has.of == p.of {
 		return has, nil
 	}
 	_ = os.Mkdir(dir, 0o700) // as for rigs, all places count as free if the file system has no locks
-	defer awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)()
+	done := awaitLock(ctx, filepath.Join(dir, "turn.lock"), 5*time.Second)
+	defer done()
 	// The predecessor takes its place before it lets go of its lock, so this order never misses it.
 	used := e.keptFor(from) + usedIn(dir, p.of)
 	if room := b.Count * uint64(b.Lock.Sessions); used+count > room {

@@ -23,7 +23,7 @@ const askEvery = 30 * time.Second
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*Seat, error) {
 	for asked := (time.Time{}); ; {
 		borrowed, unusable := s.borrowed(ctx, c, r)
-		if doubtsClock(unusable) && s.resetMarks(ctx, c, r) {
+		if s.resetMarks(ctx, c, r, unusable) {
 			borrowed, unusable = s.borrowed(ctx, c, r)
 		}
 		if borrowed != nil {
@@ -48,13 +48,12 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...fu
 	}
 }
 
-func doubtsClock(err error) bool {
-	return errors.Is(err, client.ErrClockTurnedBack) || errors.Is(err, client.ErrMarkUnreadable)
-}
-
 // resetMarks gives the request's borrows the cluster's time as the latest that they have seen, if it still has them. A
 // clock that was once ahead would otherwise block them until that time comes. It reports whether it has reset any.
-func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request) (some bool) {
+func (s Store) resetMarks(ctx context.Context, c *client.Client, r Request, unusable error) (some bool) {
+	if !errors.Is(unusable, client.ErrClockTurnedBack) && !errors.Is(unusable, client.ErrMarkUnreadable) {
+		return false
+	}
 	ctx, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
 	for _, e := range s.borrows(r) {

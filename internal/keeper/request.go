@@ -40,23 +40,29 @@ func readRequest(text string) (request, error) {
 			err = fmt.Errorf("%.40s: %w", l[i], err)
 		}
 	}
-	switch {
-	case err != nil:
+	if err := cmp.Or(err, r.checkFields()); err != nil {
 		return r, err
-	case r.word == "borrow" && r.Ask.BorrowDays == 0:
-		return r, errors.New("days: the value is missing")
-	case r.word != "borrow" && r.Ask.BorrowDays != 0:
-		return r, errors.New("days: only a borrow has days")
-	case r.word != "borrow" && r.Ask.Move:
-		return r, errors.New("move: only a borrow can be moved")
-	case r.word != "take" && r.Ask.Queue:
-		return r, errors.New("wait: only take can wait")
 	}
 	if r.Ask.User == "" {
 		r.Ask.User = desktop.Login()
 	}
 	r.Ask.Client, r.Child = cmp.Or(r.Ask.Client, desktop.Host()), true
 	return r, signed.CheckName("product", r.Ask.Product)
+}
+
+// checkFields refuses the fields that don't suit the request's word.
+func (r *request) checkFields() error {
+	switch {
+	case r.word == "borrow" && r.Ask.BorrowDays == 0:
+		return errors.New("days: the value is missing")
+	case r.word != "borrow" && r.Ask.BorrowDays != 0:
+		return errors.New("days: only a borrow has days")
+	case r.word != "borrow" && r.Ask.Move:
+		return errors.New("move: only a borrow can be moved")
+	case r.word != "take" && r.Ask.Queue:
+		return errors.New("wait: only take can wait")
+	}
+	return nil
 }
 
 func (r *request) set(name, value string) (err error) {

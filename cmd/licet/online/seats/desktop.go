@@ -37,19 +37,21 @@ func borrowFlags(more ...cli.Flag) []cli.Flag {
 // DesktopBorrow is `licet-seat borrow`.
 func DesktopBorrow() *cli.Command {
 	return command.Verb{
-		Name: "borrow", Usage: "borrow a seat, to work without the network", Args: []string{"[PRODUCT]"}, Run: desktopBorrow,
+		Name: "borrow", Usage: "borrow a seat, to work without the network",
+		Args: []string{"[PRODUCT]"}, Run: desktopBorrow,
 		Flags: borrowFlags(
 			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed"},
 			&cli.StringFlag{Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you have, or 1)"},
 			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
 			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
-			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine; this counts as an early return"},
+			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine (an early return)"},
 			&cli.StringFlag{Name: "request", Usage: "on a computer without a network: write the request into `FILE`"},
 			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the request in `FILE`"},
 			&cli.StringFlag{Name: "out", Usage: "with --for: write the response into `FILE`"},
-			&cli.StringFlag{Name: "load", Usage: "on the computer that wrote the request: store the response in `FILE`"}),
+			&cli.StringFlag{Name: "load", Usage: "on the computer without a network: store the response in `FILE`"}),
 		About: "The seat is stored in your own directory. Applications and `licet run` use it until it ends or you return it.\n" +
-			"If a program of yours has a seat on this machine, that one becomes the borrow. A borrow that you have is prolonged.\n" +
+			"If a program of yours has a seat on this machine, that one becomes the borrow. " +
+			"A borrow that you have is prolonged.\n" +
 			"PRODUCT and --days are required, except with --for and --load.",
 	}.Command()
 }
@@ -59,7 +61,7 @@ func DesktopReturn() *cli.Command {
 	return command.Verb{
 		Name: "return", Usage: "return a borrowed seat early", Args: []string{"[PRODUCT]"}, Run: desktopReturn,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "out", Usage: "on a computer without a network: end the borrow, and write a return `FILE`"},
+			&cli.StringFlag{Name: "out", Usage: "without a network: end the borrow, and write a return `FILE`"},
 			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the return `FILE`"}),
 		About: "PRODUCT is required, except with --for.",
 	}.Command()

@@ -52,7 +52,8 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
-		p.Line("The request is in %s. On a connected machine, run `licet-seat borrow --for %[1]s --out RESPONSE`.", name)
+		p.Line("The request is in %s. On a connected machine, "+
+			"run `licet-seat borrow --for %[1]s --out RESPONSE`.", name)
 	})
 }
 
@@ -111,7 +112,8 @@ func writeReturn(s *command.Session, r desktop.Request) error {
 		return forPeople(err)
 	}
 	return s.PrintOwn(listOf(leases), func(p *command.Page) {
-		p.Line("This computer no longer uses %s. To free the seat, run `licet-seat return --for %s` on a connected machine.",
+		p.Line("This computer no longer uses %s. To free the seat, "+
+			"run `licet-seat return --for %s` on a connected machine.",
 			r.Ask.Product, name)
 	})
 }

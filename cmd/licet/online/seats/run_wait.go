@@ -79,7 +79,8 @@ func (x *seatSet) hold(ctx context.Context, k *seatKind, seat *desktop.Seat, log
 	var note *desktop.Note
 	var looks <-chan time.Time
 	if x.s.Program.Desktop {
-		note, looks = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Ask: k.ask, Endpoints: x.c.Endpoints()}), time.Tick(lookEvery)
+		note = desktop.Open(x.s.Getenv).Follow(seat, desktop.Request{Ask: k.ask, Endpoints: x.c.Endpoints()})
+		looks = time.Tick(lookEvery)
 	}
 	defer func() {
 		err := x.returnSeat(seat)
