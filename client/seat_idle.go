@@ -37,7 +37,7 @@ const (
 	// SeatLapsed says that the process slept past the end of its lease; see WaitAfterSleep. The program
 	// must not work until SeatRegained.
 	SeatLapsed
-	// SeatLicenseEnding warns that the seat's contract or pool ends after Left. It comes a week before, and again a
+	// SeatLicenseEnding warns that the seat's contract or pool ends after Left. It comes three days before, and again a
 	// quarter of an hour before.
 	SeatLicenseEnding
 )

@@ -2,9 +2,9 @@ package client
 
 import "time"
 
-// licenseWarnings say how long before the end of its license the user hears of it. The first leaves time to renew, and
-// the second to save.
-var licenseWarnings = []time.Duration{7 * 24 * time.Hour, warnBefore}
+// licenseWarnings say how long before the end of its license the user hears of it. The first outlasts a weekend, and
+// the second leaves time to save. The contact address is notified much earlier.
+var licenseWarnings = []time.Duration{3 * 24 * time.Hour, warnBefore}
 
 // licenseWatch is the part of a Seat that warns of the end of its license. Only the keep goroutine uses it.
 type licenseWatch struct {
