@@ -276,9 +276,9 @@ schemas:
       queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).",
         flag: "at most `N` requests of one user may wait", label: Requests of one person that may wait, hint: "Empty: as many as the queue has room for."}
       pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).",
-        flag: "smaller requests may pass a ticket until it has waited for `SECONDS`", label: Small requests may pass a big one for, hint: "Such as 10 minutes. Empty: strictly in order."}
+        flag: "smaller requests may pass a ticket until it has waited for `DURATION`", label: Small requests may pass a big one for, hint: "Such as 10 minutes. Empty: strictly in order."}
       max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The longest `head_start` that any caller may claim; 0, the default: none. A token can allow more (rule Q8).",
-        flag: "an urgent request may stand in the queue as if it had come up to `SECONDS` earlier", label: Longest head start for urgent requests, hint: "Such as 30 minutes. Empty: only for tokens that allow one."}
+        flag: "an urgent request may stand in the queue as if it had come up to `DURATION` earlier", label: Longest head start for urgent requests, hint: "Such as 30 minutes. Empty: only for tokens that allow one."}
       offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60.,
         label: Time to take a seat that is offered, hint: "Empty: 1 minute."}
       ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120.}
@@ -291,9 +291,9 @@ schemas:
       linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in.,
         label: A returned seat stays with its user for, hint: "Such as 2 minutes. Empty: it is free at once."}
       ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "For how long people keep their seats while their site is cut off (rule S1); 0, the default: only until the lease ends. If the site loses power, its seats stay taken that long.",
-        flag: "let people keep their seats for `SECONDS` while their site is cut off; 0 turns it off", heading: When a site is cut off, label: People there keep working for, hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes."}
+        flag: "let people keep their seats for `DURATION` while their site is cut off; 0 turns it off", heading: When a site is cut off, label: People there keep working for, hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes."}
       idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.",
-        flag: "take a seat back when nobody has used its program for `SECONDS` and somebody waits; 0 never does", heading: Idle seats, label: An unused program loses its seat after, hint: "Such as 30 minutes. Empty: never. The holder is warned first."}
+        flag: "take a seat back when nobody has used its program for `DURATION` and somebody waits; 0 never does", heading: Idle seats, label: An unused program loses its seat after, hint: "Such as 30 minutes. Empty: never. The holder is warned first."}
       idle_always: {type: boolean, default: false, description: "Idle seats go back even if nobody waits for them (rule L3).",
         flag: "take idle seats back even if nobody waits", label: Take idle seats back even if nobody waits}
     example:

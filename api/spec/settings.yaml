@@ -80,7 +80,7 @@ schemas:
       missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.",
         flag: verdicts advise enough seats that at most so many needs in a thousand are missed, label: "Target: needs in a thousand that may be missed", hint: "A need is missed if it gets no seat within ten minutes. With 0, verdicts advise seats for everybody."}
       job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target of verdicts: how long jobs may wait on average.",
-        flag: verdicts advise enough seats that jobs wait at most so long on average, label: "Target: minutes that jobs may wait on average"}
+        flag: verdicts advise enough seats that jobs wait at most so long on average, label: "Target: how long jobs may wait on average"}
       currency: {type: string, description: The currency of the prices., flag: "the currency of the prices, such as EUR", label: Currency of the prices}
       usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change.",
         flag: the most rows of usage that the cluster keeps, label: Most rows of usage}

@@ -120,9 +120,9 @@ func (d *decision) spell(field, value string) string {
 	m, measured := measureOf(field)
 	switch {
 	case value == "":
-		return either(m.never, "never", "none")
+		return either(m.Never, "never", "none")
 	case measured && notNumber == nil:
-		return either(n == 0 && !m.never, "none", m.spell(n, fsm.ForEver))
+		return either(n == 0 && !m.Never, "none", m.Spell(n, fsm.ForEver))
 	case field == "time" || field == "start" || field == "expiry" || field == "valid_until":
 		return d.date(field, value)
 	case field == "note" || field == "reason" || field == "out_of_service":
@@ -140,14 +140,14 @@ var valueWords = map[string]string{
 	"blocked limit": "blocked for lack of room", "blocked directory": "blocked by the directory", "blocked dormant": "blocked as dormant",
 }
 
-func measureOf(field string) (m measure, has bool) {
-	switch m, has = measures[field]; {
+func measureOf(field string) (m noun.Scale, has bool) {
+	switch m, has = noun.Scales[field]; {
 	case has:
 		return m, true
 	case secondsField.MatchString(field):
-		return measure{units: timeUnits, each: 1}, true
+		return noun.InSeconds, true
 	case strings.HasSuffix(field, "days"):
-		return measure{units: timeUnits, each: 86400}, true
+		return noun.InDays, true
 	}
 	return m, false
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // inTime is a number of seconds with its unit.
-func inTime(seconds uint32) string { return inSeconds.spell(uint64(seconds), 0) }
+func inTime(seconds uint32) string { return noun.InSeconds.Spell(uint64(seconds), 0) }
 
 // proposeRide returns the ride of a new pool, and a sentence about it.
 func (v *visit) proposeRide() (seconds uint32, words string) {

@@ -84,7 +84,10 @@ func (f *Field) Check(what, text string) error {
 
 // Parse reads a text, a number or a time as somebody has typed it. An empty text removes an optional one. The error begins with what.
 func (f *Field) Parse(what, typed string) (value any, err error) {
+	scale, hasUnit := Scales[f.Name]
 	switch {
+	case f.Kind == KindNumber && hasUnit:
+		value, err = scale.Parse(typed, f.Min, f.Max)
 	case f.Kind == KindNumber:
 		value, err = Whole(typed, f.Min, f.Max)
 	case f.Kind == KindTime:

@@ -54,6 +54,34 @@ func (s *Session) TimeOf(flag string, end bool) (time.Time, error) {
 	return at, nil
 }
 
+// LongestDuration bounds the durations that have no limit of their own.
+const LongestDuration = 100 * 365 * 24 * time.Hour
+
+// Duration reads a flag that is a duration. It returns usual if the flag is not set.
+func (s *Session) Duration(flag string, usual, least, most time.Duration) (time.Duration, error) {
+	if !s.IsSet(flag) {
+		return usual, nil
+	}
+	d, err := noun.Duration(s.String(flag), least, most)
+	if err != nil {
+		return 0, s.Usagef("--%s: %v", flag, err)
+	}
+	return d, nil
+}
+
+// Whole reads a flag that is a whole number of seconds or days, with or without a unit. It returns 0
+// if the flag is not set.
+func (s *Session) Whole(flag string, scale noun.Scale, least, most uint32) (uint32, error) {
+	if !s.IsSet(flag) {
+		return 0, nil
+	}
+	n, err := scale.Parse(s.String(flag), uint64(least), uint64(most))
+	if err != nil {
+		return 0, s.Usagef("--%s: %v", flag, err)
+	}
+	return uint32(n), nil //nolint:gosec // G115: it is within its bounds
+}
+
 // Items splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
 func Items(values []string) (list []string) {
 	for _, value := range values {

@@ -76,6 +76,13 @@ func (f *reading) text(path string, value *yamlfile.Node) string {
 // number reads any whole number. The field, which may be nil, only words the fault.
 func (f *reading) number(path string, value *yamlfile.Node, field *noun.Field) uint64 {
 	typed := value.Text
+	if scale, has := noun.Scales[cmp.Or(field, new(noun.Field)).Name]; has && value.Kind == yamlfile.Text {
+		n, err := scale.Parse(typed, field.Min, field.Max)
+		if err != nil {
+			f.fault(value.Line, "%.80s: %v%s", path, err, pasted(typed))
+		}
+		return n
+	}
 	n, err := noun.Whole(typed, 0, noun.MaxExact)
 	grouped := noun.Ungrouped(typed) != typed
 	switch {

@@ -28,7 +28,7 @@ func globalFlags() []cli.Flag {
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the authorities of https endpoints (LICET_CA; default: the system's)"},
 		&cli.StringFlag{Name: "client-cert", Usage: "`FILE` with your client certificate, if the nodes want one (LICET_CLIENT_CERT)"},
 		&cli.StringFlag{Name: "client-key", Usage: "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)"},
-		&cli.StringFlag{Name: "timeout", Usage: "`TIME` for a request with all its attempts, up to 1h (LICET_TIMEOUT; default 15s)"},
+		&cli.StringFlag{Name: "timeout", Usage: "`DURATION` for a request with all its attempts, up to 1h (LICET_TIMEOUT; default 15s)"},
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FORM` of the output: table, json, or for lists csv or FILE.xlsx (LICET_OUTPUT; default table)"},
 	}
 }
@@ -63,9 +63,9 @@ func (s *Session) timeout() (time.Duration, error) {
 	if text == "" && !s.IsSet("timeout") {
 		return client.DefaultTimeout, nil
 	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d > time.Hour {
-		return 0, s.Usagef("%s: %.40q is not a time up to 1h, such as 500ms or 15s", source, text)
+	d, err := noun.Duration(text, 1, time.Hour)
+	if err != nil {
+		return 0, s.Usagef("%s: %v", source, err)
 	}
 	return d, nil
 }
@@ -273,7 +273,7 @@ func Change[T any](s *Session, send func(context.Context, *client.Client) (*clie
 func WatchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
 		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
-		&cli.StringFlag{Name: "every", Usage: "with --watch: look every `TIME`, 1s to 1h (default 2s)"})
+		&cli.StringFlag{Name: "every", Usage: "with --watch: look every `DURATION`, 1s to 1h (default 2s)"})
 }
 
 // ViewFlags are those of verbs that show the state.

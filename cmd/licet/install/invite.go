@@ -45,7 +45,7 @@ func Invite() *cli.Command {
 	return command.Verb{
 		Name: "invite", Usage: "print the line with which other machines join", Run: runInvite,
 		Flags: []cli.Flag{
-			configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`TIME` for which the line works, 1m to 24h (default 1h)"}, machinesFlag(),
+			configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which the join command works, 1m to 24h (default 1h)"}, machinesFlag(),
 			&cli.BoolFlag{Name: "withdraw", Usage: "make no line, and withdraw all that were made on this machine"},
 		},
 		About: "Run it as root on a node. Whoever has the line can fetch the cluster's keys from this node, until it expires or is used up.\n" +
@@ -65,12 +65,9 @@ func (i invitation) show(p *command.Page) {
 }
 
 func runInvite(s *command.Session) error {
-	ttl := defaultInvitation
-	if s.IsSet("ttl") {
-		var err error
-		if ttl, err = time.ParseDuration(s.String("ttl")); err != nil || ttl < time.Minute || ttl > server.LongestInvitation {
-			return s.Usagef("--ttl: %.40q is not a time from 1m to 24h", s.String("ttl"))
-		}
+	ttl, err := s.Duration("ttl", defaultInvitation, time.Minute, server.LongestInvitation)
+	if err != nil {
+		return err
 	}
 	machines, err := machinesOf(s)
 	if err != nil {

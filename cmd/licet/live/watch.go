@@ -20,17 +20,10 @@ const (
 
 // pauseOf is how long to wait until the next look.
 func pauseOf(s *command.Session) (time.Duration, error) {
-	if !s.IsSet("every") {
-		return usualPause, nil
-	}
-	if !s.Bool("watch") {
+	if s.IsSet("every") && !s.Bool("watch") {
 		return 0, s.Usagef("--every goes with --watch")
 	}
-	every, err := time.ParseDuration(s.String("every"))
-	if err != nil || every < shortestPause || every > longestPause {
-		return 0, s.Usagef("--every: %.40q is not a time from 1s to 1h", s.String("every"))
-	}
-	return every, nil
+	return s.Duration("every", usualPause, shortestPause, longestPause)
 }
 
 // display is where views go that follow each other. With a failure, the view is the one before, and notes say what failed.

@@ -193,7 +193,7 @@ func validityOf(s *command.Session) (transport.Validity, error) {
 	days := uint64(825)
 	if s.IsSet("days") {
 		var err error
-		if days, err = noun.Whole(s.String("days"), 1, 36500); err != nil {
+		if days, err = noun.InDays.Parse(s.String("days"), 1, 36500); err != nil {
 			return transport.Validity{}, s.Usagef("--days: %v", err)
 		}
 	}

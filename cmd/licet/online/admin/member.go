@@ -2,6 +2,7 @@
 package admin
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -34,7 +35,7 @@ func Cluster() *cli.Command {
 		command.Verb{
 			Name: "join-token", Usage: "create a token with which a node can join", Args: []string{"ID"}, Run: clusterJoinToken,
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "ttl", Usage: "`TIME` for which the token is valid, 1m to 24h (default 1h)"},
+				&cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which the token is valid, 1m to 24h (default 1h)"},
 				&cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"},
 			},
 			About: "A node needs the token if cluster.require_join_token is set. Put it into the file that cluster.join_token_file names.\n" +
@@ -89,13 +90,11 @@ func clusterJoinToken(s *command.Session) error {
 	if !command.IsNodeID(id) {
 		return s.Usagef("ID: %.80q is not a node id: use a-z, 0-9 and, inside, -", id)
 	}
-	ttl := time.Hour
-	if s.IsSet("ttl") {
-		var err error
-		if ttl, err = time.ParseDuration(s.String("ttl")); err != nil || ttl < time.Minute || ttl > 24*time.Hour || ttl%time.Second != 0 {
-			return s.Usagef("--ttl: %.40q is not a time in whole seconds from 1m to 24h", s.String("ttl"))
-		}
+	seconds, err := s.Whole("ttl", noun.InSeconds, 60, 24*3600)
+	if err != nil {
+		return err
 	}
+	ttl := cmp.Or(time.Duration(seconds)*time.Second, time.Hour)
 	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
 		return c.CreateJoinToken(s.Ctx(), id, ttl)
 	})

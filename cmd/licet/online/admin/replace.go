@@ -28,7 +28,7 @@ const (
 func replaceVerb() command.Verb {
 	return command.Verb{
 		Name: "replace", Usage: "bring back a node that lost its data, or replace it by a new node", Args: []string{"ID", "[NEW]"}, Run: clusterReplace,
-		Flags: []cli.Flag{&cli.StringFlag{Name: "wait", Usage: "wait up to `TIME` until the node has caught up (default 10m)"}},
+		Flags: []cli.Flag{&cli.StringFlag{Name: "wait", Usage: "wait up to `DURATION` until the node has caught up (default 10m)"}},
 		About: "With ID alone: the node has lost its data, has left or was removed. Start it with its configuration, its certificate\n" +
 			"and an empty data directory. It joins again under the same name.\n" +
 			"With NEW: start the new node. When it has caught up, licet removes ID, which stops if it still runs. The number of\n" +
@@ -48,12 +48,9 @@ func clusterReplace(s *command.Session) error {
 	if len(s.Args) == 2 && before == after {
 		return s.Usagef("ID and NEW are both %s; name it once to bring it back with an empty data directory", before)
 	}
-	wait := replaceWait
-	if s.IsSet("wait") {
-		var err error
-		if wait, err = time.ParseDuration(s.String("wait")); err != nil || wait <= 0 {
-			return s.Usagef("--wait: %.40q is not a time, such as 10m", s.String("wait"))
-		}
+	wait, err := s.Duration("wait", replaceWait, 1, command.LongestDuration)
+	if err != nil {
+		return err
 	}
 	c, err := s.Client()
 	if err != nil {

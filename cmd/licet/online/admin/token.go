@@ -38,7 +38,7 @@ func Token() *cli.Command {
 				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
 				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 250,000)", DefaultText: ""},
 				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 25,000)", DefaultText: ""},
-				&cli.StringFlag{Name: "max-head-start", Usage: "with the role client: its urgent requests may stand in a queue as if they had come up to `SECONDS` earlier"},
+				&cli.StringFlag{Name: "max-head-start", Usage: "with the role client: its urgent requests may stand in a queue as if they had come up to `DURATION` earlier"},
 				&cli.StringSliceFlag{Name: "group", Usage: "with the role client: its requests are in `GROUP`; you can repeat the flag"},
 				&cli.BoolFlag{Name: "read-only", Usage: "with the role instance: read accounts and ask about logins, but change nothing"},
 				&cli.StringFlag{Name: "person", Usage: "make no secret, but give the role to the company account `NAME`"},
@@ -61,7 +61,7 @@ func Token() *cli.Command {
 				&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` in place of its pools; '*' is all, and 'VENDOR:*' all of a vendor"},
 				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
 				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"},
-				&cli.StringFlag{Name: "max-head-start", Usage: "its urgent requests may claim a head start of up to `SECONDS`; 0 leaves that to the pools"}),
+				&cli.StringFlag{Name: "max-head-start", Usage: "its urgent requests may claim a head start of up to `DURATION`; 0 leaves that to the pools"}),
 			About: "What the token holds stays. What it took while it had no limit at all does not count.\n" +
 				"In a pool that you take away, programs can't renew their seats and lose them within one TTL. Borrows last until\n" +
 				"their end, and only an operator can end them sooner, with `licet lease revoke`.",
@@ -329,11 +329,8 @@ func headStartOf(s *command.Session) (*uint32, error) {
 	if !s.IsSet("max-head-start") {
 		return nil, nil
 	}
-	n, err := noun.Whole(s.String("max-head-start"), 0, fsm.MaxTTL)
-	if err != nil {
-		return nil, s.Usagef("--max-head-start: %v", err)
-	}
-	return new(uint32(n)), nil //nolint:gosec // G115: it was held to its bounds when it was read
+	seconds, err := s.Whole("max-head-start", noun.InSeconds, 0, fsm.MaxTTL)
+	return &seconds, err
 }
 
 // readTokenLimits reads the flags that say how much a token may hold, and for how long.

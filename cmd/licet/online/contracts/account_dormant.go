@@ -51,11 +51,8 @@ func dormancyOf(s *command.Session) (serial uint64, days uint32, err error) {
 	if !s.IsSet("days") {
 		return 0, 0, s.Usagef("--days is missing; it says after how many days without a login an account is dormant")
 	}
-	n, err := noun.Whole(s.String("days"), 1, fsm.MaxDormantDays)
-	if err != nil {
-		return 0, 0, s.Usagef("--days: %v", err)
-	}
-	return serial, uint32(n), nil //nolint:gosec // G115: it was held to its bounds when it was read
+	days, err = s.Whole("days", noun.InDays, 1, fsm.MaxDormantDays)
+	return serial, days, err
 }
 
 func dormantList(s *command.Session) error {

@@ -30,7 +30,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "denials", Usage: "show why checkouts were denied, and how many users never got a seat", Run: reporting(reportDenials),
 			Flags: ReportFlags(true,
-				&cli.StringFlag{Name: "within", Usage: "a user who gets the seat within `TIME` was not really denied (default: 10m)"},
+				&cli.StringFlag{Name: "within", Usage: "a user who gets the seat within `DURATION` was not really denied (default: 10m)"},
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"}, namesFlag()),
 			About: "If a user asks again in time, it counts as the same need. TRUE: the need was missed, because it got no seat in time.\n" +
 				"LATER: it got one in time. OPEN: it is too early to know. JOBS wait by design. Requests that waited in the queue have\n" +
@@ -39,7 +39,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reporting(reportHolders),
 			Flags: ReportFlags(false,
-				&cli.StringFlag{Name: "idle", Usage: "a seat seems idle if somebody holds it for `TIME` without a break (default: 12h)"},
+				&cli.StringFlag{Name: "idle", Usage: "a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)"},
 				&cli.BoolFlag{Name: "idle-only", Usage: "only seats that seem idle"}, namesFlag()),
 			About: "IDLE gives the signs that nobody works with a seat: unused (its program says so, for longer than the pool's idle_after),\n" +
 				"unbroken (held for a long time), elsewhere (the user took a seat on another client later), lingers (returned, but kept\n" +
@@ -55,7 +55,7 @@ func Report() *cli.Command {
 			Name: "what-if", Usage: "show how many denials more or fewer seats would have caused", Run: reporting(reportWhatIf),
 			Flags: ReportFlags(true,
 				&cli.StringFlag{Name: "seats", Usage: "try `N` more seats, or fewer if N is negative; separate several with commas (default: " + usualMore + ")"},
-				&cli.StringFlag{Name: "within", Usage: "a user who asks again within `TIME` has the same need (default: 10m)"}),
+				&cli.StringFlag{Name: "within", Usage: "a user who asks again within `DURATION` has the same need (default: 10m)"}),
 			About: "The command replays the recorded demand of --pool under its present rules, with other numbers of seats. With\n" +
 				"--product, it changes the seats of that product, and counts only its needs. UNMET needs are missed for want of seats.\n" +
 				"MORE 0 has today's seats all the time. If the pool has not changed, that agrees with `licet report denials`.",

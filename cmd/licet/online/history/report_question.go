@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/report/remote"
 )
 
+const longestSpan = 366 * 24 * time.Hour
+
 // questionOf reads the flags of a report.
 func questionOf(s *command.Session) (q reports.Question, err error) {
 	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor")}
@@ -31,8 +33,8 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	if per != nil {
 		q.Per, errs[2] = oneOf(s, "per", per...)
 	}
-	q.Within, errs[3] = durationOf(s, "within", reports.UsualWithin)
-	q.Idle, errs[4] = durationOf(s, "idle", reports.UsualIdle)
+	q.Within, errs[3] = s.Duration("within", reports.UsualWithin, 1, longestSpan)
+	q.Idle, errs[4] = s.Duration("idle", reports.UsualIdle, 1, longestSpan)
 	// It is read when there is something to draw; what is wrong with it is said before.
 	_, errs[5] = pictureFormat(s)
 	q.Zone, errs[6] = zoneOf(s)
@@ -212,16 +214,4 @@ func oneOf(s *command.Session, flag string, words ...string) (string, error) {
 		return word, nil
 	}
 	return "", s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(words, ", "))
-}
-
-// durationOf reads a flag that is a time that passes.
-func durationOf(s *command.Session, flag string, usual time.Duration) (time.Duration, error) {
-	if !s.IsSet(flag) {
-		return usual, nil
-	}
-	d, err := time.ParseDuration(s.String(flag))
-	if err != nil || d <= 0 || d > 366*24*time.Hour {
-		return 0, s.Usagef("--%s: %.40q is not a duration such as 30m or 12h", flag, s.String(flag))
-	}
-	return d, nil
 }

@@ -27,7 +27,7 @@ func Command() *cli.Command {
 		Name: "observe", Usage: "watch a FlexNet or RLM server: show who has its seats, and let jobs wait for them",
 		Args: []string{"NAME", "[FILE]"}, Run: observe,
 		Flags: command.WriteFlags(&cli.StringFlag{
-			Name: "valid-for", Usage: "the pools are stale after `SECONDS` without another observation (default 300)",
+			Name: "valid-for", Usage: "the pools are stale after `DURATION` without another observation (default 5m)",
 		}),
 		About: "Reads what `lmutil lmstat -a` or `rlmutil rlmstat -a` prints, from FILE or from a pipe. Run it each minute:\n\n" +
 			"  lmutil lmstat -a | licet observe ansys\n\n" +
@@ -84,14 +84,7 @@ func checkCall(s *command.Session) (validFor uint32, err error) {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return 0, s.Usagef("%v", err)
 	}
-	if !s.IsSet("valid-for") {
-		return 0, nil
-	}
-	n, err := noun.Whole(s.String("valid-for"), 1, fsm.MaxValidFor)
-	if err != nil {
-		return 0, s.Usagef("--valid-for: %v", err)
-	}
-	return uint32(n), nil //nolint:gosec // G115: it was held to its bounds when it was read
+	return s.Whole("valid-for", noun.InSeconds, 1, fsm.MaxValidFor)
 }
 
 func send(ctx context.Context, c *client.Client, parts []apiv1.Observation, requestID string) (*client.Answer[summary], error) {

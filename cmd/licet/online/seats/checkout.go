@@ -20,8 +20,8 @@ import (
 // maxPatience is the longest time that licet checkout --wait takes.
 const maxPatience = 7 * 24 * time.Hour
 
-// maxHeadStart is the most that any pool or token can allow (rule Q8).
-const maxHeadStart = 30 * 24 * time.Hour
+// maxTTL is the longest TTL or priority that any pool or token can allow, in seconds (rule Q8).
+const maxTTL = 30 * 24 * 3600
 
 func askFlags() []cli.Flag {
 	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, or the \"longest\" time allowed, and work offline"})
@@ -33,13 +33,13 @@ func seatFlags() []cli.Flag {
 		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats; an e-mail address if the pool's restrictions name addresses"},
 		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device"},
 		&cli.StringFlag{Name: "count", Usage: "take `N` seats, all or none (default 1)"},
-		&cli.StringFlag{Name: "ttl", Usage: "keep the seats for `SECONDS` without a renewal (default: as the pool says)"},
+		&cli.StringFlag{Name: "ttl", Usage: "keep the seats for `DURATION` without a renewal (default: as the pool says)"},
 		&cli.StringFlag{Name: "project", Usage: "`PROJECT` that connects, for mono and team products"},
 		&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user, for a pool that believes the caller"},
 		&cli.StringFlag{Name: "vendor", Usage: "`VENDOR` of the product, if you name no pool and several vendors have it"},
 		&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
 		&cli.StringFlag{Name: "seat", Usage: "take the `SEAT` with this name or number, in a pool of your own seats"},
-		&cli.StringFlag{Name: "priority", Usage: "stand in the queue as if you had come `TIME` earlier, such as 30m; the pool or your token must allow it"},
+		&cli.StringFlag{Name: "priority", Usage: "stand in the queue as if you had come `DURATION` earlier, such as 30m; the pool or your token must allow it"},
 		&cli.StringFlag{Name: "job", Usage: "`TEXT` that tells lists which job has the seats"},
 	}
 }
@@ -50,7 +50,7 @@ func Checkout() *cli.Command {
 		Name: "checkout", Usage: "take seats of a product, or queue for them", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
 		Flags: command.WriteFlags(append(askFlags(),
 			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
-			&cli.StringFlag{Name: "wait", Usage: "join the queue, wait up to `TIME` (such as 10m) for seats, and take them"},
+			&cli.StringFlag{Name: "wait", Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and take them"},
 			&cli.StringFlag{Name: "out", Usage: "write the secret handle, or the token of borrowed seats, to `FILE`, which only you can read"}, command.ProofFlag())...),
 		About: "Without POOL, licet chooses among the pools that you may use, and a ticket waits in all of them.\n" +
 			"The answer has a secret handle. You need it to renew or return the lease: store it with --out, and name the file with\n" +
@@ -99,16 +99,14 @@ func checkoutOf(s *command.Session) (ask apiv1.Checkout, err error) {
 			return ask, s.Usagef("--%s is missing", flag)
 		}
 	}
-	numbers := map[string]uint64{"count": signed.MaxQuantity, "ttl": 30 * 24 * 3600}
-	for flag, most := range numbers {
-		numbers[flag] = 0
-		if s.IsSet(flag) {
-			if numbers[flag], err = noun.Whole(s.String(flag), 1, most); err != nil {
-				return ask, s.Usagef("--%s: %v", flag, err)
-			}
+	if s.IsSet("count") {
+		if ask.Count, err = noun.Whole(s.String("count"), 1, signed.MaxQuantity); err != nil {
+			return ask, s.Usagef("--count: %v", err)
 		}
 	}
-	ask.Count, ask.TTL = numbers["count"], uint32(numbers["ttl"]) //nolint:gosec // G115: it was held to its bounds when it was read
+	if ask.TTL, err = s.Whole("ttl", noun.InSeconds, 1, maxTTL); err != nil {
+		return ask, err
+	}
 	if ask.CostCentre = s.String("cost-centre"); s.IsSet("cost-centre") {
 		if err := signed.CheckText("--cost-centre", ask.CostCentre, 64); err != nil {
 			return ask, s.Usagef("%v", err)
@@ -144,14 +142,9 @@ func readJobFlags(s *command.Session, ask *apiv1.Checkout) error {
 			return s.Usagef("%v", err)
 		}
 	}
-	if s.IsSet("priority") {
-		ahead, err := time.ParseDuration(s.String("priority"))
-		if err != nil || ahead < 0 || ahead > maxHeadStart || ahead%time.Second != 0 {
-			return s.Usagef("--priority: %.40q is not a time in whole seconds up to 720h, such as 30m", s.String("priority"))
-		}
-		ask.HeadStart = uint32(ahead / time.Second)
-	}
-	return nil
+	var err error
+	ask.HeadStart, err = s.Whole("priority", noun.InSeconds, 0, maxTTL)
+	return err
 }
 
 // withOlderNodes names the flag that a node of an earlier release has refused as an unknown field.
@@ -173,11 +166,9 @@ func checkout(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var patience time.Duration
-	if s.IsSet("wait") {
-		if patience, err = patienceOf(s); err != nil {
-			return err
-		}
+	patience, err := patienceOf(s)
+	if err != nil {
+		return err
 	}
 	ask.Queue = s.Bool("queue") || patience > 0
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
@@ -193,13 +184,9 @@ func checkout(s *command.Session) error {
 	return printDone(s, a)
 }
 
-// patienceOf is how long to wait for a seat.
+// patienceOf is how long to wait for a seat. It is 0 without --wait.
 func patienceOf(s *command.Session) (time.Duration, error) {
-	patience, err := time.ParseDuration(s.String("wait"))
-	if err != nil || patience <= 0 || patience > maxPatience {
-		return 0, s.Usagef("--wait: %.40q is not a time up to %s, such as 30s or 10m", s.String("wait"), maxPatience)
-	}
-	return patience, nil
+	return s.Duration("wait", 0, 1, maxPatience)
 }
 
 // waitAndClaim keeps a ticket until its seats are offered, and claims them. When the time is up, the

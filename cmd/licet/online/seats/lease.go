@@ -25,8 +25,8 @@ func Lease() *cli.Command {
 		command.Verb{Name: "show", Usage: "show a lease", Args: []string{"LEASE"}, Flags: command.ViewFlags(handleFlag()), Run: leaseShow}.Command(),
 		command.Verb{
 			Name: "renew", Usage: "renew a lease", Args: []string{"LEASE"}, Run: leaseRenew,
-			Flags: command.WriteFlags(handleFlag(), &cli.StringFlag{Name: "ttl", Usage: "keep the seats for `SECONDS` without a renewal (default: as before)"},
-				&cli.StringFlag{Name: "idle", Usage: "nobody has used the program for `SECONDS`"}),
+			Flags: command.WriteFlags(handleFlag(), &cli.StringFlag{Name: "ttl", Usage: "keep the seats for `DURATION` without a renewal (default: as before)"},
+				&cli.StringFlag{Name: "idle", Usage: "nobody has used the program for `DURATION`"}),
 		}.Command(),
 		command.Verb{
 			Name: "return", Usage: "return the seats of a lease", Args: []string{"LEASE"}, Flags: command.WriteFlags(handleFlag()), Run: leaseReturn,
@@ -135,23 +135,20 @@ func leaseRenew(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var ttl, idle uint64
-	if s.IsSet("idle") {
-		if idle, err = noun.Whole(s.String("idle"), 0, signed.MaxIdleMinutes*60); err != nil {
-			return s.Usagef("--idle: %v", err)
-		}
+	idle, err := s.Whole("idle", noun.InSeconds, 0, signed.MaxIdleMinutes*60)
+	if err != nil {
+		return err
 	}
-	if s.IsSet("ttl") {
-		if ttl, err = noun.Whole(s.String("ttl"), 1, 30*24*3600); err != nil {
-			return s.Usagef("--ttl: %v", err)
-		}
+	ttl, err := s.Whole("ttl", noun.InSeconds, 1, maxTTL)
+	if err != nil {
+		return err
 	}
 	handle, err := handleOf(s)
 	if err != nil {
 		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Renewed], error) {
-		return c.RenewWith(ctx, id, apiv1.Renewal{Handle: handle, TTL: uint32(ttl), Idle: uint32(idle)}) //nolint:gosec // G115: both were held to their bounds
+		return c.RenewWith(ctx, id, apiv1.Renewal{Handle: handle, TTL: ttl, Idle: idle})
 	})
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func Queue() *cli.Command {
 		command.Verb{Name: "show", Usage: "show a ticket", Args: []string{"TICKET"}, Flags: command.ViewFlags(handleFlag()), Run: queueShow}.Command(),
 		command.Verb{
 			Name: "wait", Usage: "wait until a ticket advances or gets seats", Args: []string{"TICKET"}, Run: queueWait,
-			Flags: command.ReadFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `TIME`, at most 60s (default 60s)"}),
+			Flags: command.ReadFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `DURATION`, at most 60s (default 60s)"}),
 			About: "Waiting does not keep your place. Run `licet queue keep` for that.",
 		}.Command(),
 		command.Verb{Name: "keep", Usage: "keep your place in the queue", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag()), Run: queueKeep}.Command(),
@@ -60,12 +60,12 @@ func queueShow(s *command.Session) error {
 }
 
 func queueWait(s *command.Session) error {
-	wait := client.MaxWait
-	if s.IsSet("for") {
-		var err error
-		if wait, err = time.ParseDuration(s.String("for")); err != nil || wait < 0 || wait > client.MaxWait || wait%time.Second != 0 {
-			return s.Usagef("--for: %.40q is not a time in whole seconds up to %s", s.String("for"), client.MaxWait)
-		}
+	wait, err := s.Duration("for", client.MaxWait, 0, client.MaxWait)
+	if err != nil {
+		return err
+	}
+	if wait%time.Second != 0 {
+		return s.Usagef("--for: %s is not a whole number of seconds", wait)
 	}
 	return readTicket(s, func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
 		return c.WaitTicket(s.Ctx(), id, wait, o...)

@@ -17,7 +17,7 @@ func Run() *cli.Command {
 	return command.Verb{
 		Name: "run", Usage: "run a program with a seat, and return the seat afterwards", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Run: runProgram,
 		Flags: append(append(seatFlags(), alsoFlag(),
-			&cli.StringFlag{Name: "wait", Usage: "give up after `TIME`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"}),
+			&cli.StringFlag{Name: "wait", Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"}),
 			jobFlags()...),
 		About: "licet waits for a seat, runs the program and renews the seat meanwhile. Use it for CI jobs, and for tools that you\n" +
 			"can't change. Without POOL, licet chooses among the pools that you may use.\n" +

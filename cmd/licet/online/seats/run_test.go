@@ -50,9 +50,9 @@ func TestRunRefusesWrongRequests(t *testing.T) {
 		"--seat a --count 2":    "--count can't be 2",
 		"--seat=":               "--seat",
 		"--job=":                "--job",
-		"--priority 5":          "such as 30m",
-		"--priority -1m":        "such as 30m",
-		"--priority 721h":       "up to 720h",
+		"--priority 5":          "such as 2h",
+		"--priority -1m":        "such as 2h",
+		"--priority 721h":       "to 30 days",
 	} {
 		run.Want(t, command.ExitUsage, want, strings.Fields("run cad "+flags+" -- true")...)
 	}

@@ -1,0 +1,149 @@
+package noun
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// unit is a name for a number of seconds or bytes.
+type unit struct {
+	name string
+	size uint64
+}
+
+const secondsPerDay = 86400
+
+// The units of durations and sizes, the largest first.
+var (
+	timeUnits = []unit{{"year", 365 * secondsPerDay}, {"day", secondsPerDay}, {"hour", 3600}, {"minute", 60}, {"second", 1}}
+	sizeUnits = []unit{{"GB", 1 << 30}, {"MB", 1 << 20}, {"KB", 1 << 10}, {"byte", 1}}
+)
+
+// Scale says what a number of the API counts, so that people can read and type it with a unit.
+type Scale struct {
+	units []unit
+	// each is how many seconds or bytes 1 stands for.
+	each uint64
+	// Never is true if the largest value means "never".
+	Never bool
+}
+
+// The scales of durations that are stored as seconds or as days.
+var (
+	InSeconds = Scale{units: timeUnits, each: 1}
+	InDays    = Scale{units: timeUnits, each: secondsPerDay}
+)
+
+// Scales has the fields that are durations or sizes, by name.
+var Scales = map[string]Scale{
+	"offline_hours":       {timeUnits, 3600, false},
+	"usage_hours":         {timeUnits, 3600, false},
+	"job_wait_minutes":    {timeUnits, 60, false},
+	"retention_days":      {timeUnits, secondsPerDay, true},
+	"pseudonym_days":      {timeUnits, secondsPerDay, true},
+	"request_ttl_seconds": InSeconds,
+	"pass_for":            InSeconds,
+	"max_head_start":      InSeconds,
+	"offer_ttl":           InSeconds,
+	"ticket_ttl":          InSeconds,
+	"ttl_default":         InSeconds,
+	"ttl_min":             InSeconds,
+	"ttl_max":             InSeconds,
+	"linger":              InSeconds,
+	"ride_out":            InSeconds,
+	"idle_after":          InSeconds,
+	"request_bytes":       {sizeUnits, 1, false},
+}
+
+// Spell writes a value in the largest unit that is exact. most is the field's largest value.
+func (s Scale) Spell(n, most uint64) string {
+	if s.Never && n == most {
+		return Never
+	}
+	whole := n * s.each
+	for _, u := range s.units {
+		if whole%u.size != 0 || whole == 0 && u.size != s.each {
+			continue
+		}
+		if strings.HasSuffix(u.name, "B") {
+			return fmt.Sprint(whole/u.size, " ", u.name)
+		}
+		return Count(whole/u.size, u.name)
+	}
+	return ""
+}
+
+// WithUnit reads a value that has a unit, such as 30m, 1h30m, 7d or "10 min". It is not ok without
+// a unit, or if the value is finer than the scale.
+func (s Scale) WithUnit(typed string, most uint64) (n uint64, ok bool) {
+	typed = strings.ToLower(typed)
+	if typed == Never {
+		return most, s.Never
+	}
+	whole, ok := amountOf(typed, s.units)
+	if d, err := time.ParseDuration(typed); err == nil && !ok && s.units[0] == timeUnits[0] {
+		whole, ok = uint64(max(d, 0)/time.Second), d >= 0 && d%time.Second == 0 //nolint:gosec // G115: it is not negative
+	}
+	return whole / s.each, ok && whole%s.each == 0
+}
+
+// Parse reads a value with a unit, or a bare number, which counts the scale's own unit.
+func (s Scale) Parse(typed string, least, most uint64) (uint64, error) {
+	n, err := Whole(typed, 0, MaxExact)
+	ok := err == nil
+	if !ok {
+		n, ok = s.WithUnit(typed, most)
+	}
+	if ok && least <= n && n <= most {
+		return n, nil
+	}
+	kind := "a duration"
+	example := either(s.each < secondsPerDay, "2h", "30d")
+	if s.units[0] == sizeUnits[0] {
+		kind, example = "a size", "64MB"
+	}
+	return 0, fmt.Errorf("%.40q is not %s from %s to %s, such as %s", typed, kind, s.Spell(least, most), s.Spell(most, most), example)
+}
+
+// amountOf reads a number and the beginning of a unit's name, and returns seconds or bytes.
+func amountOf(typed string, units []unit) (uint64, bool) {
+	const mostDigits = 9 // so that the product can't overflow
+	word := strings.TrimLeft(typed, "0123456789")
+	digits := strings.TrimSuffix(typed, word)
+	word = strings.TrimLeft(word, " ")
+	n, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil || len(digits) > mostDigits || word == "" {
+		return 0, false
+	}
+	for _, u := range units {
+		if strings.HasPrefix(strings.ToLower(u.name)+"s", word) {
+			return n * u.size, true
+		}
+	}
+	return 0, false
+}
+
+// Duration reads a duration that can be finer than a second. A bare number counts seconds.
+func Duration(typed string, least, most time.Duration) (time.Duration, error) {
+	d, err := time.ParseDuration(typed)
+	if err != nil {
+		var seconds uint64
+		seconds, err = InSeconds.Parse(typed, 0, math.MaxUint32)
+		d = time.Duration(seconds) * time.Second //nolint:gosec // G115: it has at most 32 bits
+	}
+	if err == nil && least <= d && d <= most {
+		return d, nil
+	}
+	bounds := "up to " + spellDuration(most)
+	if least >= time.Second {
+		bounds = "from " + spellDuration(least) + " to " + spellDuration(most)
+	}
+	return 0, fmt.Errorf("%.40q is not a duration %s, such as 90s or 10m", typed, bounds)
+}
+
+func spellDuration(d time.Duration) string {
+	return InSeconds.Spell(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
+}
