@@ -58,7 +58,7 @@ func (s *service) checkout(c *call) (*answer, error) {
 	c.vouch(ask)
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: ask}})
 	if err != nil {
-		return nil, err
+		return nil, s.withQueueAdvice(err)
 	}
 	done, err := s.granted(c, cluster, sent, handle, o)
 	if err != nil {

@@ -63,6 +63,15 @@ func (v *View) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 	return v.poolStatus(p), nil
 }
 
+// QueueHasRoom reports whether one more ticket can wait in a pool.
+func (v *View) QueueHasRoom(name string) bool {
+	p, refusal := v.pool(name)
+	return refusal == nil && v.use(p).waiting < uint64(p.QueueLimit)
+}
+
+// MayQueue reports whether a request that is denied with this code could wait in a queue (rule Q1).
+func MayQueue(code Code) bool { return code.Is(queues) }
+
 // ContractOfPool returns the id of a pool's contract, or "" if there is no such pool.
 func (v *View) ContractOfPool(name string) string {
 	p, refusal := v.pool(name)
