@@ -30,6 +30,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/intake"
@@ -57,6 +58,8 @@ type Options struct {
 	// errors are NodeErrors: unauthorized, forbidden, or not_ready while the issuer is unreachable.
 	// With forbidden, the returned principal may still name a person.
 	Issued func(ctx context.Context, token string) (fsm.Principal, error)
+	// LoginProvider tells `licet login` where to get such a token.
+	LoginProvider apiv1.LoginProvider
 	// Meter receives request metrics. It may be nil.
 	Meter Meter
 	// Tracer records a span for each authenticated request. It may be nil.

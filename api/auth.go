@@ -353,3 +353,5 @@ func visible[K, T any](after K, limit int, page func(after K, n int) []T, key fu
 		}
 	}
 }
+
+func (s *service) getLoginProvider(*call) (*answer, error) { return ok(s.LoginProvider), nil }

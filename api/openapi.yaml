@@ -4358,6 +4358,26 @@ paths:
               schema: {type: string}
         "400": {$ref: "#/components/responses/BadRequest"}
         "500": {$ref: "#/components/responses/Internal"}
+  /v1/login:
+    get:
+      operationId: getLoginProvider
+      tags: [node]
+      summary: Names the OpenID Connect provider at which a command line can sign in.
+      security: []
+      x-problems:
+        "400": [bad_request]
+        "500": [internal]
+      responses:
+        "200":
+          description: The provider, or an empty object if the node has none.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LoginProvider"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "500": {$ref: "#/components/responses/Internal"}
   /metrics:
     get:
       operationId: getMetrics
@@ -9503,6 +9523,13 @@ components:
         free: {type: boolean, description: You would get a seat at once. Seats that are reserved for groups do not count.}
         used: {type: integer, format: uint64, minimum: 0}
         waiting: {type: integer, format: uint64, minimum: 0}
+    LoginProvider:
+      type: object
+      additionalProperties: false
+      properties:
+        issuer: {type: string, description: "The provider's issuer URL.", x-go-type-skip-optional-pointer: true}
+        client_id: {type: string, description: The public client to sign in with. Its ID tokens are bearer tokens for this API., x-go-type-skip-optional-pointer: true}
+      example: {issuer: https://id.acme.example/realms/acme, client_id: licet}
     Health:
       type: object
       additionalProperties: false

@@ -101,6 +101,7 @@ var routes = []route{
 	{method: "GET", path: "/healthz", whileDraining: true, open: true, handle: (*service).getHealth},
 	{method: "GET", path: "/readyz", open: true, handle: (*service).getReadiness},
 	{method: "GET", path: "/v1/openapi.yaml", whileDraining: true, open: true, handle: (*service).getDocument},
+	{method: "GET", path: "/v1/login", open: true, handle: (*service).getLoginProvider},
 	{method: "GET", path: "/metrics", right: fsm.MayMeasure, whileDraining: true, handle: (*service).getMetrics},
 	{method: "GET", path: "/debug/pprof/{profile}", right: fsm.MayAdminister, waits: true, params: []string{"seconds"}, handle: (*service).getProfile},
 	{method: "GET", path: "/v1/status", right: fsm.MaySelf, whileDraining: true, handle: (*service).getStatus},

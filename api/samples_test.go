@@ -18,6 +18,7 @@ import (
 var samples = map[string]request{
 	"getHealth":          {method: "GET", path: "/healthz", anonymous: true},
 	"getReadiness":       {method: "GET", path: "/readyz", anonymous: true},
+	"getLoginProvider":   {method: "GET", path: "/v1/login", anonymous: true},
 	"getDocument":        {method: "GET", path: "/v1/openapi.yaml", anonymous: true},
 	"getMetrics":         {method: "GET", path: "/metrics"},
 	"getProfile":         {method: "GET", path: "/debug/pprof/heap"},

@@ -119,8 +119,12 @@ func (c *Client) build(ctx context.Context, endpoint string, r *request) (*http.
 	if err != nil {
 		return nil, err
 	}
-	if c.token != "" {
-		hr.Header.Set("Authorization", "Bearer "+c.token)
+	token := c.token
+	if token == "" && c.currentToken != nil {
+		token = c.currentToken()
+	}
+	if token != "" {
+		hr.Header.Set("Authorization", "Bearer "+token)
 	}
 	if r.body != nil || r.source != nil {
 		hr.Header.Set("Content-Type", cmp.Or(r.kind, jsonType))

@@ -37,6 +37,9 @@ type Options struct {
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
 	// endpoint. It may be empty.
 	Token string
+	// CurrentToken is for a token that expires. If Token is empty, the client calls it before each
+	// request, possibly from several goroutines at once. It may be nil.
+	CurrentToken func() string
 	// Timeout limits each call, including all its attempts and waits. A context may set a shorter
 	// limit. Zero means DefaultTimeout.
 	Timeout time.Duration
@@ -81,6 +84,8 @@ type Client struct {
 	attempt   time.Duration
 	http      *http.Client
 	waiting   func(string, time.Duration)
+	// currentToken is Options.CurrentToken.
+	currentToken func() string
 	// preferred is the index of the endpoint that answered last.
 	preferred *atomic.Int32
 	clock     clock
@@ -123,7 +128,7 @@ func New(o Options) (*Client, error) {
 	return &Client{
 		endpoints: endpoints, token: o.Token, timeout: timeout, attempt: min(cmp.Or(o.Attempt, DefaultAttempt), timeout),
 		http: hc, waiting: o.Waiting, preferred: new(atomic.Int32), clock: newClock(), vendors: vendors, provable: o.ProvableSeats,
-		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets),
+		seen: new(atomic.Uint64), setBack: o.SetBack, older: new(olderTickets), currentToken: o.CurrentToken,
 	}, nil
 }
 

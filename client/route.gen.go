@@ -90,6 +90,7 @@ const (
 	routeGetHealth          route = "GET /healthz"
 	routeGetReadiness       route = "GET /readyz"
 	routeGetDocument        route = "GET /v1/openapi.yaml"
+	routeGetLoginProvider   route = "GET /v1/login"
 	routeGetMetrics         route = "GET /metrics"
 	routeGetProfile         route = "GET /debug/pprof/{profile}"
 	routeGetStatus          route = "GET /v1/status"
@@ -373,6 +374,11 @@ func (c *Client) Lease(ctx context.Context, id uint64, options ...ReadOption) (*
 // ReturnBorrow returns a borrow early, with its token (rule K4).
 func (c *Client) ReturnBorrow(ctx context.Context, token string) (*Answer[apiv1.LeaseEnded], error) {
 	return call[apiv1.LeaseEnded](ctx, c, routeReturnBorrow.write(ctx).with(apiv1.BorrowReturn{Token: token}))
+}
+
+// LoginProvider names the OpenID Connect provider whose tokens the node accepts. It needs no token.
+func (c *Client) LoginProvider(ctx context.Context) (*Answer[apiv1.LoginProvider], error) {
+	return call[apiv1.LoginProvider](ctx, c, routeGetLoginProvider.read(nil))
 }
 
 // Responsible returns the address that is notified when a limit stops somebody (rule A6).

@@ -172,7 +172,7 @@ func TestGrammar(t *testing.T) {
 			bad: []string{"h", "http://h", "HTTPS://h", "https://", "https://h:", "https://0.0.0.0", "https://u:p@h", "https://h?x=1", "https://h#f", "https://h h", "https://h/\n", "https://h/" + strings.Repeat("a", 247)},
 		},
 		{keys: "backup.copy_dir", good: []string{"", "/mnt/a b"}, bad: []string{"a", "host:/a", "~/a"}},
-		{keys: "oidc.audience backup.copy_command", good: []string{"", "licet", "api://licet", strings.Repeat("a", 256)}, bad: []string{" a", "a ", "a\nb", "\xff", strings.Repeat("a", 257)}},
+		{keys: "oidc.audience oidc.login_client_id backup.copy_command", good: []string{"", "licet", "api://licet", strings.Repeat("a", 256)}, bad: []string{" a", "a ", "a\nb", "\xff", strings.Repeat("a", 257)}},
 		{keys: "oidc.group_claim oidc.user_claim mail.oauth_scope", good: []string{"groups", "realm_access.roles", "https://acme.example/roles"}, bad: []string{"", " a", "a\x00", strings.Repeat("a", 257)}},
 		{
 			keys: "oidc.roles", good: []string{"", "operator ops", "site-operator?site=paris Paris operators", "client?pool=a&pool=b&user_claim=email cn=x; ou=y", "a b, c d", "x " + strings.Repeat("a", 256)},

@@ -147,6 +147,8 @@ type OIDC struct {
 	GroupClaim string
 	// UserClaim is the claim with the name under which a person has seats.
 	UserClaim string
+	// LoginClientID is the public client of `licet login`; empty means Audience.
+	LoginClientID string
 	// ClientSecretFile is for signing in to the console; empty for a public client.
 	ClientSecretFile string
 	// Roles are "ROLE GROUP" or "ROLE?SCOPE GROUP", whose parts this package does not know; at least one if Issuer is given.

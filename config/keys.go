@@ -37,7 +37,7 @@ var sections = []struct{ name, doc string }{
 	{"audit", "This node's files with the audit trail, below node.data_dir. They keep rows that the cluster has forgotten."},
 	{"backup", "Backups that this node writes by itself. It reads each one back, and keeps the 3 newest, one of each of the last 7 days, and one of each of the last 5 weeks."},
 	{"mail", "The mail server for notices. The leader sends them, so set this on all nodes. Without mail.server there are no mails."},
-	{"webhooks", "How notices reach the webhooks of `licet webhook add`."},
+	{"webhooks", "How notices reach the webhooks of `licet settings webhook create`."},
 	{"log", "The node's own log, on standard error."},
 	{"tracing", "Traces of requests across nodes, for an OpenTelemetry collector. Without tracing.endpoint this is off."},
 }
@@ -107,7 +107,7 @@ var keys = []key{
 	},
 	{
 		name: "http.client_ca",
-		doc:  "PEM file with authorities. If you set it, every client of the API needs a certificate from one of them (`licet tls client`), besides the token. This also applies to health checks.",
+		doc:  "PEM file with authorities. If you set it, every client of the API needs a certificate from one of them (`licet cluster tls client`), besides the token. This also applies to health checks.",
 		kind: fileName(func(c *Config) *string { return &c.HTTP.ClientCA }, publicFile, true),
 	},
 	{
@@ -143,7 +143,7 @@ var keys = []key{
 	},
 	{
 		name: "gossip.key_file",
-		doc:  "File with a key in base64 (16, 24 or 32 bytes), the same on all nodes. Only its owner may read it. `licet tls init` and `licet gossip key make` create one. This is only the first key: after a rotation, the keys in node.data_dir count. Without a key gossip is not encrypted, which only works on a loopback address.",
+		doc:  "File with a key in base64 (16, 24 or 32 bytes), the same on all nodes. Only its owner may read it. `licet cluster tls init` and `licet cluster gossip-key create` create one. This is only the first key: after a rotation, the keys in node.data_dir count. Without a key gossip is not encrypted, which only works on a loopback address.",
 		kind: fileName(func(c *Config) *string { return &c.Gossip.KeyFile }, secretFile, true),
 	},
 	{
@@ -169,7 +169,7 @@ var keys = []key{
 	},
 	{
 		name: "tls.cert", own: true, mandatory: true, unless: "tls.ca_key", example: "bordeaux.pem",
-		doc:  "PEM file with this node's certificate. It has the URI licet:node:<node.id>, and licet-site:<node.site> if it is only valid at that site. `licet tls check` finds mistakes.",
+		doc:  "PEM file with this node's certificate. It has the URI licet:node:<node.id>, and licet-site:<node.site> if it is only valid at that site. `licet cluster tls check` finds mistakes.",
 		kind: fileName(func(c *Config) *string { return &c.TLS.Cert }, publicFile, true),
 	},
 	{
@@ -195,7 +195,7 @@ var keys = []key{
 	},
 	{
 		name: "cluster.vendor_keys", own: true, example: "vendor.pub",
-		doc:  "Files with the public keys of one vendor, the most senior first. They count only when the nodes form the cluster. Admit other vendors, or all, with `licet vendors admit`.",
+		doc:  "Files with the public keys of one vendor, the most senior first. They count only when the nodes form the cluster. Admit other vendors, or all, with `licet vendors add`.",
 		kind: fileNames(func(c *Config) *[]string { return &c.Cluster.VendorKeys }, 16),
 	},
 	{
@@ -280,6 +280,11 @@ var keys = []key{
 		name: "oidc.client_secret_file",
 		doc:  "File with the secret of the client with which people sign in to the console; oidc.audience is its id. A public client has none.",
 		kind: fileName(func(c *Config) *string { return &c.OIDC.ClientSecretFile }, secretFile, true),
+	},
+	{
+		name: "oidc.login_client_id",
+		doc:  "Id of a public client for licet login, if the client of oidc.audience needs a secret. Nodes then accept the tokens for this client too.",
+		kind: claimText(func(c *Config) *string { return &c.OIDC.LoginClientID }, true),
 	},
 	{
 		name: "oidc.roles",

@@ -2567,6 +2567,15 @@ type Login struct {
 	Reason string `json:"reason,omitempty"`
 }
 
+// LoginProvider Example: {"client_id":"licet","issuer":"https://id.acme.example/realms/acme"}
+type LoginProvider struct {
+	// ClientID The public client to sign in with. Its ID tokens are bearer tokens for this API.
+	ClientID string `json:"client_id,omitempty"`
+
+	// Issuer The provider's issuer URL.
+	Issuer string `json:"issuer,omitempty"`
+}
+
 // LoginQuestion Example: {"name":"ann@acme.example"}
 type LoginQuestion struct {
 	// Name The name as the person typed it.

@@ -23,6 +23,16 @@ routes:
     responses:
       200: {description: This document., mediaType: application/yaml, schema: {type: string}}
 
+  - route: GET /v1/login
+    operationId: getLoginProvider
+    kinds: [open]
+    summary: Names the OpenID Connect provider at which a command line can sign in.
+    responses:
+      200: {description: "The provider, or an empty object if the node has none.", schema: LoginProvider}
+    client: |
+      // LoginProvider names the OpenID Connect provider whose tokens the node accepts. It needs no token.
+      LoginProvider()
+
   - route: GET /metrics
     operationId: getMetrics
     kinds: [local, MayMeasure, whileDraining]
@@ -65,6 +75,12 @@ routes:
       200: {description: The node., schema: NodeStatus}
 
 schemas:
+  LoginProvider:
+    properties:
+      issuer: {type: string, description: The provider's issuer URL.}
+      client_id: {type: string, description: The public client to sign in with. Its ID tokens are bearer tokens for this API.}
+    example: {issuer: "https://id.acme.example/realms/acme", client_id: licet}
+
   Health:
     required: [status]
     properties:

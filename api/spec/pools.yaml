@@ -246,11 +246,11 @@ schemas:
     description: The definition of a pool (rules P1 to P7). Times are in seconds.
     required: [name, contract, size, products]
     properties:
-      name: {is: Name, flag: "`NAME` of the pool"}
-      contract: {is: ContractName, flag: "`CONTRACT` of the pool"}
+      name: {is: Name, flag: "`NAME` of the pool, as in earlier releases: pool create then makes an inactive pool without a queue"}
+      contract: {is: ContractName, flag: "`CONTRACT` that the seats are charged to"}
       more_contracts: {type: array, maxItems: 15, items: ContractName, description: "Further contracts of the same vendor, whose seats add to those of `contract` (rule U1)."}
       size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats of all products can be in use at once; units, if they take those (rule U2).",
-        flag: "`N` seats at a time", label: Seats, hint: "How many can be in use at once, of all products together. Units, if the products cost those.", about: [contract_exhausted, quantity_reached]}
+        flag: "`N` seats can be in use at once", label: Seats, hint: "How many can be in use at once, of all products together. Units, if the products cost those.", about: [contract_exhausted, quantity_reached]}
       shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).",
         flag: "reserve no seats, but use those that the contract's other pools leave", label: Use only seats that other pools leave free}
       valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35,
@@ -268,11 +268,11 @@ schemas:
       restriction: Restriction
       limits: {type: array, maxItems: 1000, items: SeatLimit}
       trust_caller_groups: {type: boolean, pointer: true, description: "The groups that a request names count (rule W2). Absent: false for a new pool, and unchanged for an existing one.",
-        flag: "believe the groups that a request names; a new pool doesn't"}
+        flag: "trust the groups that clients send; a new pool doesn't"}
       login_domain: {type: string, minLength: 1, maxLength: 254, kind: Line, description: "The login ann is the person ann@ this domain; absent: it matches ann@ any domain in the pool's lists (rule W1).",
         flag: "the login ann is the person ann@`DOMAIN`; an empty DOMAIN removes it"}
       queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.",
-        flag: "at most `N` may wait in the queue", heading: Queue, label: Requests that may wait, hint: "Empty: there is no queue."}
+        flag: "at most `N` requests may wait in the queue; 0 turns the queue off", heading: Queue, label: Requests that may wait, hint: "Empty: there is no queue."}
       queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).",
         flag: "at most `N` requests of one user may wait", label: Requests of one person that may wait, hint: "Empty: as many as the queue has room for."}
       pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).",
@@ -291,7 +291,7 @@ schemas:
       linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in.,
         label: A returned seat stays with its user for, hint: "Such as 2 minutes. Empty: it is free at once."}
       ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "For how long people keep their seats while their site is cut off (rule S1); 0, the default: only until the lease ends. If the site loses power, its seats stay taken that long.",
-        flag: "let people keep their seats for `DURATION` while their site is cut off; 0 turns it off", heading: When a site is cut off, label: People there keep working for, hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes."}
+        flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off", heading: When a site is cut off, label: People there keep working for, hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes."}
       idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.",
         flag: "take a seat back when nobody has used its program for `DURATION` and somebody waits; 0 never does", heading: Idle seats, label: An unused program loses its seat after, hint: "Such as 30 minutes. Empty: never. The holder is warned first."}
       idle_always: {type: boolean, default: false, description: "Idle seats go back even if nobody waits for them (rule L3).",

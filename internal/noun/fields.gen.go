@@ -96,10 +96,10 @@ var OwnSeatFields = Fields{
 
 // PoolDefinitionFields are the fields of [apiv1.PoolDefinition].
 var PoolDefinitionFields = Fields{
-	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true, Flag: "`NAME` of the pool"},
-	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true, Flag: "`CONTRACT` of the pool"},
+	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true, Flag: "`NAME` of the pool, as in earlier releases: pool create then makes an inactive pool without a queue"},
+	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true, Flag: "`CONTRACT` that the seats are charged to"},
 	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 15, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
-	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "`N` seats at a time", Label: "Seats", Hint: "How many can be in use at once, of all products together. Units, if the products cost those.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
+	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "`N` seats can be in use at once", Label: "Seats", Hint: "How many can be in use at once, of all products together. Units, if the products cost those.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
 	{Name: "shared", Kind: KindBool, Flag: "reserve no seats, but use those that the contract's other pools leave", Label: "Use only seats that other pools leave free"},
 	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool ends with its contract at the latest."},
 	{Name: "fixed", Kind: KindBool, Flag: "only operators may change its size and end, or delete it"},
@@ -110,9 +110,9 @@ var PoolDefinitionFields = Fields{
 	{Name: "seats", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: OwnSeatFields}},
 	{Name: "restriction", Kind: KindObject, Fields: RestrictionFields},
 	{Name: "limits", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: SeatLimitFields}},
-	{Name: "trust_caller_groups", Kind: KindBool, Flag: "believe the groups that a request names; a new pool doesn't"},
+	{Name: "trust_caller_groups", Kind: KindBool, Flag: "trust the groups that clients send; a new pool doesn't"},
 	{Name: "login_domain", Kind: KindLine, Min: 1, Max: 254, Flag: "the login ann is the person ann@`DOMAIN`; an empty DOMAIN removes it"},
-	{Name: "queue_limit", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` may wait in the queue", Label: "Requests that may wait", Hint: "Empty: there is no queue.", Heading: "Queue"},
+	{Name: "queue_limit", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` requests may wait in the queue; 0 turns the queue off", Label: "Requests that may wait", Hint: "Empty: there is no queue.", Heading: "Queue"},
 	{Name: "queue_limit_each", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` requests of one user may wait", Label: "Requests of one person that may wait", Hint: "Empty: as many as the queue has room for."},
 	{Name: "pass_for", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "smaller requests may pass a ticket until it has waited for `DURATION`", Label: "Small requests may pass a big one for", Hint: "Such as 10 minutes. Empty: strictly in order."},
 	{Name: "max_head_start", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "an urgent request may stand in the queue as if it had come up to `DURATION` earlier", Label: "Longest head start for urgent requests", Hint: "Such as 30 minutes. Empty: only for tokens that allow one."},
@@ -123,7 +123,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "ttl_min", Kind: KindNumber, Min: 10, Max: 2592000},
 	{Name: "ttl_max", Kind: KindNumber, Min: 10, Max: 2592000},
 	{Name: "linger", Kind: KindNumber, Min: 0, Max: 86400, Label: "A returned seat stays with its user for", Hint: "Such as 2 minutes. Empty: it is free at once."},
-	{Name: "ride_out", Kind: KindNumber, Min: 0, Max: 604800, Flag: "let people keep their seats for `DURATION` while their site is cut off; 0 turns it off", Label: "People there keep working for", Hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes.", Heading: "When a site is cut off"},
+	{Name: "ride_out", Kind: KindNumber, Min: 0, Max: 604800, Flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off", Label: "People there keep working for", Hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes.", Heading: "When a site is cut off"},
 	{Name: "idle_after", Kind: KindNumber, Min: 0, Max: 31622400, Flag: "take a seat back when nobody has used its program for `DURATION` and somebody waits; 0 never does", Label: "An unused program loses its seat after", Hint: "Such as 30 minutes. Empty: never. The holder is warned first.", Heading: "Idle seats"},
 	{Name: "idle_always", Kind: KindBool, Flag: "take idle seats back even if nobody waits", Label: "Take idle seats back even if nobody waits"},
 }

@@ -31,6 +31,8 @@ type Options struct {
 	Name string
 	// Audience is what tokens must be for.
 	Audience string
+	// LoginClient is the client of `licet login`, if it is another one. Its tokens are accepted too.
+	LoginClient string
 	// Secret is that of the client called Audience, with which browsers sign in; empty for a public client.
 	Secret string
 	// UserClaim names the claim with the name under which a person has seats, unless a role has its own.

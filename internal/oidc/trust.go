@@ -146,12 +146,22 @@ func (t *trust) verify(ctx context.Context, token string, o *Options) (*gooidc.I
 	for n, a := range t.algorithms {
 		names[n] = string(a)
 	}
-	id, err := gooidc.NewVerifier(o.Name, keys, &gooidc.Config{ClientID: o.Audience, SupportedSigningAlgs: names, Now: o.Now}).Verify(ctx, token)
+	id, err := gooidc.NewVerifier(o.Name, keys, &gooidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: names, Now: o.Now}).Verify(ctx, token)
 	if keys.unknown {
 		// go-oidc does not wrap what its key set says.
 		return nil, errUnknownKey
 	}
-	return id, err
+	if err != nil {
+		return nil, err
+	}
+	// go-oidc can check for only one audience.
+	accepted := func(audience string) bool {
+		return audience != "" && (audience == o.Audience || audience == o.LoginClient)
+	}
+	if !slices.ContainsFunc(id.Audience, accepted) {
+		return nil, fmt.Errorf("expected audience %q, got %q", o.Audience, id.Audience)
+	}
+	return id, nil
 }
 
 // keySet verifies one token. go-oidc's own would ask the issuer for each token with an unknown key or a wrong signature, and

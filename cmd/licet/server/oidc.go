@@ -39,7 +39,7 @@ func issuedBy(i *oidc.Issuer) func(context.Context, string) (fsm.Principal, erro
 
 // issuerOptions reads what the configuration only names, and what it does not understand.
 func issuerOptions(c config.OIDC) (oidc.Options, error) {
-	o := oidc.Options{Name: c.Issuer, Audience: c.Audience, Claim: c.GroupClaim, UserClaim: c.UserClaim}
+	o := oidc.Options{Name: c.Issuer, Audience: c.Audience, LoginClient: c.LoginClientID, Claim: c.GroupClaim, UserClaim: c.UserClaim}
 	var err error
 	if c.ClientSecretFile != "" {
 		if o.Secret, err = ReadSecret("oidc.client_secret_file", c.ClientSecretFile, 1); err != nil {
