@@ -59,7 +59,7 @@ func lotsOf(doc *signed.Contract) (lots []lot) {
 func (o *order) pools() []fsm.PoolStatus { return o.state.Pools(o.contract.Key(), "", math.MaxInt) }
 
 func (o *order) checkWish() error {
-	const next = "Leave it out. `licet pool change` changes a pool afterwards."
+	const next = "Leave it out. `licet pool update` changes a pool afterwards."
 	switch lots, w := lotsOf(o.contract.Doc), o.wish; {
 	case len(lots) == 0 && w.ValidUntilMs != 0:
 		return unfit("valid_until", "Put the end into the contract.", "The contract has only accounts, so there is no pool that could end.")
@@ -93,7 +93,7 @@ func (o *order) renewPools() error {
 		p := slices.MinFunc(pools, func(a, b fsm.PoolStatus) int { return cmp.Compare(a.ID, b.ID) })
 		next := proto.CloneOf(p.Pool.Pool)
 		if w := o.wish; len(p.MoreContracts) > 0 && (w.Size != 0 || w.ValidUntilMs != 0) {
-			return unfit("size", "Leave out the size and the end. `licet pool change` changes the pool afterwards.", "Pool %s has the seats of other contracts, too.", p.Name)
+			return unfit("size", "Leave out the size and the end. `licet pool update` changes the pool afterwards.", "Pool %s has the seats of other contracts, too.", p.Name)
 		}
 		// A pool that has all that its contracts grant is meant to grow with them.
 		if own, others := o.granted(p); p.Shared && own > 0 && p.Size >= own+others {

@@ -176,7 +176,7 @@ func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.OwnerOf(lease, ticket)
 	if !c.ownsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
 		p := problemf(apiv1.CodeForbidden, "This is not yours: you are %s.", c.person())
-		p.next, p.challenge = "`licet mine` lists what is yours.", challengeScope
+		p.next, p.challenge = "`licet lease mine` lists what is yours.", challengeScope
 		return p
 	}
 	c.principal.Role, c.principal.Scope = fsm.OfClient, fsm.Scope{Pools: []string{pool}, User: user}

@@ -120,8 +120,8 @@ func (s *service) adviseAdmission(err error) error {
 			// These are the first vendor's keys. There may be none, or the caller may be another.
 			p.detail = before + "."
 		}
-		p.next = "If the vendor is new, an operator admits it first: `licet vendors admit NAME FILE`. If only its key is new, ask for a statement " +
-			"for `licet vendor-key apply`. The setting cluster.vendor_keys counts only at the cluster's first start."
+		p.next = "If the vendor is new, an operator admits it first: `licet vendors add NAME FILE`. If only its key is new, ask for a statement " +
+			"for `licet vendors key apply`. The setting cluster.vendor_keys counts only at the cluster's first start."
 		return p
 	}
 	return err

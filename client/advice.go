@@ -41,7 +41,7 @@ func adviceOn(err error) string {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "Look at this machine's clock; if it is right, give the node a new certificate and send it SIGHUP."
 	case errors.As(err, &invalid):
-		return "Give the node another certificate: `licet tls check` says what is wrong with one."
+		return "Give the node another certificate: `licet cluster tls check` says what is wrong with one."
 	case errors.As(err, &plain), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return "This port does not use TLS; write http:// instead of https://, or correct the port."
 	case errors.As(err, &alert) && alert.Op == "remote error":

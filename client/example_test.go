@@ -142,7 +142,7 @@ func ExampleClient_Events() {
 // This program receives notices from the cluster. Anybody who knows its URL can post to it, so it
 // verifies each request.
 func ExampleVerifyWebhook() {
-	text, err := os.ReadFile("keys.pem") // from `licet keys --out keys.pem`
+	text, err := os.ReadFile("keys.pem") // from `licet cluster keys --out keys.pem`
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -159,7 +159,7 @@ func provenBy(vendors []ed25519.PublicKey, proof, request string, content []byte
 }
 
 func unproven(key string, meta Meta, body []byte, err error) *Error {
-	next := "Ask the vendor to sign the contract for this cluster: `licet keys` shows the key that the vendor needs."
+	next := "Ask the vendor to sign the contract for this cluster: `licet cluster keys` shows the key that the vendor needs."
 	switch {
 	case errors.Is(err, errOlderNode):
 		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes Licet-Prove."

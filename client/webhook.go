@@ -34,7 +34,7 @@ type Notification struct {
 }
 
 // VerifyWebhook reads a webhook request and verifies that the cluster signed it within the last
-// five minutes. keys holds the cluster's public keys, from `licet keys --out` or Client.Keys. The
+// five minutes. keys holds the cluster's public keys, from `licet cluster keys --out` or Client.Keys. The
 // request follows Standard Webhooks, with a v1a (Ed25519) signature.
 //
 // Answer with a 2xx status once you have stored the notice. Otherwise the cluster treats the

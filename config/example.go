@@ -12,7 +12,7 @@ const exampleHead = `# Configuration of a licet node. Every key stands here with
 #
 # LICET_<SECTION>_<KEY> in the environment overrides a key (LICET_RAFT_TRAILING_LOGS), and --set section.key=value
 # overrides both. Lists are comma-separated there. Relative file names begin at this file's directory.
-# Unknown keys are errors. "licet config check" says what is wrong with a file.
+# Unknown keys are errors. "licet cluster config check" says what is wrong with a file.
 `
 
 // Example returns a complete configuration file with comments: every key, its meaning, bounds and default.

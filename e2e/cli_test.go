@@ -4,12 +4,15 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/catalog"
+	"github.com/licet/licet/cmd/licet/command"
 )
 
 // badCall is a wrong use of a verb. Words are split at spaces; @name is a file of
@@ -61,7 +64,6 @@ var badCalls = map[string][]badCall{
 	"account create": {
 		{2, ""},
 		{2, "1"},
-		{2, "1 ann"},
 		{2, "1 ann --area"},
 		{2, "1 ann --area a/b"},
 		{2, "x ann --area primary"},
@@ -223,6 +225,11 @@ var badCalls = map[string][]badCall{
 	"vendor-key apply":           {{2, ""}, {2, "@signed @signed"}, {2, "@nowhere"}, {2, "@dir"}, {2, "@empty"}, {2, "@noise"}, {2, "@big"}, {2, "@signed"}, {2, "@key"}, {2, "@signed --colour"}},
 	"vendor endorse":             {{2, ""}, {2, "x"}, {2, "--key @nowhere --adds @foreignpub --name a"}, {2, "--key @noise --adds @foreignpub --name a"}, {2, "--key @foreignkey"}, {2, "--key @foreignkey --adds @foreignpub"}, {2, "--key @foreignkey --adds @noise --name a"}, {2, "--key @foreignkey --revokes a/b"}, {2, "--key @foreignkey --revokes 0123456789abcdef --days 0"}, {2, "--key @foreignkey --revokes 0123456789abcdef --days 367"}, {2, "--colour"}},
 	"gossip key rotate":          {{2, "x"}, {2, "--dry-run"}, {2, "--colour"}},
+	"login":                      {{2, "@yaml"}, {2, "nowhere.licet"}, {2, "a b"}},
+	"logout":                     {{2, "x"}},
+	"pool apply":                 {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}, {3, "-f @pool"}},
+	"pool edit":                  {{2, ""}, {2, "a/b"}, {4, "nobody"}},
+	"settings webhook update":    {{2, "ops"}, {4, "nobody https://a.example/"}},
 	"config check":               {{2, ""}, {2, "@nowhere"}, {2, "@dir"}, {2, "@empty"}, {2, "@noise"}, {2, "@big"}, {2, "@yaml"}, {2, "@config @config"}, {2, "@config --set"}, {2, "@config --set x"}, {2, "@config --set colour.red=1"}, {2, "@config --set node.id=A"}, {2, "@config --set node.id=@long"}},
 	"config example":             {{2, "x"}, {2, "--colour"}},
 	"server":                     {{2, ""}, {2, "x"}, {2, "--config"}, {2, "--config @nowhere"}, {2, "--config @dir"}, {2, "--config @noise"}, {2, "--config @big"}, {2, "--config @config --set x"}, {2, "--config @config --set node.id=A"}},
@@ -250,17 +257,21 @@ func TestBadCalls(t *testing.T) {
 	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token")}
 
 	t.Run("every verb is tried", func(t *testing.T) {
-		verbs := verbsOf(t)
-		for _, verb := range verbs {
-			if len(badCalls[verb]) == 0 {
+		// Many are tried under their released spellings, which must keep their exit codes.
+		app := catalog.Program("").App(command.Streams{})
+		tried := map[*cli.Command]bool{}
+		for verb := range badCalls {
+			c, err := command.Resolve(app, strings.Fields(verb)...)
+			if err != nil {
+				t.Errorf("licet %s is tried and is not there: %v", verb, err)
+			}
+			tried[c] = true
+		}
+		command.Walk(app.Commands, func(verb string, c *cli.Command) {
+			if len(c.Subcommands) == 0 && !tried[c] {
 				t.Errorf("licet %s is not tried", verb)
 			}
-		}
-		for verb := range badCalls {
-			if !slices.Contains(verbs, verb) {
-				t.Errorf("licet %s is tried and is not there: %v", verb, verbs)
-			}
-		}
+		})
 	})
 	for verb, calls := range badCalls {
 		t.Run(verb, func(t *testing.T) {
@@ -290,35 +301,6 @@ func TestBadCalls(t *testing.T) {
 	if after := c.contents(); after != before {
 		t.Errorf("the state has changed to\n%s\nfrom\n%s", after, before)
 	}
-}
-
-// verbsOf takes all verbs out of the help.
-func verbsOf(t *testing.T) []string {
-	t.Helper()
-	listed := func(path ...string) []string {
-		_, list, ok := strings.Cut(helpOf(strings.Join(path, " ")), "Commands:\n")
-		if !ok {
-			return nil
-		}
-		list, _, _ = strings.Cut(list, "\n\n")
-		var names []string
-		for _, m := range regexp.MustCompile(`(?m)^  ([a-z-]+)  `).FindAllStringSubmatch(list, -1) {
-			names = append(names, m[1])
-		}
-		return names
-	}
-	var walk func(path ...string) []string
-	walk = func(path ...string) (verbs []string) {
-		below := listed(path...)
-		if len(below) == 0 {
-			return []string{strings.Join(path, " ")}
-		}
-		for _, name := range below {
-			verbs = append(verbs, walk(append(slices.Clone(path), name)...)...)
-		}
-		return verbs
-	}
-	return walk()
 }
 
 // badFiles are the files that badCalls names.

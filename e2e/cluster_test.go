@@ -48,7 +48,7 @@ type setup struct {
 	prepare func(*Node)
 	// edition runs the nodes and makes their secrets; nil is the one under test.
 	edition *edition
-	// tlsFlags are added to `licet tls init`.
+	// tlsFlags are added to `licet cluster tls init`.
 	tlsFlags []string
 }
 

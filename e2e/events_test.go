@@ -106,7 +106,7 @@ func TestEventsSurviveTheLeader(t *testing.T) {
 	}
 }
 
-// followByCommand has `licet events` write into a file.
+// followByCommand has `licet audit events` write into a file.
 func (c *Cluster) followByCommand(t *testing.T) (file string, p *process) {
 	t.Helper()
 	out, err := os.Create(c.path("events"))

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
 )
 
 // reader follows a page: with a shell in a directory, and a cluster that `licet dev` made there, or the source.
@@ -115,6 +117,7 @@ func newReader(t *testing.T) *reader {
 // newSource has the reader begin with a copy of the source, as a clone has it, and nothing else.
 func (r *reader) newSource() {
 	r.t.Helper()
+	r.usePorts()
 	r.sourced = true
 	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
 		local, _ := filepath.Rel("..", name)
@@ -212,11 +215,25 @@ func (r *reader) newCluster() {
 	r.copy(filepath.Join(r.dir, "licet-dev"), filepath.Join(r.scratch, "licet-dev"))
 	r.prepare("start all")
 	r.well()
+	r.usePorts()
 	code, keys, errs := runLicet(r.t, append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "keys", "--out", "-")
 	if code != 0 {
 		r.t.Fatalf("licet keys: %d\n%s", code, errs)
 	}
 	r.inbox.trust(r.t, keys)
+}
+
+// usePorts saves a login without a token, so that this cluster's ports stand in for the default ones.
+func (r *reader) usePorts() {
+	r.t.Helper()
+	var login connection.File
+	for i := range sites {
+		login.Endpoints = append(login.Endpoints, "http://"+loopback(r.base+i))
+	}
+	dir := filepath.Join(r.scratch, "licet")
+	if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "login.json"), login.Text(), 0o600)); err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 // well returns when the leader knows of the members that run that they are well, and of the others that they are not. One that was wiped
@@ -282,14 +299,14 @@ func (r *reader) startShell() {
 	r.input, r.ends = input, bufio.NewReader(ends)
 }
 
-// environment is that of a reader's terminals. Who begins with the source has no licet in the PATH, and all have the ports of
-// this cluster for the default ones.
+// environment is that of a reader's terminals. Who begins with the source has no licet in the PATH.
 func (r *reader) environment() []string {
-	var endpoints []string
-	for i := range sites {
-		endpoints = append(endpoints, "http://"+loopback(r.base+i))
+	// Pages show what a terminal gets. The reader's login must not replace that of whoever runs the test.
+	config, _ := os.UserConfigDir()
+	env := []string{
+		"LICET_TIMEOUT=1m", "LC_ALL=C.UTF-8", "LICET_OUTPUT=short", fmt.Sprint("DEVFLAGS=--base-port=", r.base),
+		"XDG_CONFIG_HOME=" + r.scratch, "GOENV=" + cmp.Or(os.Getenv("GOENV"), filepath.Join(config, "go", "env")),
 	}
-	env := []string{"LICET_TIMEOUT=1m", "LC_ALL=C.UTF-8", "LICET_ENDPOINTS=" + strings.Join(endpoints, ","), fmt.Sprint("DEVFLAGS=--base-port=", r.base)}
 	authority := filepath.Join(r.scratch, "receivers.pem")
 	if err := os.WriteFile(authority, []byte(r.inbox.authority), 0o600); err != nil {
 		r.t.Fatal(err)

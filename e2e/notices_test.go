@@ -247,7 +247,7 @@ func (x *inbox) tested(t *testing.T, c *Cluster) {
 	}
 }
 
-// trust has the webhook take what is signed with the keys that `licet keys --out -` says.
+// trust has the webhook take what is signed with the keys that `licet cluster keys --out -` says.
 func (x *inbox) trust(t *testing.T, text string) {
 	t.Helper()
 	keys, err := client.ParsePublicKeys([]byte(text))

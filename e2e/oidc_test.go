@@ -41,11 +41,19 @@ func startOpenID(t *testing.T) *openID {
 		if p.down.Load() {
 			panic(http.ErrAbortHandler)
 		}
-		if r.URL.Path == "/auth" || r.URL.Path == "/token" {
+		switch r.URL.Path {
+		case "/auth", "/token", "/device":
 			p.browsers.Load().ServeHTTP(w, r)
-			return
+		case "/.well-known/openid-configuration":
+			// The library's provider has no device flow.
+			plain := httptest.NewRecorder()
+			says.ServeHTTP(plain, r)
+			more := fmt.Sprintf(`{"device_authorization_endpoint":"%s/device","scopes_supported":["offline_access","groups"],`, p.URL)
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, strings.Replace(plain.Body.String(), "{", more, 1))
+		default:
+			says.ServeHTTP(w, r)
 		}
-		says.ServeHTTP(w, r)
 	}))
 	t.Cleanup(p.Close)
 	says.SetIssuer(p.URL)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -183,6 +184,7 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 		})
 		env := []string{"LICET_TOKEN_FILE=" + filepath.Join(dir, "token"), "LICET_ENDPOINTS=http://" + loopback(base)}
 		if rotate {
+			tryWhatDevSuggests(t, out.String())
 			if code, out, errs := runLicet(t, env, "gossip", "key", "rotate"); code != 0 {
 				t.Fatalf("exit code %d: %s%s", code, out, errs)
 			}
@@ -205,6 +207,20 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 		if info, err := os.Stat(filepath.Join(dir, secret)); err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v, %v", secret, info, err)
 		}
+	}
+}
+
+// tryWhatDevSuggests runs the line to log in, and the three commands after it.
+func tryWhatDevSuggests(t *testing.T, said string) {
+	t.Helper()
+	lines := regexp.MustCompile(`(?m)^  \S*licet (.*)$`).FindAllStringSubmatch(said, -1)
+	if len(lines) != 4 {
+		t.Fatalf("%d commands in\n%s", len(lines), said)
+	}
+	u := newUser(t)
+	u.logIn("Logged in", strings.Fields(lines[0][1])[1:]...)
+	for _, line := range lines[1:] {
+		u.want(0, "rigs", strings.Fields(line[1])...)
 	}
 }
 

@@ -71,10 +71,10 @@ func TestVendorsProgram(t *testing.T) {
 	c.fails(0, "pool", "activate", "desk")
 	refused("a contract for any cluster")
 
-	// The customer sends what `licet keys` prints, and the vendor signs the contract for it.
+	// The customer sends what `licet cluster keys` prints, and the vendor signs the contract for it.
 	key := regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.fails(0, "keys"))
 	if key == nil {
-		t.Fatal("`licet keys` prints no key for the vendor")
+		t.Fatal("`licet cluster keys` prints no key for the vendor")
 	}
 	put(c.sign(editorYAML("acme", 1, 2, key[1])))
 	taken("the vendor's contract")

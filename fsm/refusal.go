@@ -117,7 +117,7 @@ func meaningOf(r *fsmpb.Refusal) meaning {
 		return neverMeanings[NoneFree(fact(r, "why").GetText())]
 	case code == QueueFull && fact(r, "limit") != nil && fact(r, "limit").GetNumber() == 0:
 		m.detail = "Pool {pool} has no seat of {product} for you now, and no queue to wait in."
-		m.next = "Try again later. An operator can give it a queue: `licet pool change --name {pool} --queue-limit N`."
+		m.next = "Try again later. An operator can give it a queue: `licet pool update {pool} --queue-limit N`."
 	case fact(r, "server") != nil:
 		m.next = cmp.Or(watchedAdvice[code], m.next)
 	case endedWithLicense(r):

@@ -26,7 +26,7 @@ const ProtocolInvited = "licet-invited/1"
 // Errors about invitations.
 var (
 	ErrNoAuthorityKey    = errors.New("the node does not have the authority's key")
-	ErrInvitationText    = errors.New("it is not whole, or not a token of `licet init` or `licet invite`")
+	ErrInvitationText    = errors.New("it is not whole, or not a token of `licet init` or `licet cluster invite`")
 	ErrInvitationForged  = errors.New("the token is not one that this node has made, or it was withdrawn")
 	ErrInvitationExpired = errors.New("the token has expired")
 )

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/licet/licet/cmd/licet/command"
 )
 
@@ -90,19 +92,28 @@ var noTable = map[string]string{
 	"person show": "TestForget of e2e", "person forget": "TestForget of e2e",
 	"convert": "TestConvert of install", "shut-out": "TestStolenNode of install",
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install", "recovery-file": "TestAllMachinesAreLost of install",
-	"debug backup": "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
+	"login": "TestLogin of e2e", "logout": "TestLogin of e2e", "pool edit": "everyday.txtar of e2e", "pool apply": "pool-files.txtar of e2e",
+	"settings webhook update": "everyday.txtar of e2e",
+	"debug backup":            "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }
 
 // Every verb that shows what a node said has a golden file.
 func TestTablesAreComplete(t *testing.T) {
 	all := slices.Concat(goldens, accountGoldens)
-	for _, words := range verbs(program().App(command.Streams{}).Commands) {
-		name := strings.Join(words, " ")
-		has := slices.ContainsFunc(all, func(g golden) bool { return g.args == name || strings.HasPrefix(g.args, name+" ") })
-		if why, excused := noTable[name]; has == excused {
-			t.Errorf("licet %s: it has a golden file: %v; it is excused: %q", name, has, why)
-		}
+	app := program().App(command.Streams{})
+	// The golden files keep the released spellings, whose output must not change.
+	covered := map[*cli.Command]bool{}
+	for _, g := range all {
+		covered[calledBy(t, app, g.args)] = true
 	}
+	for name := range noTable {
+		covered[calledBy(t, app, name)] = true
+	}
+	command.Walk(app.Commands, func(name string, c *cli.Command) {
+		if len(c.Subcommands) == 0 && !covered[c] {
+			t.Errorf("licet %s has no golden file, and no reason why not", name)
+		}
+	})
 	files, err := filepath.Glob(filepath.Join("testdata", "golden", "*"))
 	if err != nil {
 		t.Fatal(err)

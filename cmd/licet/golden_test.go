@@ -21,6 +21,9 @@ const tokenAnswer = `{"id":7,"name":"farm","role":"client","pools":["design"],"u
 
 const groupAnswer = `{"added":{"users":["ann"]},"added_total":1,"name":"staff","removed":{"users":["bob"]},"removed_total":1,"size":2,"tickets":[4],"tickets_total":1}`
 
+// poolAndChange answers both the read and the write of an update.
+var poolAndChange = strings.TrimSuffix(strings.Replace(commandtest.PoolAnswer, `"size":10`, `"size":8`, 1), "}") + "," + commandtest.ChangeAnswer[1:]
+
 // handleVariable lets verbs that need a handle have one.
 const handleVariable = "LICET_HANDLE=secret"
 
@@ -83,7 +86,7 @@ var goldens = []golden{
 	{name: "pool-list", args: "pool list --contract themis", answer: `{"pools":[` + commandtest.PoolAnswer + `]}`, request: "GET /v1/pools?contract=themis"},
 	{name: "pool-show", args: "pool show design", answer: commandtest.PoolAnswer, request: "GET /v1/pools/design"},
 	{name: "pool-create", args: "pool create --name design --contract themis --size 10 --product cad=3,viewer --ride-out 0", answer: `{"pool":` + commandtest.PoolAnswer + `,"deleted":false,"tickets":[],"tickets_total":0,"leases":[],"leases_total":0,"users":[],"users_total":0}`, status: 201, request: "POST /v1/pools"},
-	{name: "pool-change-dry-run", args: "pool change testdata/pool.yaml --dry-run", answer: commandtest.ChangeAnswer, request: "PUT /v1/pools/design?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"}},
+	{name: "pool-change-dry-run", args: "pool change testdata/pool.yaml --dry-run", answer: poolAndChange, request: "PUT /v1/pools/design?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"}},
 	{name: "pool-activate", args: "pool activate design", answer: commandtest.ChangeAnswer, request: "POST /v1/pools/design/activate"},
 	{name: "pool-delete", args: "pool delete design --force", answer: strings.Replace(commandtest.ChangeAnswer, `"deleted":false`, `"deleted":true`, 1), request: "DELETE /v1/pools/design?force=true"},
 	{name: "pool-usage", args: "pool usage design --product cad --from 2026-09-01", answer: `{"pool":"design","product":"cad","hours":[{"hour":"2026-09-01T08:00:00Z","high_water":9,"denials":{}},{"hour":"2026-09-01T09:00:00Z","high_water":10,"denials":{"pool_full":4,"cap_reached":1}}]}`, request: "GET /v1/pools/design/usage?from=2026-09-01T00%3A00%3A00Z&product=cad"},
@@ -135,7 +138,7 @@ func TestTables(t *testing.T) {
 			if exact := strings.TrimSpace(tt.answer); strings.TrimSuffix(asJSON.Out, "\n") != exact || asJSON.Err != "" || asJSON.Code != command.ExitOK {
 				t.Errorf("as JSON: %+v", asJSON)
 			}
-			if f.Asked[0] != tt.request {
+			if !slices.Contains(f.Asked, tt.request) {
 				t.Errorf("asked %v, want %s", f.Asked, tt.request)
 			}
 		})

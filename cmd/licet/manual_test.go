@@ -11,20 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/history"
 )
 
 const manual = "../../docs/cli.md"
-
-// parts are the tables of docs/cli.md with the commands that each has.
-var parts = map[string][]string{
-	"contracts": {"contract", "customer", "instance", "account", "request", "notice", "webhook"},
-	"pools":     {"pool", "group", "import", "observe", "checkout", "run", "explain", "mine", "lease", "borrow", "project", "queue"},
-	"records":   {"audit", "events", "report", "price", "person"},
-	"cluster":   {"init", "join", "convert", "invite", "recovery-file", "shut-out", "status", "top", "alive", "ready", "doctor", "cluster", "gossip", "settings", "backup", "restore"},
-	"access":    {"token", "share", "keys", "vendors", "vendor-key", "tls"},
-	"local":     {"verify", "vendor", "config", "server", "dev", "debug", "completion", "version", "help"},
-}
 
 // TestManual: the tables of docs/cli.md say what `licet help` says, of every command.
 func TestManual(t *testing.T) {
@@ -33,21 +22,9 @@ func TestManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	app := program().App(command.Streams{})
-	tables := map[string]string{"flags": flagTable(app.Flags), "writes": flagTable(command.WriteFlags()), "reads": flagTable(command.ViewFlags()), "codes": codeTable(), "reports": "Every report takes " + flagNames(history.ReportFlags(false)) + ", but `verdict` takes no pool, and `renewal` only a vendor or a contract.\n"}
-	described := 0
-	for part, names := range parts {
-		tables[part] = "| command | does | flags |\n| --- | --- | --- |\n"
-		for _, name := range names {
-			i := slices.IndexFunc(app.Commands, func(c *cli.Command) bool { return c.Name == name })
-			if i < 0 {
-				t.Fatalf("there is no command %s", name)
-			}
-			tables[part] += commandRows(app.Commands[i:i+1], "licet")
-			described++
-		}
-	}
-	if described != len(app.Commands) {
-		t.Errorf("%d of %d commands have a place in %s", described, len(app.Commands), manual)
+	tables := map[string]string{
+		"flags": flagTable(app.Flags), "writes": flagTable(command.ReplaceFlags()), "reads": flagTable(command.ViewFlags()),
+		"codes": codeTable(), "commands": commandTables(app.Commands),
 	}
 	want := string(text)
 	for mark, table := range tables {
@@ -68,32 +45,25 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// commandRows has a line for each command that does something, with the flags that are its own.
-func commandRows(commands []*cli.Command, path string) string {
-	shared := flagTable(slices.Concat(command.WriteFlags(), command.ViewFlags()))
-	if path == "licet report" {
-		shared += flagTable(history.ReportFlags(false))
-	}
-	rows := ""
-	for _, c := range commands {
-		if len(c.Subcommands) > 0 {
-			rows += commandRows(c.Subcommands, path+" "+c.Name)
-			continue
+// commandTables has a table for each heading of the help.
+func commandTables(commands []*cli.Command) (tables string) {
+	for i, c := range commands {
+		if i == 0 || c.Category != commands[i-1].Category {
+			tables += "\n### " + c.Category + "\n\n| command | does | flags |\n| --- | --- | --- |\n"
 		}
-		var flags []string
-		for _, f := range c.Flags {
-			if !strings.Contains(shared, flagRow(f)) {
-				flags = append(flags, flagName(f))
+		command.Walk(commands[i:i+1], func(name string, c *cli.Command) {
+			if len(c.Subcommands) == 0 {
+				tables += row("`"+strings.TrimSpace("licet "+name+" "+c.ArgsUsage)+"`", c.Usage, ownFlags(c.Flags))
 			}
-		}
-		rows += row("`"+strings.TrimSpace(path+" "+c.Name+" "+c.ArgsUsage)+"`", c.Usage, strings.Join(flags, " "))
+		})
 	}
-	return rows
+	return strings.TrimPrefix(tables, "\n")
 }
 
-// flagNames are those of flags that only some commands have.
-func flagNames(flags []cli.Flag) string {
-	shared, names := flagTable(command.ViewFlags()), []string{}
+// ownFlags names the flags that the page's first tables don't have.
+func ownFlags(flags []cli.Flag) string {
+	shared := flagTable(slices.Concat(command.ReplaceFlags(), command.ViewFlags()))
+	var names []string
 	for _, f := range flags {
 		if !strings.Contains(shared, flagRow(f)) {
 			names = append(names, flagName(f))
@@ -105,7 +75,11 @@ func flagNames(flags []cli.Flag) string {
 // flagName is a flag with the name of its value.
 func flagName(f cli.Flag) string {
 	value, _ := command.MeaningOf(f)
-	return "`" + strings.TrimSpace("--"+strings.Join(f.Names(), ", -")+" "+value) + "`"
+	var names []string
+	for _, name := range f.Names() {
+		names = append(names, strings.Repeat("-", min(2, len(name)))+name)
+	}
+	return "`" + strings.TrimSpace(strings.Join(names, ", ")+" "+value) + "`"
 }
 
 func flagRow(f cli.Flag) string {

@@ -45,7 +45,7 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 			"an unknown letter":    {"-x"},
 			"a flag without value": {"--endpoints"},
 			"a flag twice":         {"-o", "json", "--output", "json"},
-			"an unknown form":      {"-o", "yaml"},
+			"an unknown form":      {"-o", "xml"},
 			"an empty form":        {"-o", ""},
 			"no time":              {"--timeout", "soon"},
 			"a negative time":      {"--timeout", "-1s"},
@@ -59,6 +59,9 @@ func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
 		for i := range arguments {
 			if strings.Contains(find(t, words).ArgsUsage, "["+arguments[i]) {
 				continue // it may be left out
+			}
+			if i == 1 && strings.HasPrefix(find(t, words).ArgsUsage, "[") && name != "run" {
+				continue // one argument is enough
 			}
 			for _, short := range [][]string{arguments[:i], append(append([]string{}, arguments[:i]...), "")} {
 				got := run(t, commandtest.At(f.Server), append(append([]string{}, words...), short...)...)
@@ -99,8 +102,8 @@ var misuse = []struct {
 	args string
 	want string
 }{
-	{"", "licet: a command is missing: contract,"},
-	{"frobnicate", `licet has no command "frobnicate"; it has contract,`},
+	{"", "licet: a command is missing: dev,"},
+	{"frobnicate", `licet has no command "frobnicate"; it has dev,`},
 	{"contrct list", `did you mean "contract"?`},
 	{"completion", "completion: SHELL is missing"},
 	{"completion tcsh", `"tcsh" is not one of the shells bash, zsh and fish`},
@@ -123,7 +126,7 @@ var misuse = []struct {
 	{"contract list --min-index 1e3", `"1e3" is not a whole number`},
 	{"instance create", "instance create: CONTRACT is missing"},
 	{"instance create themis", "instance create: NAME is missing"},
-	{"instance create themis bordeaux", "--allocate AREA=NUMBER is missing"},
+	{"instance create themis bordeaux", "--allocate NUMBER is missing"},
 	{"instance create themis bordeaux nice --allocate primary=1", `"nice" is one argument too many`},
 	{"instance create themis bordeaux --allocate primary", `--allocate: "primary" is not of the form AREA=NUMBER`},
 	{"instance create themis bordeaux --allocate primary=", `primary: "" is not a whole number`},
@@ -141,20 +144,19 @@ var misuse = []struct {
 	{"instance create themis bordeaux --allocate primary=1 --request-id a/b", `--request-id: "a/b" is not a request id`},
 	{"instance list --contract", "--contract needs a value"},
 	{"instance list --contract=", "--contract: the value is missing"},
-	{"instance show seven", `SERIAL: "seven" is not a whole number from 1`},
-	{"instance show 0", `SERIAL: "0" is not a whole number from 1`},
-	{"instance show -- -7", `SERIAL: "-7" is not a whole number`},
+	{"instance show 0", `INSTANCE: "0" is neither a name nor a serial number`},
+	{"instance show -- -7", `INSTANCE: "-7" is neither`},
 	{"instance show -7", "instance show has no flag -7"},
-	{"instance show 007", `SERIAL: "007" is not a whole number`},
-	{"instance show 9007199254740992", "is not a whole number from 1 to 9007199254740991"},
-	{"instance resize 1", "--allocate AREA=NUMBER is missing"},
+	{"instance show 007", `INSTANCE: "007" is neither`},
+	{"instance show 9007199254740992", "is neither a name nor a serial number"},
+	{"instance resize 1", "--allocate NUMBER is missing"},
 	{"instance resize 1 --site a/b", `--site: "a/b" is not a valid name`},
 	{"instance create themis bordeaux --allocate primary=1 --site a/b", `--site: "a/b" is not a valid name`},
-	{"instance resize x --allocate primary=1", `SERIAL: "x"`},
-	{"instance remove", "SERIAL is missing"},
-	{"instance remove all", `SERIAL: "all"`},
-	{"instance key", "SERIAL is missing"},
-	{"instance key x", `SERIAL: "x"`},
+	{"instance resize x/y --allocate primary=1", `INSTANCE: "x/y"`},
+	{"instance remove", "INSTANCE is missing"},
+	{"instance remove *", `INSTANCE: "*"`},
+	{"instance key", "INSTANCE is missing"},
+	{"instance key x/y", `INSTANCE: "x/y"`},
 	{"instance activate", "--key is missing"},
 	{"instance activate --key no-such-file", "--key: no-such-file: no such file"},
 	{"instance activate --key -", "--key: - is empty"},
@@ -186,7 +188,7 @@ var misuse = []struct {
 	{"token bootstrap now", `"now" is one argument too many`},
 	{"token bootstrap --name a/b", `--name: "a/b" is not a valid name`},
 	{"token revoke", "token revoke: TOKEN is missing"},
-	{"token revoke all", `TOKEN: "all" is not a whole number from 1`},
+	{"token revoke *", `TOKEN: "*" is not a whole number from 1`},
 	{"token revoke licet_7_geheim", "not the token itself"},
 	{"token show licet_7_geheim", "not the token itself"},
 	{"token show 0", `TOKEN: "0" is not a whole number from 1`},
@@ -229,13 +231,31 @@ var misuse = []struct {
 	{"tls sign a b", "ca.pem"},
 	{"tls check", "tls check: FILE is missing"},
 	{"tls check a", "ca.pem: no such file"},
-	{"gossip key make", "gossip key make: FILE is missing"},
+	{"gossip key make", "cluster gossip-key create: FILE is missing"},
 	{"gossip key rotate now", `"now" is one argument too many`},
 	{"config check", "FILE is missing"},
 	{"config check no-such-file", "no-such-file: no such file"},
 	{"server", "server: --config is missing"},
 	{"server --config no-such-file", "no-such-file: no such file or directory\nnext: Name a configuration that licet can read"},
-	{"help frobnicate", `there is no command "licet frobnicate"`},
+	{"help frobnicate", `licet has no command "frobnicate"`},
+	{"pool get design", `did you mean "show"?`},
+	{"quota", `did you mean "contract quota"?`},
+	{"borrow", "`licet borrow return` is now `licet checkin`"},
+	{"borrow status", "`licet borrow return` is now `licet checkin`"},
+	{"pool own rigs", "it takes 2 arguments, not 1"},
+	{"pool create", "NAME is missing"},
+	{"pool create design", "--size is missing"},
+	{"pool create design.yaml --size 1 --product cad", "design.yaml: no such file"},
+	{"pool create rigs --resources 2 --size 3", "leave out --size"},
+	{"pool update design", "no flag says what to change"},
+	{"pool update design.yaml", "design.yaml is not the name of a pool"},
+	{"pool update design --name other", "can't be renamed"},
+	{"pool update design --reserve staff=2", "did you mean --reserve-user or --reserve-group?"},
+	{"pool apply", "-f FILE is missing"},
+	{"pool apply -f .", "has no .yaml, .yml or .json file"},
+	{"checkin 7", "--handle-file is missing"},
+	{"lease revoke", "LEASE or --user is missing"},
+	{"lease revoke 7 --user ann", "either LEASE, or --user"},
 	{"contract list --endpoints=", `"" is neither http://host:port`},
 	{"contract list --endpoints ftp://a", `"ftp://a" is neither http://host:port`},
 	{"contract list --endpoints http://u:geheim@a", "has more than scheme, host and port"},
@@ -305,7 +325,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	for _, args := range []string{"help", "--help", "-h"} {
-		if got := run(t, nil, args); got.Code != command.ExitOK || !strings.Contains(got.Out, command.ExitCodesHelp) || got.Err != "" {
+		if got := run(t, nil, args); got.Code != command.ExitOK || !strings.Contains(got.Out, "\nUse seats:\n") || strings.Count(got.Out, "\n") > 50 || got.Err != "" {
 			t.Errorf("%s: %+v", args, got)
 		}
 	}

@@ -1,4 +1,4 @@
-# What all pods share; nodes.yaml has what differs. `licet config example` explains every key.
+# What all pods share; nodes.yaml has what differs. `licet cluster config example` explains every key.
 node:
   data_dir: /var/lib/licet/data
   listen: 0.0.0.0:7101

@@ -1,5 +1,5 @@
 # Restores the newest backup on the volume licet-backup, for the cluster of the recovery file.
-# Name your image below; on OpenShift, also delete fsGroup. `/licet keys` in a pod shows the CLUSTER-ID to overwrite.
+# Name your image below; on OpenShift, also delete fsGroup. `/licet cluster keys` in a pod shows the CLUSTER-ID to overwrite.
 #
 #   kubectl create secret generic licet-recovery --from-file=file=RECOVERY-FILE --from-literal=password=PASSWORD --from-literal=into=CLUSTER-ID
 #   kubectl create -f deploy/kubernetes/restore.yaml

@@ -214,7 +214,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no recent backup"
           description: "No node has written one for twice backup.every."
-          next: "`licet doctor` says why. Meanwhile write one with `licet backup FILE`."
+          next: "`licet doctor` says why. Meanwhile write one with `licet cluster backup FILE`."
       - alert: LicetBackupCopyOld
         expr: time() - max by (job) (licet_backup_copy_timestamp_seconds > 0) > 2 * max by (job) (licet_backup_every_seconds > 0)
         for: 15m
@@ -323,7 +323,7 @@ groups:
         annotations:
           summary: "Somebody was not told by {{ $labels.job }}"
           description: "Notices by mail or to a webhook were given up within the last hour."
-          next: "`licet notice deliveries --state dead` says to whom and why; `licet notice resend dead` sends them again once that is mended."
+          next: "`licet settings notification deliveries --state dead` says to whom and why; `licet settings notification resend dead` sends them again once that is mended."
       - alert: LicetNoticesWait
         expr: min by (job) (min_over_time(licet_notice_deliveries{state="waiting"}[1h])) > 0
         for: 5m
@@ -331,7 +331,7 @@ groups:
         annotations:
           summary: "Notices of {{ $labels.job }} have not reached a receiver for an hour"
           description: "They are tried again for a day, and are given up then."
-          next: "`licet notice deliveries --state waiting` says why the last attempt failed: as a rule the mail server or the webhook is down, or the leader can't reach it."
+          next: "`licet settings notification deliveries --state waiting` says why the last attempt failed: as a rule the mail server or the webhook is down, or the leader can't reach it."
       - alert: LicetPoolsStale
         expr: count by (job, server) (min by (job, server, pool) (licet_pool_stale) == 1 and on (job, pool) licet_pool_active == 1)
         for: 5m

@@ -74,7 +74,7 @@ func (v *visit) describeBackup(file []byte, into string) ([]string, error) {
 	case err != nil:
 		return nil, wrong("file", "%s", sentence(err.Error()))
 	case b.Cluster != into:
-		return nil, wrong("file", "This backup is of another cluster, %s. An operator can restore it here with licet restore --from.", b.Cluster)
+		return nil, wrong("file", "This backup is of another cluster, %s. An operator can restore it here with licet cluster restore --from.", b.Cluster)
 	}
 	state := b.State.View()
 	return []string{

@@ -12,12 +12,12 @@ import (
 // inTime is a number of seconds with its unit.
 func inTime(seconds uint32) string { return noun.InSeconds.Spell(uint64(seconds), 0) }
 
-// proposeRide returns the ride of a new pool, and a sentence about it.
-func (v *visit) proposeRide() (seconds uint32, words string) {
-	if a, err := v.api.Status(v.ctx); err == nil && !noun.CanRideOut(a.Value) {
-		return 0, ""
+// gracePeriodWords explains the partition grace period of a new pool, if it has one.
+func gracePeriodWords(seconds uint32) string {
+	if seconds == 0 {
+		return ""
 	}
-	return noun.UsualRideOut, "People whose site is cut off keep working for " + inTime(noun.UsualRideOut) + ", unless you change that below. " +
+	return "People whose site is cut off keep working for " + inTime(seconds) + ", unless you change that below. " +
 		"The price: if a whole site loses power, its seats stay taken that long, or until an operator declares the site dark."
 }
 

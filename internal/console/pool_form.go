@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pooldef"
 )
 
 func createPool(v *visit) (*form, error) {
@@ -18,10 +19,12 @@ func createPool(v *visit) (*form, error) {
 	if c == nil {
 		return nil, err
 	}
-	ride, price := v.proposeRide()
-	d := &apiv1.PoolDefinition{Contract: c.ID, Site: v.who.Site, RideOut: ride}
+	// If the cluster doesn't answer now, it says so when the form is sent.
+	defaults, _ := pooldef.Defaults(v.ctx, v.api)
+	d := &defaults
+	d.Contract, d.Site = c.ID, v.who.Site
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
-	f.Lead = noun.Joined(" ", "It gets its seats from contract "+c.ID+", and gives none out until you start it.", price)
+	f.Lead = noun.Joined(" ", "It gets its seats from contract "+c.ID+", and grants them at once.", gracePeriodWords(d.RideOut))
 	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	in := v.poolFields(f, c, d)
 	var losses []string
@@ -40,7 +43,7 @@ func createPool(v *visit) (*form, error) {
 	}
 	f.try = func(context.Context) ([]string, error) { return losses, nil }
 	f.do = func(ctx context.Context) (string, error) {
-		a, err := v.api.CreatePool(ctx, *d)
+		a, err := pooldef.Create(ctx, v.api, *d)
 		f.next = address("pools", d.Name)
 		return "Pool " + d.Name + " is created." + withoutClient(a), err
 	}

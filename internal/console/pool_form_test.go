@@ -43,3 +43,12 @@ func TestPoolFormKeepsAllRules(t *testing.T) {
 		t.Errorf("the form sent %+v (%v)", sent, err)
 	}
 }
+
+// A quota keeps a line for which the contract's present revision has nothing.
+func TestShareFormKeepsAllLines(t *testing.T) {
+	send := scripted(t, map[string]http.HandlerFunc{
+		"/v1/contracts/acme":        answers(200, `{"id":"acme","revision":2,"products":{"cad":{"quantity":5}}}`),
+		"/v1/contracts/acme/shares": answers(200, `{"shares":[{"contract":"acme","site":"lyon","revision":7,"lines":[{"of":"product","name":"cam","share":3}]}]}`),
+	})
+	wantPage(t, send("GET", "/contracts/acme/shares/change?site=lyon", ""), 200, "Seats of cad", "Seats of cam", `value="3"`)
+}

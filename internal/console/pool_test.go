@@ -63,7 +63,8 @@ func TestContractShowsItsDay(t *testing.T) {
 func TestNewPoolShowsAllMistakes(t *testing.T) {
 	var created apiv1.PoolDefinition
 	send := scripted(t, map[string]http.HandlerFunc{
-		"/v1/contracts/acme": answers(200, `{"id":"acme","revision":1,"products":{"cad":{"quantity":5}}}`),
+		"/v1/contracts/acme":  answers(200, `{"id":"acme","revision":1,"products":{"cad":{"quantity":5}}}`),
+		"/v1/cluster/members": answers(200, `{"members":[{"id":"lyon"},{"id":"paris"}]}`),
 		"/v1/pools": func(w http.ResponseWriter, r *http.Request) {
 			var d apiv1.PoolDefinition
 			switch err := json.NewDecoder(r.Body).Decode(&d); {
@@ -83,7 +84,7 @@ func TestNewPoolShowsAllMistakes(t *testing.T) {
 	})
 	const path = "/new/pool?contract=acme"
 	empty := send("GET", path, "")
-	wantPage(t, empty, 200, "keep working for 4 hours", "stay taken that long", `value="4 hours"`)
+	wantPage(t, empty, 200, "keep working for 4 hours", "stay taken that long", `value="4 hours"`, `value="1000"`)
 	if asked, _, _ := strings.Cut(empty.Body.String(), "<details"); strings.Count(asked, `id="f-`) != 3 {
 		t.Errorf("the form asks for more or less than three things: %s", asked)
 	}

@@ -134,6 +134,15 @@ func (f *form) shareFields(c *apiv1.Contract, x apiv1.Share) (areas, products sh
 			add(products, "product", name, "Seats of ", most)
 		}
 	}
+	// A line stays even if the contract's present revision has nothing for it.
+	for _, line := range x.Lines {
+		switch {
+		case line.Of == ofArea && areas[line.Name] == nil:
+			add(areas, ofArea, line.Name, "Users in ", 0)
+		case line.Of != ofArea && products[line.Name] == nil:
+			add(products, "product", line.Name, "Seats of ", 0)
+		}
+	}
 	return areas, products
 }
 

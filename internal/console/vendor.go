@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pooldef"
 )
 
 const vendorsPath = "/vendors"
@@ -164,8 +165,12 @@ func createOwnPool(v *visit) (*form, error) {
 	f.name("name", "Name", &name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	number(f, "size", "Seats", &seats).required()
 	f.do = func(ctx context.Context) (string, error) {
+		defaults, err := pooldef.Defaults(v.ctx, v.api)
+		if err != nil {
+			return "", err
+		}
 		d := client.OwnPool(name, seats)
-		d.Site = v.who.Site
+		d.Site, d.QueueLimit, d.RideOut = v.who.Site, defaults.QueueLimit, defaults.RideOut
 		a, err := v.api.CreatePool(ctx, d)
 		if v.guided() {
 			return "Pool " + name + " is created.", err

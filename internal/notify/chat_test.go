@@ -124,7 +124,7 @@ func TestWebhookFromAnAuditorsBackup(t *testing.T) {
 	x := startReceiver(t)
 	l := x.letter()
 	l.To.URL = x.URL + "/withheld-from-backup"
-	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || !strings.Contains(a.Reason, "licet webhook add") || len(x.got) > 0 {
+	if a := x.courier().Deliver(t.Context(), l, signing); !a.Hopeless || !strings.Contains(a.Reason, "licet settings webhook update") || len(x.got) > 0 {
 		t.Errorf("%+v", a)
 	}
 }

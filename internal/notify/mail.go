@@ -105,7 +105,7 @@ func (c *Courier) mail(ctx context.Context, l *fsm.Letter) fsm.Attempt {
 	m := c.options.Mail
 	if m == nil {
 		// To try again would be a write each time, in a cluster that may never have one.
-		return refused("The leader has no mail server: set mail.server and mail.from in the configuration of every node, and send it again (`licet notice resend dead`).")
+		return refused("The leader has no mail server: set mail.server and mail.from in the configuration of every node, and send it again (`licet settings notification resend dead`).")
 	}
 	letter, err := m.write(l, c.options.Agent)
 	if err != nil {

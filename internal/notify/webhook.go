@@ -57,10 +57,10 @@ func (c *Courier) call(ctx context.Context, l *fsm.Letter, key ed25519.PrivateKe
 		return refused("There is no webhook %s any more.", l.Webhook)
 	}
 	if l.To.Withheld() {
-		return refused("The webhook %s was restored from an auditor's backup, which lacks its address. Set it again with `licet webhook add`.", l.Webhook)
+		return refused("The webhook %s was restored from an auditor's backup, which lacks its address. Set it again with `licet settings webhook update`.", l.Webhook)
 	}
 	if l.To.EndedMs != 0 && l.Notice.Kind != fsm.NoticeTest {
-		return refused("The webhook %s has ended, as it answered 410. `licet webhook test %s` starts it again if it takes notices.", l.Webhook, l.Webhook)
+		return refused("The webhook %s has ended, as it answered 410. `licet settings webhook test %s` starts it again if it takes notices.", l.Webhook, l.Webhook)
 	}
 	if key == nil {
 		return failed("The leader does not have the cluster's signing key yet.")
@@ -93,7 +93,7 @@ func (c *Courier) call(ctx context.Context, l *fsm.Letter, key ed25519.PrivateKe
 	case answer.StatusCode/100 == 2:
 		return delivered()
 	case answer.StatusCode == http.StatusGone:
-		a := refused("The webhook answers 410: it wants no more notices, and has ended. `licet webhook add` gives it another address.")
+		a := refused("The webhook answers 410: it wants no more notices, and has ended. `licet settings webhook update` gives it another address.")
 		a.Gone = l.To.URL
 		return a
 	}

@@ -13,7 +13,7 @@ var Accounts = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
 	{"state", inList, "State", func(x account) any { return AccountState(x) }},
-	{"changed", inList, "", func(x account) any { return x.Changed }},
+	{"changed", inList | wide, "", func(x account) any { return x.Changed }},
 	{"last login", inList, "Last login", LastLogin},
 	{"exempt", inList | ifUsed, "Never dormant", func(x account) any { return Exemption(x) }},
 }

@@ -15,7 +15,7 @@ var Contracts = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
 	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
-	{"revision", inBoth, "", func(x contract) any { return x.Revision }},
+	{"revision", inBoth | wide, "", func(x contract) any { return x.Revision }},
 	{"customer", inBoth, "Customer", func(x contract) any { return x.Customer }},
 	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sorted(x.Areas), sorted(x.Products)) }},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
@@ -23,11 +23,12 @@ var Contracts = Table[contract]{
 	{"expiry", inBoth, "Runs until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
 	{"grace", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace", func(x contract) any { return either(x.Ends.After(x.Expiry), "until "+LastDay(x.Ends), "none") }},
-	{"ends", inBoth, "", func(x contract) any { return x.Ends }},
+	{"ends", inBoth | wide, "", func(x contract) any { return x.Ends }},
 	{"runs until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
 	{"state", inBoth, "", func(x contract) any { return contractState(x) }},
-	{"allocated", inList, "", func(x contract) any { return allocatedOf(x) }},
+	{"allocated", inList | wide, "", func(x contract) any { return allocatedOf(x) }},
+	{"grants", added, "", func(x contract) any { return Some(Grants(x)) }},
 	{"vendor key", inDetails, "", func(x contract) any { return x.VendorKey + either(x.VendorKeyRevoked, " (revoked)", "") }},
 	{"cluster", inDetails, "", func(x contract) any { return clusterOf(x) }},
 }
@@ -140,6 +141,17 @@ func Waiting(c contract) []apiv1.NextRevision {
 }
 
 // allocatedOf has the areas as "primary 25/30".
+// Grants says how many seats and named users a contract has.
+func Grants(c contract) (list []string) {
+	for _, x := range ContractProductsOf(c) {
+		list = append(list, either(x.Quantity == 0, x.Name, Count(x.Quantity, "seat")+" of "+x.Name))
+	}
+	for _, a := range ContractAreasOf(c, nil) {
+		list = append(list, Count(a.Max, "user")+" in "+a.Name)
+	}
+	return list
+}
+
 func allocatedOf(c contract) (areas []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))

@@ -21,14 +21,14 @@ var Instances = Table[instance]{
 	{"allocated (active)", inList, "", func(x instance) any { return allocated(x) }},
 	{"", inConsole, "Users", func(x instance) any { return sum(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
 	{"", inConsole, "Active accounts", func(x instance) any { return sum(x, InstanceArea.Accounts) }},
-	{"key", inList, "", func(x instance) any { return x.KeyRevision }},
+	{"key", inList | wide, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
 	{"created", inDetails, "", func(x instance) any { return x.Created }},
 	{"activated", inDetails, "", func(x instance) any { return or(x.Activated, nil) }},
 	{"expiry", inDetails, "", func(x instance) any { return x.Expiry }},
 	{"grace", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"ends", inBoth, "", func(x instance) any { return x.Ends }},
-	{"note", inBoth, "", func(x instance) any { return x.Note }},
+	{"ends", inBoth | wide, "", func(x instance) any { return x.Ends }},
+	{"note", inBoth | wide, "", func(x instance) any { return x.Note }},
 }
 
 // InstanceState says how an instance is.

@@ -33,7 +33,7 @@ var Leases = Table[lease]{
 	{"since", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
 	{"ttl", inDetails, "", func(x lease) any { return only(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
-	{"ends", inBoth, "", func(x lease) any { return either(x.Riding, or(x.RideUntil, x.Ends), only(!x.Outside, x.Ends)) }},
+	{"ends", inBoth | wide, "", func(x lease) any { return either(x.Riding, or(x.RideUntil, x.Ends), only(!x.Outside, x.Ends)) }},
 	{"anchored at", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "Ends", leaseEnd},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},

@@ -18,6 +18,10 @@ const (
 	inBoth          = inList | inDetails
 	// ifUsed marks columns that few lists need. A list has all of them, or none if all would be empty.
 	ifUsed place = 4
+	// wide marks columns that a short list leaves out.
+	wide place = 8
+	// added marks columns that no release had. Scripts parse the plain list, so only a short or a wide one has them.
+	added place = 16
 )
 
 // The places for columns that other packages define.
@@ -57,6 +61,25 @@ func (t Table[T]) List(all []T) (header []string, rows [][]string) {
 		}
 	}
 	return header, rows
+}
+
+// Wide also lists the added columns.
+func (t Table[T]) Wide() Table[T] {
+	t = slices.Clone(t)
+	for i := range t {
+		if t[i].In&added != 0 {
+			t[i].In |= inList
+		}
+	}
+	return t
+}
+
+// Short leaves out the wide columns, and those that would be empty.
+func (t Table[T]) Short(all []T) Table[T] {
+	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
+		used := slices.ContainsFunc(all, func(x T) bool { return Text(c.Value(x)) != "" })
+		return c.In&wide != 0 || !used && len(all) > 0
+	})
 }
 
 // Details are the names and values of one noun, in turn.

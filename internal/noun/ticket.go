@@ -31,7 +31,7 @@ var Tickets = Table[ticket]{
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
 	{"", inConsole, "Product", func(x ticket) any { return askedBy(x) }},
 	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
-	{"ends", inBoth, "", func(x ticket) any { return x.Ends }},
+	{"ends", inBoth | wide, "", func(x ticket) any { return x.Ends }},
 	{"", inConsole, "Expected", expected},
 	{"seat", inBoth | ifUsed, "", func(x ticket) any { return x.Seat }},
 	{"out of service", inDetails, "", func(x ticket) any { return x.OutOfService }},

@@ -16,10 +16,10 @@ var Tokens = Table[token]{
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Only for", func(x token) any { return Scope(x) }},
 	{"state", inBoth, "", func(x token) any { return either(x.Revoked != nil, "revoked", string(x.State)) }},
-	{"created", inBoth, "", func(x token) any { return x.Created }},
+	{"created", inBoth | wide, "", func(x token) any { return x.Created }},
 	{"expires", inBoth, "Ends", func(x token) any { return or(x.Expires, Never) }},
-	{"used", inBoth, "Last used", func(x token) any { return or(x.Used, "not yet") }},
-	{"maker", inBoth, "", func(x token) any { return x.Maker }},
+	{"used", inBoth | wide, "Last used", func(x token) any { return or(x.Used, "not yet") }},
+	{"maker", inBoth | wide, "", func(x token) any { return x.Maker }},
 	{"leases", inDetails, "", func(x token) any { return only(x.MaxLeases != 0, Number(x.Leases)+" of "+Number(x.MaxLeases)) }},
 	{"tickets", inDetails, "", func(x token) any { return only(x.MaxTickets != 0, Number(x.Tickets)+" of "+Number(x.MaxTickets)) }},
 	{"priority", inDetails, "", func(x token) any {

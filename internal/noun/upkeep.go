@@ -68,7 +68,7 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", Span(age.Round(time.Second)), m.ID)}
 	if age > 2*every {
-		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet backup FILE`."
+		line.Next = "Look for `backup` in the nodes' logs. Meanwhile write one with `licet cluster backup FILE`."
 	}
 	return line
 }
@@ -87,7 +87,7 @@ func NotSetUp(members []apiv1.Member) (lines []Upkeep) {
 	if recoveryFile(members).What == "" && anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
 		lines = append(lines, Upkeep{
 			"recovery", noRecoveryFile,
-			"Run `licet recovery-file FILE` as root on a node, and keep the file somewhere else. If the cluster is from before `licet init`, `licet convert` does that and more.",
+			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. If the cluster is from before `licet init`, `licet cluster convert` does that and more.",
 		})
 	}
 	return lines
@@ -115,7 +115,7 @@ func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
 }
 
 func recoveryFile(members []apiv1.Member) Upkeep {
-	const next = "Run `licet recovery-file FILE` as root on a node, and keep the file somewhere else."
+	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
 	if m := newest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
 		what := fmt.Sprintf("the recovery file was written on %s at %s", m.ID, When(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {

@@ -27,7 +27,7 @@ func (r *Rideout) HandOverSeats(ctx context.Context) {
 			continue
 		}
 		if err := r.tellAnyMember(ctx, r.Anchor.Leave(name)); err != nil {
-			r.core.Log.Warn("the seats that were anchored here are not handed over; `licet cluster declare-dark` with this node's id frees those that wait", "reason", err)
+			r.core.Log.Warn("the seats that were anchored here are not handed over; `licet cluster mark-down` with this node's id frees those that wait", "reason", err)
 		}
 	}
 }

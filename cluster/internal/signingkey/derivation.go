@@ -24,7 +24,7 @@ const tokenInfo = "licet API tokens v1"
 
 // derivation holds two keys, one for deriving handles and one for token secrets. It comes from the
 // cluster's first signing key and survives rotations, so that a retried request still gets the same
-// handle or token (rule E1). Only `licet shut-out` replaces it.
+// handle or token (rule E1). Only `licet cluster revoke-node` replaces it.
 type derivation [2 * sha256.Size]byte
 
 func (d *derivation) handles() []byte { return d[:sha256.Size] }

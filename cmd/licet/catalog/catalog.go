@@ -3,12 +3,15 @@
 package catalog
 
 import (
+	"slices"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/dev"
 	"github.com/licet/licet/cmd/licet/install"
 	"github.com/licet/licet/cmd/licet/live"
+	"github.com/licet/licet/cmd/licet/login"
 	"github.com/licet/licet/cmd/licet/offline/certs"
 	"github.com/licet/licet/cmd/licet/offline/datadir"
 	"github.com/licet/licet/cmd/licet/offline/flexnet"
@@ -23,22 +26,35 @@ import (
 	"github.com/licet/licet/fsm"
 )
 
-// Program lists the commands in the order of the help. release is the version of a released program, or "".
+// Program is licet. release is the version of a released program, or "".
 func Program(release string) command.Program {
 	var roles []string
 	for _, role := range fsm.Roles() {
 		roles = append(roles, string(role))
 	}
-	return command.Program{Version: command.VersionOf(release), Roles: roles, Show: live.Show, Commands: []func() *cli.Command{
-		contracts.Contract, admin.Customer, contracts.Instance, contracts.Account, contracts.Request, admin.Notice, admin.Webhook,
-		seats.Pool, admin.Group, flexnet.Import, observe.Command, seats.Checkout, seats.Run, seats.Explain, seats.Mine, seats.Lease, seats.Borrow, seats.Project, seats.Queue,
-		health.Status, live.Top, health.Alive, health.Ready, health.Doctor,
-		admin.Cluster, admin.Gossip,
-		history.Audit, history.Report, history.Price, history.Events,
-		admin.Token, contracts.Share, history.Person, admin.Settings, admin.Keys, contracts.Vendors, contracts.VendorKey,
-		signing.Verify, signing.Vendor, certs.TLS,
-		install.Init, install.Join, install.Convert, install.Invite, install.RecoveryFile, install.ShutOut,
-		server.Config, func() *cli.Command { return server.Command(health.ForConsole) }, dev.Command,
-		command.Version, command.Completion, admin.Backup, admin.Restore, datadir.Debug,
-	}}
+	return command.Program{
+		Version: command.VersionOf(release), Roles: roles, Show: live.Show, Login: login.Saved,
+		Commands: commands(), Aliases: aliases, Examples: examples,
+	}
+}
+
+// commands are in the order of the help.
+func commands() []func() *cli.Command {
+	cluster := command.With(admin.Cluster,
+		admin.Backup, admin.Restore, install.RecoveryFile, install.Invite, install.ShutOut, install.Convert,
+		health.Alive, health.Ready, server.Config, certs.TLS, admin.Keys, admin.Gossip, datadir.Debug)
+	settings := command.With(admin.Settings, history.Price, admin.Webhook, admin.Notice)
+	node := func() *cli.Command { return server.Command(health.ForConsole) }
+	return slices.Concat(
+		command.Section("Get started", dev.Command, login.Login, health.Status, live.Top),
+		command.Section("Use seats",
+			seats.Run, seats.Checkout, seats.Checkin, seats.Explain, command.With(seats.Lease, seats.Mine, seats.Project), seats.Queue),
+		command.Section("Manage licenses",
+			contracts.Vendors, contracts.Contract, command.With(seats.Pool, flexnet.Import), admin.Group, contracts.Instance,
+			contracts.Account, history.Report, command.With(history.Audit, history.Events), observe.Command),
+		command.Section("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
+		command.Section("Operate the cluster",
+			install.Init, install.Join, node, health.Doctor, cluster, admin.Token, settings, history.Person),
+		command.Section("Other", login.Logout, command.Completion, command.Version),
+	)
 }

@@ -10,7 +10,7 @@ import (
 // Program has only the observer. No node runs on Windows, but many license servers do.
 func Program(release string) command.Program {
 	return command.Program{
-		Usage: "watch a FlexNet or RLM server for a licet cluster; on Windows it does nothing else", Version: command.VersionOf(release),
-		Commands: []func() *cli.Command{observe.Command, command.Version},
+		Usage: "monitor a FlexNet or RLM server for a licet cluster; on Windows it does nothing else", Version: command.VersionOf(release),
+		Commands: []func() *cli.Command{observe.Command, command.Version}, Examples: examples,
 	}
 }

@@ -19,15 +19,16 @@ func Arrange(app *cli.App, args []string) ([]string, error) {
 	for a.rest = args; len(a.rest) > 0; {
 		err := a.next()
 		if errors.Is(err, errHelp) {
-			return append([]string{"help", "--"}, a.path...), nil
+			return append([]string{"help", "--"}, a.typed...), nil
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	if err := a.required(); err != nil {
+	if err := cmp.Or(a.applyAlias(), a.required()); err != nil {
 		return nil, err
 	}
+	app.Metadata[spellingKey] = strings.Join(a.typed, " ")
 	a.markOmitted()
 	arranged := slices.Concat(a.global, a.path, a.local)
 	if a.command != nil && len(a.command.Subcommands) == 0 {
@@ -43,7 +44,11 @@ type arranger struct {
 	app     *cli.App
 	rest    []string
 	command *cli.Command
-	path    []string
+	// path names the command as the help does, and typed as the caller did.
+	path, typed []string
+	// alias is the old spelling that was typed, if any. incomplete is true until all its words have come.
+	alias      *Alias
+	incomplete bool
 	// global and local are flags as --name=value, words are arguments.
 	global, local, words []string
 	seen                 map[string]bool
@@ -64,6 +69,8 @@ func (a *arranger) next() error {
 		}
 		a.words, a.rest, a.ended = append(a.words, a.rest...), nil, true
 		return nil
+	case word == "--version" && a.command == nil:
+		return a.word("version")
 	case isFlag(word):
 		return a.flag(word)
 	}
@@ -88,23 +95,46 @@ func (a *arranger) commands() []*cli.Command {
 }
 
 func (a *arranger) word(word string) error {
-	commands := a.commands()
-	if len(commands) == 0 {
-		if a.words = append(a.words, word); a.atProgram() {
+	if len(a.commands()) == 0 && !a.incomplete {
+		a.words = append(a.words, word)
+		if a.atProgram() {
 			return a.afterProgram()
 		}
 		return nil
 	}
-	for _, c := range commands {
-		if c.HasName(word) {
-			a.command, a.path = c, append(a.path, c.Name)
-			return nil
+	if a.followAlias(word) {
+		return nil
+	}
+	if a.incomplete {
+		return a.incompleteAlias()
+	}
+	c := commandNamed(a.commands(), word)
+	if c == nil {
+		return a.unknownCommand(word)
+	}
+	a.command = c
+	a.path = append(a.path, c.Name)
+	a.typed = append(a.typed, word)
+	return nil
+}
+
+// Resolve finds the command that some words name, in its current or an old spelling.
+func Resolve(app *cli.App, words ...string) (*cli.Command, error) {
+	a, err := resolve(app, words)
+	return a.command, err
+}
+
+func resolve(app *cli.App, words []string) (*arranger, error) {
+	a := &arranger{app: app}
+	for _, word := range words {
+		if len(a.commands()) == 0 && !a.incomplete {
+			return a, Usagef(a.hint(), "%s has no command %.40q", a.name(), word)
+		}
+		if err := a.word(word); err != nil {
+			return a, err
 		}
 	}
-	if near := nearest(word, namesOf(commands)); near != "" {
-		return Usagef(a.hint(), "%s has no command %.40q; did you mean %q?", a.name(), word, near)
-	}
-	return Usagef(a.hint(), "%s has no command %.40q; it has %s", a.name(), word, strings.Join(namesOf(commands), ", "))
+	return a, nil
 }
 
 func (a *arranger) flag(word string) error {
@@ -208,44 +238,11 @@ func (a *arranger) unknownFlag(shown, name string) error {
 	if a.runsProgram() {
 		hint = "If it is the program's, write -- before the program. " + hint
 	}
-	if near := nearest(name, names); near != "" {
+	meant := slices.DeleteFunc(slices.Clone(names), func(full string) bool { return !strings.HasPrefix(full, name+"-") })
+	if near := cmp.Or(strings.Join(meant, " or --"), nearest(name, names)); near != "" {
 		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.name(), shown, near)
 	}
 	return Usagef(hint, "%s has no flag %.40s", a.name(), shown)
-}
-
-// nearest is the name that a word is a slip of the fingers away from, or empty.
-func nearest(word string, names []string) string {
-	best, least := "", 3
-	if len(word) > 40 {
-		return ""
-	}
-	for _, name := range names {
-		if d := distance(word, name); d < least && d < len(name) {
-			best, least = name, d
-		}
-	}
-	return best
-}
-
-// distance is Levenshtein's.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(row[j+1]+1, row[j]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }
 
 // Usagef is an error in how the program was called; next says what to do.

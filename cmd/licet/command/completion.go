@@ -48,7 +48,7 @@ type suggestion struct{ word, about string }
 // Completion is `licet completion`.
 func Completion() *cli.Command {
 	return Verb{
-		Name: "completion", Usage: "print a script that lets your shell complete commands, flags and names", Args: []string{"SHELL", "[WORD...]"}, Run: complete,
+		Name: "completion", Usage: "print a script for completion in your shell", Args: []string{"SHELL", "[WORD...]"}, Run: complete,
 		About: "SHELL is bash, zsh or fish. Run the command, and add it to the shell's file:\n" +
 			"  bash  source <(licet completion bash)       in ~/.bashrc\n" +
 			"  zsh   source <(licet completion zsh)        in ~/.zshrc, after compinit\n" +
@@ -175,7 +175,7 @@ func (t typed) values(of string) (found []suggestion, files bool) {
 	case "SHELL":
 		return words(slices.Sorted(maps.Keys(shells))...), false
 	case "FORM":
-		return words(OutputTable, OutputJSON, outputCSV), false
+		return words(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
 	case "WHAT":
 		return words("terminate", "warn"), false
 	case "FATE":
@@ -192,7 +192,7 @@ func (t typed) values(of string) (found []suggestion, files bool) {
 			}
 		}
 		return about(topic.commands()), false
-	case "CONTRACT", "POOL", "PRODUCT", "SERIAL":
+	case "CONTRACT", "POOL", "PRODUCT", "INSTANCE":
 		return t.names(of), false
 	}
 	return found, false
@@ -216,7 +216,7 @@ func (t typed) names(of string) (found []suggestion) {
 	switch of {
 	case "CONTRACT":
 		t.list(&list, "contract")
-	case "SERIAL":
+	case "INSTANCE":
 		t.list(&list, "instance")
 	default:
 		t.list(&list, "pool")
@@ -225,7 +225,7 @@ func (t typed) names(of string) (found []suggestion) {
 		found = append(found, suggestion{x.ID, x.Customer})
 	}
 	for _, x := range list.Instances {
-		found = append(found, suggestion{strconv.FormatUint(x.Serial, 10), x.Name + " of " + x.Contract})
+		found = append(found, suggestion{x.Name, "number " + strconv.FormatUint(x.Serial, 10) + " of " + x.Contract})
 	}
 	for _, x := range list.Pools {
 		if of == "POOL" {

@@ -96,7 +96,7 @@ func exitCode(e *client.Error) int {
 	return ExitInternal
 }
 
-const adviceOnToken = "Name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
+const adviceOnToken = "Run `licet login`, or name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
 
 // AsFailure turns any error into a Failure, and into the JSON that reports it.
 func AsFailure(err error) (*Failure, []byte) {

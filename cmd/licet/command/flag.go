@@ -13,15 +13,20 @@ import (
 // FieldFlags are the flags for the fields of a noun, and then more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	for _, f := range fields {
-		switch {
-		case f.Flag == "":
-		case f.Kind == noun.KindBool:
-			flags = append(flags, &cli.BoolFlag{Name: FlagOf(&f), Usage: f.Flag})
-		default:
-			flags = append(flags, &cli.StringFlag{Name: FlagOf(&f), Usage: f.Flag})
-		}
+		flags = append(flags, FieldFlag(f, "")...)
 	}
 	return append(flags, more...)
+}
+
+// FieldFlag is the flag of a field, if it has one. topic is the help topic that explains it, or "".
+func FieldFlag(f noun.Field, topic string) []cli.Flag {
+	switch {
+	case f.Flag == "":
+		return nil
+	case f.Kind == noun.KindBool:
+		return []cli.Flag{&cli.BoolFlag{Name: FlagOf(&f), Usage: f.Flag, Category: topic}}
+	}
+	return []cli.Flag{&cli.StringFlag{Name: FlagOf(&f), Usage: f.Flag, Category: topic}}
 }
 
 // FlagOf is the name of a field's flag.

@@ -23,6 +23,8 @@ type Format[T any] struct {
 	Fields noun.Fields
 	// NoBlanks refuses an optional field without a value. Otherwise it counts as left out.
 	NoBlanks bool
+	// Defaults has the values of the fields that a file leaves out. It must have no lists or maps.
+	Defaults T
 	// Validate may find more, each on a line that begins with the path of its field and a colon.
 	Validate func(*T) error
 }
@@ -34,7 +36,7 @@ type Format[T any] struct {
 // date means the end of that day, unless the tag says begins. A time may be the word "never" if its
 // tag says never.
 func (format Format[T]) Read(name string, text []byte) (*T, error) {
-	f, into := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}, new(T)
+	f, into := &reading{name: name, noBlanks: format.NoBlanks, lines: map[string]int{}, missing: map[string]bool{}}, new(format.Defaults)
 	switch root, fault := yamlfile.Parse(text); {
 	case fault != nil:
 		f.fault(fault.Line, "%s", fault.Text)

@@ -1,23 +1,25 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/urfave/cli/v2"
 )
 
-const environmentHelp = `Environment (a flag overrides it):
-  LICET_CONNECTION   a connection file with addresses, authority and token; the other variables override it
+const environmentHelp = `Environment (it overrides what licet login has saved, and a flag overrides both):
+  LICET_CONNECTION   a connection file with addresses, CA and token; the other variables override it
   LICET_ENDPOINTS    comma-separated addresses of nodes
   LICET_TOKEN        your token
   LICET_TOKEN_FILE   a file with your token
-  LICET_CA           a file with the authorities of https endpoints
+  LICET_CA           a file with the certificate authorities of https endpoints
   LICET_CLIENT_CERT  a file with your client certificate
   LICET_CLIENT_KEY   a file with the private key of that certificate
   LICET_TIMEOUT      the time for a request with all its attempts
-  LICET_OUTPUT       table, json, or csv for lists
+  LICET_OUTPUT       short, wide, json, or csv for lists
   LICET_HANDLE       the secret handle of a lease or ticket
   LICET_KEY_PASSWORD the password of a vendor's private key
   NO_COLOR           any text switches colours off
@@ -30,19 +32,26 @@ licet run sets these for its program:
   LICET_HELD         what a licet run within the job must not wait for
 `
 
+// SharedFlags is the help topic of the flags that many commands have. A flag's Category names its
+// topic, and the help of a command lists only the flags without one.
+const SharedFlags = "flags"
+
 // helpCommand shows help on the program, on a command, or on a topic.
 func helpCommand(app *cli.App) *cli.Command {
-	return Verb{
-		Name: "help", Usage: "show help on a command, on exit-codes or on the environment", Args: []string{"[COMMAND...]"},
+	c := Verb{
+		Name: "help", Usage: "show help on a command or a topic", Args: []string{"[COMMAND...]"},
 		Run: func(s *Session) error {
 			var p Page
-			switch topic := strings.Join(s.Args, " "); topic {
-			case "":
+			topic := strings.Join(s.Args, " ")
+			switch flags := topicFlags(app)[topic]; {
+			case topic == "":
 				helpOnAll(&p, app)
-			case "exit-codes":
+			case topic == "exit-codes":
 				fmt.Fprint(&p, ExitCodesHelp)
-			case "environment":
+			case topic == "environment":
 				fmt.Fprint(&p, environmentHelp)
+			case flags != nil:
+				helpOnFlags(&p, app, topic, flags)
 			default:
 				if err := helpOn(&p, app, s.Args); err != nil {
 					return err
@@ -51,51 +60,115 @@ func helpCommand(app *cli.App) *cli.Command {
 			return s.Write([]byte(s.Program.renamed(app, p.String())))
 		},
 	}.Command()
+	if n := len(app.Commands); n > 0 {
+		c.Category = app.Commands[n-1].Category
+	}
+	return c
 }
 
 func helpOnAll(p *Page, app *cli.App) {
-	p.Line("licet - %s\n\nUsage: licet COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", app.Usage)
-	listCommands(p, app.Commands)
-	p.Line("\nFlags of all commands:")
-	listFlags(p, app.Flags)
-	p.Line("\n%s\n%s\nFlags can come before or after arguments. `licet help COMMAND` explains a command.", environmentHelp, ExitCodesHelp)
+	p.Line("licet - %s\n\nUsage: licet COMMAND [ARGUMENTS] [FLAGS]\n", app.Usage)
+	width := len(slices.MaxFunc(namesOf(app.Commands), func(a, b string) int { return len(a) - len(b) }))
+	for i, c := range app.Commands {
+		if i == 0 || c.Category != app.Commands[i-1].Category {
+			p.Line("%s:", cmp.Or(c.Category, "Commands"))
+		}
+		p.Line("  %-*s  %s", width, c.Name, c.Usage)
+	}
+	p.Line("\n`licet help COMMAND` explains a command, with examples. Other topics: flags, environment, exit-codes.")
 }
 
-func helpOn(p *Page, app *cli.App, path []string) error {
-	commands, flags := app.Commands, []cli.Flag(nil)
-	var c *cli.Command
-	for i, word := range path {
-		c = nil
-		for _, candidate := range commands {
-			if candidate.HasName(word) {
-				c = candidate
+// topicFlags has the flags of each topic, each flag once.
+func topicFlags(app *cli.App) map[string][]cli.Flag {
+	topics := map[string][]cli.Flag{SharedFlags: {}}
+	Walk(app.Commands, func(_ string, c *cli.Command) {
+		for _, f := range c.Flags {
+			topic := TopicOf(f)
+			if topic != "" && flagNamed(topics[topic], f.Names()[0]) == nil {
+				topics[topic] = append(topics[topic], f)
 			}
 		}
-		if c == nil {
-			return Usagef("`licet help` lists the commands.", "there is no command %.60q", strings.Join(append([]string{"licet"}, path[:i+1]...), " "))
-		}
-		commands, flags = c.Subcommands, c.Flags
+	})
+	return topics
+}
+
+// TopicOf is the help topic that explains a flag, or "" if the help of its command does.
+func TopicOf(f cli.Flag) string {
+	if c, ok := f.(cli.CategorizableFlag); ok {
+		return c.GetCategory()
 	}
-	p.Line("%s - %s\n", c.HelpName, c.Usage)
-	if len(commands) > 0 {
-		p.Line("Usage: %s COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", c.HelpName)
-		listCommands(p, commands)
+	return ""
+}
+
+func helpOnFlags(p *Page, app *cli.App, topic string, flags []cli.Flag) {
+	if topic == SharedFlags {
+		p.Line("Flags can come before or after arguments. A duration takes a unit, such as 90s, 30m, 4h or 7d.")
+		p.Line("\nFlags of all commands:")
+		listFlags(p, app.Flags)
+		if len(flags) > 0 {
+			p.Line("\nFlags of the commands that read or change the cluster's data:")
+			listFlags(p, flags)
+		}
+		return
+	}
+	var users []string
+	Walk(app.Commands, func(path string, c *cli.Command) {
+		if slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return TopicOf(f) == topic }) {
+			users = append(users, "`licet "+path+"`")
+		}
+	})
+	p.Line("Less common flags of %s:", strings.Join(users, ", "))
+	listFlags(p, flags)
+}
+
+func helpOn(p *Page, app *cli.App, words []string) error {
+	a, err := resolve(app, words)
+	if err != nil {
+		return err
+	}
+	c, name := a.command, "licet "+a.name()
+	if typed := strings.Join(a.typed, " "); typed != a.name() {
+		p.Line("`licet %s` is now `%s`. The old spelling keeps working.\n", typed, name)
+	}
+	p.Line("%s - %s\n", name, c.Usage)
+	if len(c.Subcommands) > 0 {
+		p.Line("Usage: %s COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", name)
+		listCommands(p, c.Subcommands)
+		listExamples(p, app, a.name())
 		return nil
 	}
 	usage := c.ArgsUsage + " [FLAGS]"
 	if before, runs := strings.CutSuffix(c.ArgsUsage, programArgs); runs {
 		usage = before + "[FLAGS] -- PROGRAM [ARGUMENTS]"
 	}
-	p.Line("Usage: %s", strings.Join(strings.Fields(c.HelpName+" "+usage), " "))
+	p.Line("Usage: %s", strings.Join(strings.Fields(name+" "+usage), " "))
 	if c.Description != "" {
 		p.Line("\n%s", strings.TrimSpace(c.Description))
 	}
-	if len(flags) > 0 {
-		p.Line("\nFlags:")
-		listFlags(p, flags)
-	}
-	p.Line("\n`licet help` shows the flags that every command has, `licet help exit-codes` explains the exit codes.")
+	listExamples(p, app, a.name())
+	listOwnFlags(p, c.Flags)
 	return nil
+}
+
+// listOwnFlags lists the common flags of a command, and names the topics that have the others.
+func listOwnFlags(p *Page, flags []cli.Flag) {
+	var common []cli.Flag
+	var topics []string
+	for _, f := range flags {
+		switch topic := TopicOf(f); topic {
+		case "":
+			common = append(common, f)
+		case SharedFlags:
+		default:
+			topics = append(topics, "`licet help "+topic+"`")
+		}
+	}
+	if len(common) > 0 {
+		p.Line("\nFlags:")
+		listFlags(p, common)
+	}
+	topics = append(slices.Compact(topics), "`licet help "+SharedFlags+"`")
+	p.Line("\nMore flags: %s.", strings.Join(topics, " and "))
 }
 
 func listCommands(p *Page, commands []*cli.Command) {

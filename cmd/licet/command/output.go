@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/sheet"
 	"github.com/licet/licet/internal/text"
 )
@@ -17,6 +18,11 @@ import (
 const (
 	OutputTable = "table"
 	OutputJSON  = "json"
+	// OutputYAML is for the file of a pool.
+	OutputYAML = "yaml"
+	// outputShort and outputWide are tables with a few columns, or with all.
+	outputShort = "short"
+	outputWide  = "wide"
 	// outputCSV is for lists alone.
 	outputCSV = "csv"
 )
@@ -25,10 +31,30 @@ const (
 type Page struct {
 	bytes.Buffer
 	// Sheet says that the page is for a spreadsheet or a program. It then keeps only its tables.
-	Sheet  bool
+	Sheet bool
+	// Short and Brief are those of the session. Wide is true with -o wide.
+	Short, Brief, Wide bool
+	// DryRun is true if the page shows what would happen.
+	DryRun bool
 	tables [][][]string
 	// coloured: what needs somebody's eye stands out.
 	coloured bool
+}
+
+func (s *Session) page() Page {
+	form, _ := s.Setting("output", "LICET_OUTPUT")
+	return Page{Sheet: s.Output() == outputCSV, Short: s.Short(), Brief: s.Brief(), Wide: form == outputWide, coloured: s.Coloured}
+}
+
+// List adds the table of a noun. A short page leaves out the wide columns, and those that are empty.
+func List[T any](p *Page, columns noun.Table[T], all []T) {
+	switch {
+	case p.Short:
+		columns = columns.Short(all)
+	case p.Wide:
+		columns = columns.Wide()
+	}
+	p.Table(columns.List(all))
 }
 
 // Table adds a table, its columns aligned.
@@ -100,6 +126,14 @@ func (p *Page) Line(format string, args ...any) {
 	}
 }
 
+// Paragraph is Line, after an empty line unless the page is brief.
+func (p *Page) Paragraph(format string, args ...any) {
+	if !p.Brief {
+		p.Line("")
+	}
+	p.Line(format, args...)
+}
+
 // Write prints to the output. It escapes control characters in JSON and on a terminal.
 func (s *Session) Write(text []byte) error {
 	out := s.Out
@@ -123,7 +157,8 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 		}
 		return s.Write(append(bytes.TrimSpace(a.Raw), '\n'))
 	}
-	p := Page{Sheet: s.Output() == outputCSV, coloured: s.Coloured}
+	p := s.page()
+	p.DryRun = a.DryRun
 	table(&p, a.Value)
 	if err := s.print(&p); err != nil {
 		return err
@@ -141,7 +176,7 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 
 // PrintOwn prints a value that is no answer of the API: as JSON, or as table shows it.
 func (s *Session) PrintOwn(value any, table func(*Page)) error {
-	p := Page{Sheet: s.Output() == outputCSV, coloured: s.Coloured}
+	p := s.page()
 	if !s.JSON() {
 		table(&p)
 		return s.print(&p)

@@ -28,9 +28,24 @@ func (s *Session) AskPassword(what string) (string, error) {
 	if given := s.Getenv(PasswordVariable); given != "" {
 		return given, nil
 	}
+	password, err := s.AskSecret(what)
+	switch {
+	case errors.Is(err, ErrNoTerminal):
+		return "", Usagef("Run the command in a terminal, or put the password into "+PasswordVariable+".", "%s: a password is needed, and nobody can type it here", s.Name())
+	case err == nil && password == "":
+		return "", s.Usagef("the password is empty")
+	}
+	return password, err
+}
+
+// ErrNoTerminal means that nobody can type an answer.
+var ErrNoTerminal = errors.New("the input is no terminal")
+
+// AskSecret reads a line from the terminal without showing it.
+func (s *Session) AskSecret(what string) (string, error) {
 	keys, ok := s.In.(*os.File)
 	if !ok || !term.IsTerminal(int(keys.Fd())) {
-		return "", Usagef("Run the command in a terminal, or put the password into "+PasswordVariable+".", "%s: a password is needed, and nobody can type it here", s.Name())
+		return "", ErrNoTerminal
 	}
 	before, err := term.GetState(int(keys.Fd()))
 	if err != nil {
@@ -50,8 +65,5 @@ func (s *Session) AskPassword(what string) (string, error) {
 		return "", Failf(ExitInternal, "", "%s: interrupted", s.Name())
 	}
 	fmt.Fprintln(s.Err)
-	if password == "" {
-		return "", s.Usagef("the password is empty")
-	}
 	return password, nil
 }

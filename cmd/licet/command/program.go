@@ -43,6 +43,12 @@ type Program struct {
 	Roles []string
 	// Commands make the topmost commands, in the order of the help. Each run makes them anew, as the library keeps a run's state in them.
 	Commands []func() *cli.Command
+	// Aliases are the spellings of earlier releases.
+	Aliases []Alias
+	// Examples has command lines for the help, each with a comment above it.
+	Examples string
+	// Login returns what `licet login` has saved, or nil. Programs without that command leave it nil.
+	Login func(*Session) (*Login, error)
 	// Show runs a verb, once or as often as WatchFlags say. Without it, verbs run once.
 	Show func(s *Session, run func(*Session) error) error
 }
@@ -79,7 +85,10 @@ func (p Program) renamed(app *cli.App, text string) string {
 	}
 	var pairs []string
 	if p.Desktop {
-		pairs = []string{adviceOnToken, "Ask whoever looks after the licenses for a new connection file.", ", or else " + defaultEndpoints, ""}
+		pairs = []string{
+			adviceOnToken, "Ask whoever looks after the licenses for a new connection file.", ", or else " + defaultEndpoints, "",
+			"your login or ", "the ", "licet lease mine", p.Name + " mine",
+		}
 	}
 	for _, word := range append(namesOf(app.Commands), "COMMAND", "has no", "- ") {
 		pairs = append(pairs, "licet "+word, p.Name+" "+word)
@@ -89,11 +98,12 @@ func (p Program) renamed(app *cli.App, text string) string {
 
 // App is the tree of commands for one run.
 func (p Program) App(streams Streams) *cli.App {
+	session := Session{Program: p, Streams: streams, Coloured: streams.colours(streams.Out), interactive: isTerminal(streams.Out)}
 	app := &cli.App{
 		Name:     "licet",
 		Usage:    cmp.Or(p.Usage, "a floating-license server that runs as a cluster"),
 		Flags:    globalFlags(),
-		Metadata: map[string]any{sessionKey: Session{Program: p, Streams: streams, Coloured: streams.colours(streams.Out)}},
+		Metadata: map[string]any{sessionKey: session},
 		Reader:   streams.In, Writer: streams.Out, ErrWriter: streams.Err,
 		// The library's own help, exits and completion print where they like.
 		HideHelp: true, HideVersion: true, DisableSliceFlagSeparator: true, ExitErrHandler: func(*cli.Context, error) {},
@@ -133,12 +143,4 @@ func whichOf(name string, commands []*cli.Command) error {
 		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(namesOf(commands), ", "))
 }
 
-func namesOf(commands []*cli.Command) []string {
-	var names []string
-	for _, c := range commands {
-		if !c.Hidden {
-			names = append(names, c.Name)
-		}
-	}
-	return names
-}
+func programOf(app *cli.App) Program { return app.Metadata[sessionKey].(Session).Program }

@@ -25,6 +25,6 @@ func (s *Session) WithProof(proof, document string) string {
 
 // Unproven refuses --proof where there is none.
 func Unproven(what string) error {
-	return Failf(ExitRefused, "Send the vendor this cluster's key, and ask for the contract with it: `licet keys` shows the key.",
+	return Failf(ExitRefused, "Send the vendor this cluster's key, and ask for the contract with it: `licet cluster keys` shows the key.",
 		"nothing proves %s, because the vendor did not sign the contract for this cluster", what)
 }

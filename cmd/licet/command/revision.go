@@ -1,15 +1,20 @@
 package command
 
 import (
+	"context"
+
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/noun"
 )
 
-// ReplaceFlags are those of verbs that replace something (rule E4). shownBy is the command that
-// prints its revision.
-func ReplaceFlags(shownBy string, more ...cli.Flag) []cli.Flag {
-	return WriteFlags(append(more, &cli.StringFlag{Name: "if-revision", Usage: "change it only if it still has revision `N` (see `licet " + shownBy + "`)"})...)
+// ReplaceFlags are those of verbs that replace something (rule E4).
+func ReplaceFlags(more ...cli.Flag) []cli.Flag {
+	return WriteFlags(append(more, &cli.StringFlag{
+		Name: "if-revision", Category: SharedFlags, Usage: "change the object only if it still has revision `N`, which its show or list command prints with -o json",
+	})...)
 }
 
 // Revision reads --if-revision. It returns 0 if the flag is not set.
@@ -22,4 +27,18 @@ func (s *Session) Revision() (uint64, error) {
 		return 0, s.Usagef("--if-revision: %v", err)
 	}
 	return revision, nil
+}
+
+// UnlessChanged sends a write that fails if its object no longer has the revision that the verb has
+// read. --if-revision overrides that revision.
+func UnlessChanged[T any](ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error)) (T, error) {
+	if s.IsSet("if-revision") {
+		return send(ctx)
+	}
+	answer, err := send(client.WithRevision(ctx, revision))
+	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {
+		// A repeated request must be the same, although the object may have a new revision by then.
+		err = RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(revision)}
+	}
+	return answer, err
 }

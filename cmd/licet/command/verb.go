@@ -19,6 +19,8 @@ type Verb struct {
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
+	// New marks a name that no release had. No script parses its output, so it is brief in pipes too.
+	New bool
 }
 
 // Session is one run of a verb.
@@ -28,6 +30,10 @@ type Session struct {
 	Program Program
 	// Args are the verb's arguments.
 	Args []string
+	// Spelling is the verb's name as it was typed, which may be an alias.
+	Spelling string
+	// Released is true if the spelling is that of a release.
+	Released bool
 	// Coloured says that the output gets colours.
 	Coloured bool
 	// Kept is the client of a verb that is watched, and else nil. Rows is how many lines its screen has.
@@ -37,10 +43,15 @@ type Session struct {
 	LicenseKey string
 	// Vendor chooses among connection files.
 	Vendor string
+	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
+	interactive bool
 }
 
 // sessionKey is where the library keeps the part of a session that is known before the arguments are read.
 const sessionKey = "session"
+
+// spellingKey is where Arrange leaves the verb's name as it was typed.
+const spellingKey = "spelling"
 
 // Command is the verb as the library wants it.
 func (v Verb) Command() *cli.Command {
@@ -49,6 +60,8 @@ func (v Verb) Command() *cli.Command {
 		Action: func(c *cli.Context) error {
 			s := c.App.Metadata[sessionKey].(Session)
 			s.Context, s.Args = c, c.Args().Slice()
+			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
+			s.Released = !v.New || s.Spelling != s.Name()
 			if err := v.check(&s); err != nil {
 				return err
 			}
@@ -118,11 +131,6 @@ func (s *Session) Name() string { return strings.TrimPrefix(s.Command.HelpName, 
 
 // Ctx is the context of the run.
 func (s *Session) Ctx() context.Context { return s.Context.Context }
-
-// Group is a command that only has others below it.
-func Group(name, usage string, subcommands ...*cli.Command) *cli.Command {
-	return &cli.Command{Name: name, Usage: usage, Subcommands: subcommands}
-}
 
 // Within is the same session with another context, a client that stays, and an output in memory.
 func (s *Session) Within(ctx context.Context, c *client.Client, out, errs io.Writer) *Session {

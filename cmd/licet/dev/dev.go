@@ -65,15 +65,15 @@ type dev struct {
 // Command is `licet dev`.
 func Command() *cli.Command {
 	return command.Verb{
-		Name: "dev", Usage: "run a cluster of three nodes on this machine, to try licet",
+		Name: "dev", Usage: "run a three-node cluster on this machine, to try licet",
 		About: "The nodes bordeaux, lyon and paris run until you press Ctrl-C. Their data, certificates and keys stay in the\n" +
 			"directory, and so does what you change in their configurations.\n" +
-			"Use --cut and --heal in another terminal. A node that is cut off reaches no other, but programs still reach it.",
+			"Use --cut and --heal in another terminal. An isolated node reaches no other, but programs still reach it.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the cluster's data", Value: "licet-dev"},
 			&cli.IntFlag{Name: "base-port", Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202", Value: 7001},
-			&cli.StringFlag{Name: "cut", Usage: "cut the line to `SITE` of the running cluster"},
-			&cli.StringFlag{Name: "heal", Usage: "mend the line to `SITE`"},
+			&cli.StringFlag{Name: "cut", Usage: "isolate `SITE` of the running cluster, as a network partition would"},
+			&cli.StringFlag{Name: "heal", Usage: "end the network partition of `SITE`"},
 		},
 		Run: func(s *command.Session) error {
 			if s.IsSet("cut") || s.IsSet("heal") {
@@ -116,7 +116,7 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 	if err := d.waitReady(ctx); err != nil {
 		return err
 	}
-	if err := d.explain(); err != nil {
+	if err := d.explain(ctx); err != nil {
 		return err
 	}
 	<-ctx.Done()
@@ -302,14 +302,10 @@ func (d *dev) waitReady(ctx context.Context) error {
 
 // ready says why a node does not serve, or does not know yet that the others are well: the first commands that people try would show that.
 func (d *dev) ready(ctx context.Context, i int) error {
-	read := func(file string) []byte {
-		content, _ := os.ReadFile(file) // the node says what is wrong with its files
-		return content
-	}
 	node := d.configs[i]
 	c, err := client.New(client.Options{
 		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(read(node.Auth.OperatorTokenFile)),
-		CA: slices.Concat(read(node.TLS.CA), read(node.HTTP.Cert)), Certificate: read(node.TLS.Cert), Key: read(node.TLS.Key),
+		CA: authorities(node), Certificate: read(node.TLS.Cert), Key: read(node.TLS.Key),
 	})
 	if err != nil {
 		return err
@@ -323,4 +319,14 @@ func (d *dev) ready(ctx context.Context, i int) error {
 		err = errors.New("not all nodes are well")
 	}
 	return err
+}
+
+func read(file string) []byte {
+	content, _ := os.ReadFile(file) // the node says what is wrong with its files
+	return content
+}
+
+// authorities are the certificates with which a client can verify a node.
+func authorities(node config.Config) []byte {
+	return slices.Concat(read(node.TLS.CA), read(node.HTTP.Cert))
 }

@@ -1,18 +1,22 @@
 package dev
 
 import (
+	"context"
 	_ "embed"
 	"os"
 	"path/filepath"
 	"strings"
 	"text/template"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/connection"
 )
 
 //go:embed dev.txt
 var devText string
 
-// explain says where the nodes are and plays the Themis example.
-func (d *dev) explain() error {
+// explain writes a connection file for `licet login`, and says how to use the cluster.
+func (d *dev) explain(ctx context.Context) error {
 	token, err := os.ReadFile(d.path("token"))
 	if err != nil {
 		return err
@@ -28,6 +32,15 @@ func (d *dev) explain() error {
 			console = url
 		}
 	}
+	// The user may have turned on TLS, with the cluster's CA or a certificate of their own.
+	var ca []byte
+	if first := d.configs[0]; strings.HasPrefix(first.HTTP.Advertise, "https://") {
+		ca = authorities(first)
+	}
+	file := connection.New(urls, nil, ca, strings.TrimSpace(string(token)))
+	if err := command.Save(ctx, d.path("admin.licet"), file.Text(), command.SecretMode); err != nil {
+		return err
+	}
 	text, err := template.New("dev").Parse(devText)
 	if err != nil {
 		return err
@@ -35,7 +48,7 @@ func (d *dev) explain() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return text.Execute(d.out, map[string]any{
-		"Console": console, "Nodes": nodes, "Endpoints": strings.Join(urls, ","), "Token": strings.TrimSpace(string(token)), "Dir": d.dir, "Licet": d.shown(),
+		"Console": console, "Nodes": nodes, "Token": file.Token, "Dir": d.dir, "Licet": d.shown(),
 	})
 }
 

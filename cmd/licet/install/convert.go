@@ -12,16 +12,16 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Convert is `licet convert`.
+// Convert is `licet cluster convert`.
 func Convert() *cli.Command {
 	return command.Verb{
-		Name: "convert", Usage: "give a node of make-secrets all that a node of licet init has", Args: []string{"CA-KEY"}, Run: runConvert,
+		Name: "convert", Usage: "upgrade a node that was installed with the old make-secrets script", Args: []string{"CA-KEY"}, Run: runConvert,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "recovery-file", Usage: "also write the recovery file, to `FILE`; do this on one of the nodes"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemDir + ")"},
 			&cli.StringSliceFlag{Name: "set", Usage: "a setting for the configuration: `KEY=VALUE`, such as backup.copy_dir=/mnt/share/licet; you can repeat the flag"},
 		},
-		About: "Run it as root on each node, one after the other. CA-KEY is the ca-key.pem that make-secrets or `licet tls init` made;\n" +
+		About: "Run it as root on each node, one after the other. CA-KEY is the ca-key.pem that make-secrets or `licet cluster tls init` made;\n" +
 			"- reads it from standard input. The node then renews its own certificate, can invite machines and shut one out, and\n" +
 			"needs no flags from root. With the Debian package, its backups go to " + systemBackups + ", and the command restarts it.\n" +
 			"Its data and settings stay, and clients need no change. The former configuration is kept beside the new one.",
@@ -58,7 +58,7 @@ func runConvert(s *command.Session) error {
 	}
 	return s.PrintOwn(map[string]any{"cluster": contents.Cluster, "node": c.Node.ID, "config": m.config(), "started": members != nil}, func(p *command.Page) {
 		if members == nil {
-			p.Line("Node %s is converted. Restart it, and wait for `licet ready` before you convert the next node.", c.Node.ID)
+			p.Line("Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.", c.Node.ID)
 		} else {
 			p.Line("Node %s is converted, and serves again. Convert the next node, if there is one.", c.Node.ID)
 		}

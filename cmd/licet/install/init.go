@@ -22,7 +22,7 @@ const authorityFor = 30 * 365 * 24 * time.Hour
 // Init is `licet init`.
 func Init() *cli.Command {
 	return command.Verb{
-		Name: "init", Usage: "found a cluster on this machine, and print the line for the others", Run: runInit,
+		Name: "init", Usage: "create a cluster on this machine, and print the join command for the others", Run: runInit,
 		Flags: machineFlags(machinesFlag(), &cli.StringFlag{Name: "recovery-file", Usage: "take the keys and settings of a lost cluster from `FILE`; then restore its backup"}),
 		About: "The command makes the cluster's certificate authority, its keys and the node's configuration. With the Debian package\n" +
 			"it also starts the node. Every node gets the authority's key, and renews its own certificate with it.\n" +
@@ -44,7 +44,7 @@ func runInit(s *command.Session) error {
 		return err
 	}
 	if m.configured && lost == nil {
-		return command.Failf(command.ExitRefused, "To bring the node back, use `licet join` with a token from `licet invite` on another node. "+
+		return command.Failf(command.ExitRefused, "To bring the node back, use `licet join` with a token from `licet cluster invite` on another node. "+
 			"If all nodes are lost, add --recovery-file. To found another cluster, remove "+m.config()+".",
 			"this machine is configured as node %s, which has no data. Nothing was changed.", m.id())
 	}
@@ -87,7 +87,7 @@ func (m *machine) sayFounded(c config.Config, id string, invited invitation, sta
 		invited.show(p)
 		p.Line("\nThe console is at %s. Sign in with the token in %s.", console, c.Auth.OperatorTokenFile)
 		if m.IsSet("recovery-file") {
-			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n  licet restore DIRECTORY --into %s --recovery-file %s", id, m.String("recovery-file"))
+			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n  licet cluster restore DIRECTORY --into %s --recovery-file %s", id, m.String("recovery-file"))
 			return
 		}
 		if c.APIUsesOwnCertificate() && c.HTTP.ConsoleCert == "" {
@@ -95,7 +95,7 @@ func (m *machine) sayFounded(c config.Config, id string, invited invitation, sta
 		}
 		p.Line("Don't install %s in a browser or a system: its key is on every node, and it can vouch for any site.\n", c.TLS.CA)
 		sayBackups(p, c)
-		p.Line("Run `licet recovery-file FILE` once, and keep that file off these machines.")
+		p.Line("Run `licet cluster recovery-file FILE` once, and keep that file off these machines.")
 	})
 }
 

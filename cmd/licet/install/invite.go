@@ -40,10 +40,10 @@ func configFlag() cli.Flag {
 	return &cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of this machine's node", Value: filepath.Join(systemDir, configFile)}
 }
 
-// Invite is `licet invite`.
+// Invite is `licet cluster invite`.
 func Invite() *cli.Command {
 	return command.Verb{
-		Name: "invite", Usage: "print the line with which other machines join", Run: runInvite,
+		Name: "invite", Usage: "print the command with which other machines join", Run: runInvite,
 		Flags: []cli.Flag{
 			configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which the join command works, 1m to 24h (default 1h)"}, machinesFlag(),
 			&cli.BoolFlag{Name: "withdraw", Usage: "make no line, and withdraw all that were made on this machine"},
@@ -109,7 +109,7 @@ func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, er
 	until := time.Now().Add(ttl).UTC().Truncate(time.Second)
 	made, err := certificates.Invite(c.Node.Advertise.String(), until)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
-		err = command.Failf(command.ExitRefused, "Run `licet convert`, or give the new node its certificate by hand; docs/operations.md has both.",
+		err = command.Failf(command.ExitRefused, "Run `licet cluster convert`, or give the new node its certificate by hand; docs/operations.md has both.",
 			"node %s can't invite others, because it does not have its authority's key", c.Node.ID)
 	}
 	if list := server.InvitationsOf(c); err == nil {

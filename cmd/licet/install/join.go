@@ -26,8 +26,8 @@ const (
 // Join is `licet join`.
 func Join() *cli.Command {
 	return command.Verb{
-		Name: "join", Usage: "make this machine a node of a cluster, or bring it back", Args: []string{"TOKEN"}, Flags: machineFlags(), Run: runJoin,
-		About: "TOKEN comes from `licet init` or `licet invite`; with -, licet reads it from standard input. It lets this machine check\n" +
+		Name: "join", Usage: "add this machine to a cluster, or bring it back", Args: []string{"TOKEN"}, Flags: machineFlags(), Run: runJoin,
+		About: "TOKEN comes from `licet init` or `licet cluster invite`; with -, licet reads it from standard input. It lets this machine check\n" +
 			"the cluster, and brings the cluster's keys and settings. With the Debian package the command also starts the node.\n" +
 			"Otherwise start it within a day. A machine with the name of a member that has lost its data takes that member's place.\n" +
 			"If the others could not reach the node because of a wrong --host, run the command again with the right one.\n" +
@@ -46,7 +46,7 @@ func runJoin(s *command.Session) error {
 	}
 	invitation, err := transport.ParseInvitation(token)
 	if err != nil {
-		return command.Usagef("Copy the whole line again; `licet invite` on a node prints a new one.", "join: TOKEN: %v", err)
+		return command.Usagef("Copy the whole line again; `licet cluster invite` on a node prints a new one.", "join: TOKEN: %v", err)
 	}
 	m, err := newMachine(s, true)
 	if err != nil {
@@ -102,7 +102,7 @@ func ask(ctx context.Context, invitation transport.Invitation, name string) (*se
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	answer, err := invitation.Accept(ctx, name)
-	const again = "`licet invite`, as root on a node that runs, prints a new line."
+	const again = "`licet cluster invite`, as root on a node that runs, prints a new line."
 	declined, isDeclined := errors.AsType[transport.Declined](err)
 	switch at := invitation.Address; {
 	case isDeclined && strings.HasPrefix(string(declined), "the token"):

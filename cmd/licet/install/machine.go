@@ -152,7 +152,7 @@ func (m *machine) checkData(joins bool) error {
 	case joins && is.Unreached && is.Node == m.id():
 		m.unreached = true
 	case is.Cluster != "":
-		return command.Failf(command.ExitRefused, "`licet invite` prints the line for further machines. "+wipe,
+		return command.Failf(command.ExitRefused, "`licet cluster invite` prints the line for further machines. "+wipe,
 			"this machine is already node %s of cluster %s. Nothing was changed.", is.Node, is.Cluster)
 	case is.Node != "" && is.Node != m.id():
 		return command.Failf(command.ExitRefused, "Give --name "+is.Node+". "+wipe, "%s belongs to node %s. Nothing was changed.", m.dataDir(), is.Node)
@@ -232,7 +232,7 @@ func (m *machine) files(shared config.Shared) (map[string][]byte, error) {
 	}
 	maps.Copy(settings, m.own)
 	settings["cluster.expect"] = []string{"0"}
-	files[configFile] = fmt.Appendf(nil, "# Written by `licet %s`; now it is yours. `licet config example` explains every key.\n%s", m.Name(), settings.YAML())
+	files[configFile] = fmt.Appendf(nil, "# Written by `licet %s`; now it is yours. `licet cluster config example` explains every key.\n%s", m.Name(), settings.YAML())
 	return files, nil
 }
 

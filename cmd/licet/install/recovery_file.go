@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// RecoveryFile is `licet recovery-file`.
+// RecoveryFile is `licet cluster recovery-file`.
 func RecoveryFile() *cli.Command {
 	return command.Verb{
 		Name: "recovery-file", Usage: "write the keys and settings that you need if all nodes are lost", Args: []string{"FILE"}, Flags: []cli.Flag{configFlag()}, Run: runRecoveryFile,

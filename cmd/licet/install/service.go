@@ -87,6 +87,7 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 
 // ownClient reaches this machine's node as root. Flags and variables add only what the node's files lack.
 func ownClient(s *command.Session, own connection.File, timeout time.Duration) (*client.Client, error) {
+	s.IgnoreLogin()
 	given, _ := s.ClientOptions() // a connection file need not exist yet
 	o := client.Options{Endpoints: own.Endpoints, CA: own.Authority(), Token: own.Token, Certificate: given.Certificate, Key: given.Key, Timeout: timeout}
 	if o.CA == nil {

@@ -26,10 +26,10 @@ import (
 // stepTimeout is how long one step may take, with an election in between.
 const stepTimeout = 30 * time.Second
 
-// ShutOut is `licet shut-out`.
+// ShutOut is `licet cluster revoke-node`.
 func ShutOut() *cli.Command {
 	return command.Verb{
-		Name: "shut-out", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runShutOut,
+		Name: "revoke-node", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runShutOut,
 		Flags: []cli.Flag{
 			configFlag(),
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would happen and what people must do afterwards, and change nothing"},
@@ -245,9 +245,9 @@ func (x *shutOut) wasKnown(t apiv1.Token) bool {
 func (x *shutOut) finish() error {
 	switch last := x.last; last.Name {
 	case health.ShutOutBegun:
-		return command.Failf(command.ExitRefused, "Run it again, without --finish.", "`licet shut-out` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
+		return command.Failf(command.ExitRefused, "Run it again, without --finish.", "`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
 	case "":
-		return command.Failf(command.ExitRefused, "Begin with `licet shut-out NODE --dry-run`.", "no machine was shut out, so there is nothing to finish")
+		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.", "no machine was shut out, so there is nothing to finish")
 	case health.ShutOutFinished:
 		return x.PrintOwn(plan{}, func(p *command.Page) {
 			p.Line("That was done at %s. Nothing is left to finish.", noun.When(last.Created))

@@ -16,7 +16,7 @@ import (
 // lately is how long after its last recorded use a token may still be in use.
 const lately = 2 * fsm.TokenUseStep * time.Millisecond
 
-// plan is what `licet shut-out` tells the operator.
+// plan is what `licet cluster revoke-node` tells the operator.
 type plan struct {
 	DryRun  bool      `json:"dry_run"`
 	Changes sentences `json:"changes,omitempty"`
@@ -75,21 +75,21 @@ func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 	p.GoesOn.add(true, "What the old signing key has signed: proofs of seats, license keys, borrows and backups.")
 
 	p.ToDo.add(true, "Look at `licet audit list` for changes since the loss that nobody of yours has made.")
-	p.ToDo.add(true, "Write a new recovery file with `licet recovery-file FILE`, and destroy the old one.")
+	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
 	p.ToDo.add(x.node != "" && len(x.members)%2 == 0, "Install another node, since the cluster has only %d now. Do that first, so that new connection files lead to it.", len(x.members))
 	p.ToDo.add(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
 	p.ToDo.add(programs != "", "Give the programs new tokens, and desktops a new connection file: `licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
 	p.ToDo.add(clientsTrustIt, "Replace every other copy of %s. If a browser or a system trusts the old authority, take it out there.", c.TLS.CA)
-	p.ToDo.add(contracts != "", "Send the vendors the new line cluster_key of `licet keys`, and have them sign these contracts with it: %s.", contracts)
+	p.ToDo.add(contracts != "", "Send the vendors the new line cluster_key of `licet cluster keys`, and have them sign these contracts with it: %s.", contracts)
 	p.ToDo.add(x.hasInstances, "Give each instance a new license key: `licet instance key`.")
-	p.ToDo.add(true, "If anybody verifies offline with the cluster's public key, give them the new one now: `licet keys --out FILE`.")
+	p.ToDo.add(true, "If anybody verifies offline with the cluster's public key, give them the new one now: `licet cluster keys --out FILE`.")
 	p.ToDo.add(files && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
-	p.ToDo.add(x.hasWebhooks, "Give the webhooks new addresses, if those are secret: `licet webhook list`.")
+	p.ToDo.add(x.hasWebhooks, "Give the webhooks new addresses, if those are secret: `licet settings webhook list`.")
 	foreign := x.foreignSecrets()
 	p.ToDo.add(foreign != "", "Have these secrets revoked and replaced where they come from: %s.", foreign)
 	p.ToDo.add(c.TLS.CaKey == "", "The machine's own certificate is refused only by its name. Don't use that name again until you have changed the authority.")
-	p.ToDo.add(x.node != "", "If `licet status` shows seats that wait for the node, and no program runs at its site, free them: `licet cluster declare-dark %s`.", x.node)
-	p.ToDo.add(true, "Then run `licet shut-out --finish`.")
+	p.ToDo.add(x.node != "", "If `licet status` shows seats that wait for the node, and no program runs at its site, free them: `licet cluster mark-down %s`.", x.node)
+	p.ToDo.add(true, "Then run `licet cluster revoke-node --finish`.")
 	return p
 }
 
@@ -102,8 +102,8 @@ func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
 	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(), "Clients that have only the old authority can't connect any more.")
 	p.Stops.add(used != "", "These old tokens were used in the last two hours: %s.", used)
 	p.Stops.add(contracts != "", "These contracts are still signed for an old key, so the vendors' programs will refuse their seats: %s.", contracts)
-	p.ToDo.add(true, "Write a new recovery file with `licet recovery-file FILE`, and destroy the old one.")
-	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, give them a file without the old ones: `licet keys --out FILE`.")
+	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
+	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
 }
 

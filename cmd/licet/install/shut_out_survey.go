@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/config"
 )
 
-// shutOut is one run of `licet shut-out`, with what it has found before it changes anything.
+// shutOut is one run of `licet cluster revoke-node`, with what it has found before it changes anything.
 type shutOut struct {
 	*command.Session
 	config config.Config
@@ -98,7 +98,7 @@ func (x *shutOut) askMembers() error {
 			return command.Failf(command.ExitRefused, "Change that, or replace the files yourself and add --keep-files; docs/stolen-node.md says how.",
 				"member %s can't take new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
 		case reply.HasAuthority != x.replacesAuthority():
-			return command.Failf(command.ExitRefused, "Run `licet convert` on the nodes without it.",
+			return command.Failf(command.ExitRefused, "Run `licet cluster convert` on the nodes without it.",
 				"only one of %s and %s has the authority's key. Nothing was changed.", x.config.Node.ID, m.ID)
 		default:
 			x.authorities[m.ID] = reply.Authorities

@@ -19,22 +19,13 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cmd/licet/catalog"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/cmd/licet/install"
-	"github.com/licet/licet/cmd/licet/offline/certs"
-	"github.com/licet/licet/cmd/licet/offline/signing"
-	"github.com/licet/licet/cmd/licet/online/admin"
-	"github.com/licet/licet/cmd/licet/online/contracts"
-	"github.com/licet/licet/cmd/licet/online/health"
-	"github.com/licet/licet/cmd/licet/online/history"
-	"github.com/licet/licet/cmd/licet/online/seats"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 )
 
-var run = commandtest.Only(install.Init, install.Join, install.Invite, install.RecoveryFile, install.ShutOut, install.Convert, admin.Group, admin.Gossip, health.Status, seats.Lease,
-	admin.Backup, admin.Restore, admin.Cluster, admin.Keys,
-	admin.Token, admin.Notice, contracts.Contract, contracts.Vendors, seats.Pool, signing.Vendor, certs.TLS, health.Doctor, health.Ready, history.Audit)
+var run = commandtest.Of(catalog.Program(""))
 
 // patience only ends a test that hangs.
 const patience = 2 * time.Minute

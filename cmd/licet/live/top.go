@@ -26,7 +26,7 @@ const (
 // Top is `licet top`.
 func Top() *cli.Command {
 	return command.Verb{
-		Name: "top", Usage: "show pools, nodes and queues on one screen, and update it", Run: top,
+		Name: "top", Usage: "watch pools, queues and nodes on one screen", Run: top,
 		About: "The fullest pools come first. PEAK and DENIED are those of the last 24 hours. The screen changes every 2 seconds,\n" +
 			"until you press q or Ctrl-C. It leaves out what does not fit.\n" +
 			"Without a terminal, or with -o json, the command shows everything once. It works without a leader, and then says how\n" +

@@ -106,7 +106,7 @@ func Open(s *command.Session) (*Contents, error) {
 	}
 	block, _ := pem.Decode(saved)
 	if block == nil || block.Type != blockType || len(block.Bytes) < saltBytes {
-		return nil, s.Usagef("--recovery-file: %.200s is not a file that `licet recovery-file` wrote, or it is not whole", name)
+		return nil, s.Usagef("--recovery-file: %.200s is not a file that `licet cluster recovery-file` wrote, or it is not whole", name)
 	}
 	password, err := s.AskPassword("Password of " + command.Clean(name))
 	if err != nil {

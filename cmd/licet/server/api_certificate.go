@@ -59,5 +59,5 @@ func APIHosts(c config.HTTP) (hosts []string) {
 
 // HostRemedy is what to do about it.
 func HostRemedy(node string) string {
-	return "Move its files away and make it anew with `licet tls node " + node + " --hosts LIST`, or correct http.advertise."
+	return "Move its files away and make it anew with `licet cluster tls node " + node + " --hosts LIST`, or correct http.advertise."
 }

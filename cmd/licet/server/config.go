@@ -16,9 +16,9 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Config is `licet config`.
+// Config is `licet cluster config`.
 func Config() *cli.Command {
-	return command.Group("config", "a node's configuration file",
+	return command.Group("config", "check a node's configuration file, or print an example",
 		command.Verb{
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: configCheck,
 			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `SECTION.KEY=VALUE`"}},
@@ -155,7 +155,7 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 	if err != nil {
 		return nil, &command.Failure{
 			Exit: command.ExitUsage, Code: "usage", Detail: fmt.Sprintf("tls.ca, tls.cert, tls.key: %v", err), Cause: err,
-			Next: "`licet tls check` explains a certificate. `licet tls node` and `licet tls request` create a new one.",
+			Next: "`licet cluster tls check` explains a certificate. `licet cluster tls node` and `licet cluster tls request` create a new one.",
 		}
 	}
 	return certificates, nil
@@ -168,14 +168,14 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	switch {
 	case err == nil:
 		if err = c.CheckFiles(); err != nil {
-			return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. `licet tls init` creates certificates.", "%v", err)
+			return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. `licet cluster tls init` creates certificates.", "%v", err)
 		}
 		if _, err = issuerOptions(c.OIDC); err != nil {
-			return c, command.Usagef("Correct the configuration; docs/roles.md has an example, `licet config example` shows every key.", "%v", err)
+			return c, command.Usagef("Correct the configuration; docs/roles.md has an example, `licet cluster config example` shows every key.", "%v", err)
 		}
 		return c, nil
 	case errors.As(err, &faults):
-		return c, command.Usagef("Correct the configuration; `licet config example` shows every key.", "%v", err)
+		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v", err)
 	}
-	return c, command.Usagef("Name a configuration that licet can read. `licet config example` prints one.", "configuration: %v", command.PathError(err))
+	return c, command.Usagef("Name a configuration that licet can read. `licet cluster config example` prints one.", "configuration: %v", command.PathError(err))
 }

@@ -25,7 +25,7 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// The settings whose files `licet shut-out` replaces.
+// The settings whose files `licet cluster revoke-node` replaces.
 const (
 	AuthorityFile     = "tls.ca"
 	AuthorityKeyFile  = "tls.ca_key"

@@ -20,7 +20,7 @@ func checkVendorKeys(ctx context.Context, node Node, files []string, log hclog.L
 		if v, _, err := node.Read(ctx, api.Read{}); err == nil && v.ClusterID() != "" {
 			for _, file := range unknownKeys(v, files) {
 				log.Warn("the cluster doesn't know this key: cluster.vendor_keys counts only at its first start", "file", file,
-					"next", "admit a new vendor with `licet vendors admit`; a vendor's new key needs `licet vendor-key apply`")
+					"next", "admit a new vendor with `licet vendors add`; a vendor's new key needs `licet vendors key apply`")
 			}
 			return
 		}

@@ -2,7 +2,6 @@ package commandtest
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -23,10 +22,14 @@ func CommandsStay(t *testing.T, program command.Program) {
 			continue
 		}
 		name, flags, _ := strings.Cut(strings.TrimSpace(line), ":")
-		c := commandNamed(program.App(command.Streams{}), strings.Fields(name)[1:])
-		if c == nil {
-			t.Errorf("%s is gone", name)
+		app := program.App(command.Streams{})
+		c, err := command.Resolve(app, strings.Fields(name)[1:]...)
+		if err != nil {
+			t.Errorf("%s is gone: %v", name, err)
 			continue
+		}
+		if c == nil {
+			c = &cli.Command{Flags: app.Flags}
 		}
 		for flag := range strings.FieldsSeq(flags) {
 			if !hasFlag(c.Flags, flag) {
@@ -34,19 +37,6 @@ func CommandsStay(t *testing.T, program command.Program) {
 			}
 		}
 	}
-}
-
-// commandNamed finds a command by the words that lead to it, nil if there is none.
-func commandNamed(app *cli.App, words []string) *cli.Command {
-	c := &cli.Command{Subcommands: app.Commands, Flags: app.Flags}
-	for _, word := range words {
-		at := slices.IndexFunc(c.Subcommands, func(c *cli.Command) bool { return c.HasName(word) })
-		if at < 0 {
-			return nil
-		}
-		c = c.Subcommands[at]
-	}
-	return c
 }
 
 func hasFlag(list []cli.Flag, want string) bool {

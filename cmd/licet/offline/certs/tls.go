@@ -18,21 +18,21 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Names of the files that `licet tls init` makes beside the certificates.
+// Names of the files that `licet cluster tls init` makes beside the certificates.
 const (
 	caFile        = "ca.pem"
 	caKeyFile     = "ca-key.pem"
 	gossipKeyFile = "gossip.key"
 )
 
-// certificateNeeds says what `licet tls check` asks of certificates from elsewhere.
+// certificateNeeds says what `licet cluster tls check` asks of certificates from elsewhere.
 const certificateNeeds = "A node's certificate has exactly one URI licet:node:ID as subject alternative name, and the extended key usages\n" +
 	"serverAuth and clientAuth. With a URI licet-site:SITE, it is valid only at that site.\n" +
 	"A client's certificate has the URI licet:client:NAME and the usage clientAuth. With a URI licet-role:ROLE, it opens\n" +
 	"the API without a token.\n" +
 	"Host names and addresses matter only if the API uses the certificate, too."
 
-// TLS is `licet tls`.
+// TLS is `licet cluster tls`.
 func TLS() *cli.Command {
 	dir := func() cli.Flag {
 		return &cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the authority and the certificates (default: here)"}
@@ -46,7 +46,7 @@ func TLS() *cli.Command {
 	client := func() cli.Flag {
 		return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
 	}
-	return command.Group("tls", "certificates of nodes and clients",
+	return command.Group("tls", "create and check the certificates of nodes and clients",
 		command.Verb{
 			Name: "init", Usage: "create an authority, certificates, and the gossip key", Run: tlsInit,
 			Flags: []cli.Flag{
@@ -73,10 +73,10 @@ func TLS() *cli.Command {
 		command.Verb{
 			Name: "request", Usage: "create a key, and a certificate request for your own authority", Args: []string{"ID[@SITE]"},
 			Flags: []cli.Flag{dir(), hosts(), client()}, Run: tlsRequest,
-			About: "The command writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\nThe request has all of this. `licet tls check` shows whether your authority kept it.",
+			About: "The command writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\nThe request has all of this. `licet cluster tls check` shows whether your authority kept it.",
 		}.Command(),
 		command.Verb{
-			Name: "sign", Usage: "sign a certificate request with the authority of `licet tls init`", Args: []string{"ID[@SITE]", "FILE"},
+			Name: "sign", Usage: "sign a certificate request with the authority of `licet cluster tls init`", Args: []string{"ID[@SITE]", "FILE"},
 			Flags: []cli.Flag{dir(), days(), client()}, Run: tlsSign,
 			About: "ID must be the node or client that you want to certify; licet refuses requests for others. The private key stays where\n" +
 				"it is.\n" +
@@ -184,7 +184,7 @@ func readAuthority(s *command.Session) (*transport.Authority, error) {
 	dir := s.String("dir")
 	authority, err := transport.LoadAuthority(filepath.Join(dir, caFile), filepath.Join(dir, caKeyFile))
 	if err != nil {
-		return nil, command.Usagef("Make an authority with `licet tls init`, or name its directory with --dir.", "%s: %v", s.Name(), err)
+		return nil, command.Usagef("Make an authority with `licet cluster tls init`, or name its directory with --dir.", "%s: %v", s.Name(), err)
 	}
 	return authority, nil
 }

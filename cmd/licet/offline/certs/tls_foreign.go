@@ -75,7 +75,7 @@ func tlsSign(s *command.Session) error {
 	return s.PrintFiles("certificates", []string{cert})
 }
 
-// examined is what `licet tls check` shows as JSON.
+// examined is what `licet cluster tls check` shows as JSON.
 type examined struct {
 	Role       string    `json:"role"`
 	ID         string    `json:"id"`
@@ -93,7 +93,7 @@ func tlsCheck(s *command.Session) error {
 	var refused *transport.CertificateError
 	switch {
 	case errors.As(err, &refused):
-		return command.Failf(command.ExitRefused, "`licet help tls check` says what a certificate must contain; `licet tls request` makes a request that asks for it.",
+		return command.Failf(command.ExitRefused, "`licet help cluster tls check` says what a certificate must contain; `licet cluster tls request` makes a request that asks for it.",
 			"Nodes will refuse this certificate: %v", err)
 	case err != nil:
 		return s.Usagef("%v", command.PathError(err))

@@ -21,12 +21,12 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// Debug is `licet debug`.
+// Debug is `licet cluster debug`.
 func Debug() *cli.Command {
 	return command.Group("debug", "look into files without a cluster, and change nothing",
 		command.Verb{
 			Name: "backup", Usage: "check a backup, and show what it has", Args: []string{"FILE"}, Run: debugBackup,
-			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Usage: "check that a key in `FILE` sealed the backup (`licet keys --out FILE`)"}},
+			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Usage: "check that a key in `FILE` sealed the backup (`licet cluster keys --out FILE`)"}},
 			About: "Exit code 3: the backup is damaged, from a newer version, or not sealed by one of the keys.",
 		}.Command(),
 		command.Verb{
@@ -283,7 +283,7 @@ func clusterRecover(s *command.Session) error {
 		if err := s.PrintOwn(d, func(p *command.Page) { showLoss(p, d) }); err != nil {
 			return err
 		}
-		return command.Failf(command.ExitRefused, "Compare with `licet debug data` on the other nodes that can still be read; then run it again with --accept-loss on the best one.", "nothing was changed")
+		return command.Failf(command.ExitRefused, "Compare with `licet cluster debug data` on the other nodes that can still be read; then run it again with --accept-loss on the best one.", "nothing was changed")
 	}
 	if err := becomeOwner(c.Node.DataDir); err != nil {
 		return command.Failf(command.ExitInternal, "Run it as the user to whom the node's data belong.", "%v", err)

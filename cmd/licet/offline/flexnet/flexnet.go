@@ -20,24 +20,22 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Import is `licet import`.
+// Import is `licet pool from-flexnet`.
 func Import() *cli.Command {
-	return command.Group("import", "settings of other license servers",
-		command.Verb{
-			Name: "flexnet-options", Usage: "turn a FlexNet options file into a pool file", Args: []string{"FILE"}, Run: importFlexnet,
-			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
-				&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
-				&cli.StringFlag{Name: "size", Usage: "`N` seats of each feature, as in your FlexNet license file"},
-				&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=SEATS]` that has another count, or that the options file does not name; repeat the flag, or separate products with commas"},
-				&cli.StringFlag{Name: "groups", Usage: "write the groups to `FILE`, for `licet group import`, and name them in the pool instead of listing their members"},
-				&cli.StringFlag{Name: "domain", Usage: "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"},
-			},
-			About: "The command prints a file for `licet pool create`, and changes nothing in the cluster. Comments name the lines of the\n" +
-				"options file. FILE - reads standard input.\n" +
-				"Exit code 10: licet has no equivalent for some lines. Standard error lists them with the reason.",
-		}.Command(),
-	)
+	return command.Verb{
+		Name: "from-flexnet", Usage: "turn a FlexNet options file into a pool file", Args: []string{"FILE"}, Run: importFlexnet,
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
+			&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
+			&cli.StringFlag{Name: "size", Usage: "`N` seats of each feature, as in your FlexNet license file"},
+			&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=SEATS]` that has another count, or that the options file does not name; repeat the flag, or separate products with commas"},
+			&cli.StringFlag{Name: "groups", Usage: "write the groups to `FILE`, for `licet group import`, and name them in the pool instead of listing their members"},
+			&cli.StringFlag{Name: "domain", Usage: "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"},
+		},
+		About: "The command prints a file for `licet pool apply`, and changes nothing in the cluster. Comments name the lines of the\n" +
+			"options file. FILE - reads standard input.\n" +
+			"Exit code 10: licet has no equivalent for some lines. Standard error lists them with the reason.",
+	}.Command()
 }
 
 func importFlexnet(s *command.Session) error {

@@ -57,7 +57,7 @@ func imported(t *testing.T, text string) (pool, errs string, code int) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--domain", "x.example")
+	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--domain", "x.example")
 	pool = regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(got.Out, "")
 	// TestFlexnetCounts has the counts.
 	pool = regexp.MustCompile(`^name: p\ncontract: c\nsize: \d+\nlogin_domain: x.example\n|    cap: 10\n`).ReplaceAllString(pool, "")
@@ -185,7 +185,7 @@ func TestFlexnetProductsThatAreNamed(t *testing.T) {
 	if err := os.WriteFile(file, []byte("LINGER pro/ii 5\nLINGER CAD 5"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "PRO-II,cad,view")
+	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "PRO-II,cad,view")
 	if !strings.HasSuffix(got.Out, "products:\n  PRO-II:\n    cap: 10\n  cad:\n    cap: 10\n  view:\n    cap: 10\n") || got.Code != command.ExitNotAll {
 		t.Errorf("%+v", got)
 	}
@@ -198,7 +198,7 @@ func TestFlexnetCounts(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "fem=3", "--groups", groups)
+	got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--product", "fem=3", "--groups", groups)
 	d, err := poolfile.Format.Read("pool", []byte(got.Out))
 	if err != nil || got.Code != command.ExitOK || !strings.Contains(got.Err, "each feature has its own 10 seats") {
 		t.Fatal(err, got)
@@ -250,7 +250,7 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			got := run(t, nil, "import", "flexnet-options", file, "--name", "p", "--contract", "c", "--size", "10", "--groups", filepath.Join(dir, "groups.yaml"))
+			got := run(t, nil, "pool", "from-flexnet", file, "--name", "p", "--contract", "c", "--size", "10", "--groups", filepath.Join(dir, "groups.yaml"))
 			return got.Err, got.Code
 		}
 		if errs, code := try(tt.text); code != tt.code || !strings.Contains(errs, tt.says) {
@@ -335,7 +335,7 @@ func TestFlexnetCalls(t *testing.T) {
 		if err := os.WriteFile(file, []byte("EXCLUDE f1 USER joe"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := run(t, nil, append([]string{"import", "flexnet-options", file}, strings.Fields(args)...)...); got.Code != command.ExitUsage || !strings.Contains(got.Err, want) {
+		if got := run(t, nil, append([]string{"pool", "from-flexnet", file}, strings.Fields(args)...)...); got.Code != command.ExitUsage || !strings.Contains(got.Err, want) {
 			t.Errorf("%s: %+v", args, got)
 		}
 	}

@@ -3,9 +3,12 @@ package flexnet
 import (
 	"flag"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.Only(Import)
+var run = commandtest.Only(func() *cli.Command { return command.Group("pool", "", Import()) })
 
 var update = flag.Bool("update", false, "write the examples of the manual anew")

@@ -50,7 +50,7 @@ func plainList(list []string) string {
 // write prints a definition with its sources.
 func (f *flexnet) write(name string, d *apiv1.PoolDefinition) []byte {
 	w := &flexnetWriter{texts: f.texts}
-	fmt.Fprintf(w, "# `licet import flexnet-options` made this file from %s. Create the pool with `licet pool create`.\n", command.Clean(name))
+	fmt.Fprintf(w, "# `licet pool from-flexnet` made this file from %s. Create the pool with `licet pool apply -f`.\n", command.Clean(name))
 	fmt.Fprintf(w, "name: %s\ncontract: %s\nsize: %d\n", plain(d.Name), plain(d.Contract), d.Size)
 	if d.LoginDomain != "" {
 		fmt.Fprintf(w, "login_domain: %s\n", plain(d.LoginDomain))

@@ -28,22 +28,3 @@ var GroupFormat = command.Format[Groups]{
 		return errors.Join(errs...)
 	},
 }
-
-// eachPerson names the limit that --limit-each sets.
-const eachPerson = "each-person"
-
-// flagLimit sets or removes the limit for each person. It goes last, so that others can be exceptions.
-func flagLimit(s *command.Session, d *apiv1.PoolDefinition) error {
-	if !s.IsSet("limit-each") {
-		return nil
-	}
-	seats, err := noun.Whole(s.String("limit-each"), 0, signed.MaxQuantity)
-	if err != nil {
-		return s.Usagef("--limit-each: %v", err)
-	}
-	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == eachPerson })
-	if seats > 0 {
-		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: eachPerson, Seats: seats, Each: "person"})
-	}
-	return nil
-}

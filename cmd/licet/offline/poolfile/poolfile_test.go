@@ -3,6 +3,7 @@ package poolfile
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,9 +15,9 @@ import (
 
 // The example names every field, and is right.
 func TestPoolExample(t *testing.T) {
-	text := strings.ReplaceAll(Example, "\n#", "\n")
-	text = strings.Replace(text, "\n Times are in seconds.", "", 1)
-	d, err := Format.Read("pool.yaml", []byte(strings.TrimPrefix(text, "# A pool, for `licet pool create FILE`. It is inactive until `licet pool activate`.\n")))
+	// A comment has a space after its #; a field that is commented out has none.
+	text := regexp.MustCompile(`(?m)^#(\S|  )`).ReplaceAllString(Example, "$1")
+	d, err := Format.Read("pool.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,5 +122,33 @@ func TestLargePools(t *testing.T) {
 	d, err := Format.Read("p.yaml", []byte(text.String()))
 	if err != nil || text.Len() > command.MaxYAML || len(d.Products) != 256 || len(d.Products["p7"].Restriction.IncludeEmails) != 1000 {
 		t.Errorf("%d bytes: %v", text.Len(), err)
+	}
+}
+
+// A printed file has the pool's definition, whatever its texts mean to YAML.
+func TestPrintedFilesAreReadAgain(t *testing.T) {
+	example, err := Format.Read("pool.yaml", []byte(regexp.MustCompile(`(?m)^#(\S|  )`).ReplaceAllString(Example, "$1")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	example.Seats[1].OutOfService = nil
+	for _, text := range []string{
+		"plain", "no", "True", "null", "~", "010", "1.0", "1e3", "0x1f", "2026-01-01", "*.example", "&a", "!a", "a: b", "a #b", "- a", "[a]", "{a}",
+		"a,b", "'", `"`, `a\nb`, "|", ">", "@a", "%a", "<<", "---", "é", "日本", "a😀", strings.Repeat("long-", 40),
+	} {
+		d := *example
+		d.Note = text
+		d.Restriction = &apiv1.Restriction{IncludeUsers: []string{text, "ann"}}
+		d.Seats = []apiv1.OwnSeat{{Name: "rig-a", Values: map[string]string{"address": text}}}
+		if signed.CheckName("", text) == nil {
+			d.Products = map[string]apiv1.PoolProduct{text: {Reservations: []apiv1.Reservation{{Name: text, Seats: 1}}}}
+		}
+		file := Print(d)
+		got, err := Format.Read("pool.yaml", file)
+		if err != nil {
+			t.Errorf("%q: %v\n%s", text, err, file)
+		} else if changes := noun.Changes(d, got); changes != nil {
+			t.Errorf("%q: %v\n%s", text, changes, file)
+		}
 	}
 }

@@ -42,7 +42,7 @@ const contractFileHelp = `CONTRACT.yaml looks like this; - reads standard input:
     editor: 2026-12-31
   trial_days: 30          # a trial: it lasts for so many days once the customer has loaded it
   answers: [3, 7]         # the license requests that this revision answers
-  cluster_key: MCowBQ...  # the only cluster that it is for; the customer gets the key from ` + "`licet keys`" + `
+  cluster_key: MCowBQ...  # the only cluster that it is for; the customer gets the key from ` + "`licet cluster keys`" + `
 
 You need the fields up to expiry, and users or products. Dates are in UTC. You can also write a time: 2026-12-31T18:00:00+01:00.
 Unknown or repeated fields are errors, and so are aliases. licet lists all errors with their lines.`
@@ -52,7 +52,7 @@ type contractFile struct {
 	signed.Contract
 	// Products hides the contract's field, so that a vendor writes the terms inside each product.
 	Products map[string]productFile `yaml:"products,omitempty"`
-	// ClusterKey is that of the only cluster that it is for, as `licet keys` prints it: what PEM has between its first and last line.
+	// ClusterKey is that of the only cluster that it is for, as `licet cluster keys` prints it: what PEM has between its first and last line.
 	ClusterKey string `yaml:"cluster_key,omitempty"`
 }
 
@@ -109,7 +109,7 @@ func (f *contractFile) cluster() (ed25519.PublicKey, error) {
 	}
 	key, err := signed.ParsePublicKey([]byte("-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"))
 	if err != nil {
-		return nil, fmt.Errorf("cluster_key: %.80q is not a key as `licet keys` prints it", f.ClusterKey)
+		return nil, fmt.Errorf("cluster_key: %.80q is not a key as `licet cluster keys` prints it", f.ClusterKey)
 	}
 	return key, nil
 }

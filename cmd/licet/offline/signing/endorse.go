@@ -28,9 +28,9 @@ func endorseVerb() command.Verb {
 			&cli.Uint64Flag{Name: "days", Usage: "`DAYS` for which the statement is valid, 1 to 366", Value: statementDays},
 			&cli.StringFlag{Name: "out", Usage: "write the statement to `FILE`"},
 		),
-		About: "A key can revoke itself and the keys after it in `licet vendor-key list`. A new key comes last in that list, or takes\n" +
+		About: "A key can revoke itself and the keys after it in `licet vendors key list`. A new key comes last in that list, or takes\n" +
 			"the place of the key that it replaces.\n" +
-			"`licet vendor-key apply` brings the statement to a cluster. Programs that have the signing key built in then accept\n" +
+			"`licet vendors key apply` brings the statement to a cluster. Programs that have the signing key built in then accept\n" +
 			"the added key. Those built with the client of b008f8e need --older-programs, and then accept it only if they have\n" +
 			"the key that signs this statement. The cluster must be later than b008f8e.\n\n" + limitsHelp + "\n\n" + signerHelp,
 	}

@@ -22,14 +22,14 @@ import (
 
 // Vendor is `licet vendor`.
 func Vendor() *cli.Command {
-	return command.Group("vendor", "a vendor's keys and contracts; needs no cluster",
+	return command.Group("vendor", "sign and renew contracts as a vendor; needs no cluster",
 		command.Verb{
 			Name: "keygen", Usage: "create a key pair to sign contracts", Run: vendorKeygen,
 			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: here)"},
 				&cli.BoolFlag{Name: "password", Usage: "protect vendor.key with a password, which licet asks for, or takes from " + command.PasswordVariable},
 			},
-			About: "Keep vendor.key secret. Customers admit vendor.pub with `licet vendors admit`. The command overwrites no file.",
+			About: "Keep vendor.key secret. Customers admit vendor.pub with `licet vendors add`. The command overwrites no file.",
 		}.Command(),
 		command.Verb{
 			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: vendorSign,

@@ -21,9 +21,9 @@ import (
 // Verify is `licet verify`.
 func Verify() *cli.Command {
 	return command.Verb{
-		Name: "verify", Usage: "check a license key, a borrow token or a page of usage offline", Args: []string{"KEY"}, Run: verifySigned,
+		Name: "verify", Usage: "check a license key, a borrow token or a signed usage report offline", Args: []string{"KEY"}, Run: verifySigned,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "public-key", Usage: "`FILE` with the cluster's public keys (`licet keys --out FILE`), or with the vendor's if KEY has a proof"},
+			&cli.StringFlag{Name: "public-key", Usage: "`FILE` with the cluster's public keys (`licet cluster keys --out FILE`), or with the vendor's if KEY has a proof"},
 			&cli.StringFlag{Name: "user", Usage: "`USER` of the borrowed seats; a borrow token needs it"},
 			&cli.StringFlag{Name: "client", Usage: "`CLIENT` (host or device) of the borrowed seats; a borrow token needs it"},
 			&cli.StringFlag{Name: "mark", Usage: "keep the latest time in `FILE`, to notice a clock that was turned back by more than five minutes"},
@@ -125,7 +125,7 @@ func (noMark) Store([]byte) error { return nil }
 func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
 	b, fault := v.VerifyBorrow(token)
 	if b == nil {
-		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet keys --out FILE`.", "the borrow token is not genuine: %v", fault)
+		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet cluster keys --out FILE`.", "the borrow token is not genuine: %v", fault)
 	}
 	said := borrowVerdict{Valid: fault == nil, At: at, Borrow: b}
 	if g := b.Grant; g != nil {
@@ -150,7 +150,7 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 	u, err := v.VerifyUsage(text)
 	if err != nil {
-		return command.Failf(command.ExitRefused, "Ask the customer for the page, and for the cluster's public keys: `licet contract usage`, `licet keys --out FILE`.", "the page is not genuine: %v", err)
+		return command.Failf(command.ExitRefused, "Ask the customer for the page, and for the cluster's public keys: `licet contract usage`, `licet cluster keys --out FILE`.", "the page is not genuine: %v", err)
 	}
 	return s.PrintOwn(u, func(p *command.Page) {
 		page := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
@@ -168,7 +168,7 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
 	k, phase, fault := v.VerifyLicenseKey(key)
 	if k == nil {
-		return command.Failf(command.ExitRefused, "Fetch the instance's key with `licet instance key`, and the public keys with `licet keys --out FILE`.", "the license key is not genuine: %s", signed.Explain(fault.Error()))
+		return command.Failf(command.ExitRefused, "Fetch the instance's key with `licet instance key`, and the public keys with `licet cluster keys --out FILE`.", "the license key is not genuine: %s", signed.Explain(fault.Error()))
 	}
 	said := verdict{phase, at, k.Ends(), k}
 	if err := s.PrintOwn(said, func(p *command.Page) { showVerdict(p, said) }); err != nil {

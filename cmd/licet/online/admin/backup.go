@@ -15,15 +15,15 @@ import (
 	"github.com/licet/licet/internal/backup"
 )
 
-// Backup is `licet backup`.
+// Backup is `licet cluster backup`.
 func Backup() *cli.Command {
 	return command.Verb{
 		Name: "backup", Usage: "write a backup of the cluster to a file", Args: []string{"FILE"}, Run: backUp,
 		Flags: command.ReadFlags(&cli.BoolFlag{Name: "with-signing-key", Usage: "include the cluster's private signing key; only operators may do this, and the audit trail records it"}),
 		About: "The cluster goes on meanwhile. licet checks the backup before it replaces an older FILE, and only you can read it.\n" +
 			"It never replaces the backup of another cluster. If FILE is a directory, it keeps generations there, as nodes do.\n" +
-			"The backup has no private key, unless you use --with-signing-key: also keep the file of `licet recovery-file`.\n" +
-			"`licet debug backup FILE` shows what the backup has.",
+			"The backup has no private key, unless you use --with-signing-key: also keep the file of `licet cluster recovery-file`.\n" +
+			"`licet cluster debug backup FILE` shows what the backup has.",
 	}.Command()
 }
 

@@ -16,7 +16,7 @@ import (
 
 // Customer is `licet customer`.
 func Customer() *cli.Command {
-	return command.Group("customer", "the customers that a vendor hosts",
+	return command.Group("customer", "host the licenses of your customers",
 		command.Verb{
 			Name: "add", Usage: "give a customer its contract, a pool, a sign-in and a connection file", Args: []string{"FILE"}, Run: customerAdd,
 			Flags: command.WriteFlags(
@@ -47,7 +47,7 @@ func customerList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.CustomerList) { p.Table(noun.Customers().List(list.Customers)) })
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.CustomerList) { command.List(p, noun.Customers(), list.Customers) })
 }
 
 func readOrder(s *command.Session) (x apiv1.CustomerOrder, err error) {

@@ -16,7 +16,7 @@ import (
 
 func declareDarkVerb() command.Verb {
 	return command.Verb{
-		Name: "declare-dark", Usage: "free the seats of a site that has lost power", Args: []string{"SITE"},
+		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats", Args: []string{"SITE"},
 		Flags: command.WriteFlags(&cli.BoolFlag{Name: "force", Usage: "do it although a node of the site is cut off and still runs"}), Run: declareDark,
 		About: "A pool with ride_out keeps the seats of a site that doesn't answer; `licet status` shows them.\n" +
 			"Make sure that no program runs there. If only the line is down, the seats are then in use twice.\n" +

@@ -44,7 +44,7 @@ func noticeDeliveries(s *command.Session) error {
 }
 
 func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
-	p.Table(noun.Deliveries.List(list.Deliveries))
+	command.List(p, noun.Deliveries, list.Deliveries)
 }
 
 func noticeResend(s *command.Session) error {
@@ -122,7 +122,7 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 		return err
 	}
 	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
-		return command.Failf(command.ExitInternal, "Solve the problem that the reason names. licet tries again by itself; `licet notice deliveries` shows the result.", "the notice did not arrive: %s", list[0].Reason)
+		return command.Failf(command.ExitInternal, "Solve the problem that the reason names. licet tries again by itself; `licet settings notification deliveries` shows the result.", "the notice did not arrive: %s", list[0].Reason)
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answ
 		}
 		select {
 		case <-ctx.Done():
-			return nil, command.Failf(command.ExitUnknown, "`licet notice deliveries --notice "+noun.Number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
+			return nil, command.Failf(command.ExitUnknown, "`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
 		case <-time.After(testPause):
 		}
 	}

@@ -14,25 +14,23 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Gossip is `licet gossip`.
+// Gossip is `licet cluster gossip-key`.
 func Gossip() *cli.Command {
-	return command.Group("gossip", "the key with which nodes find each other",
-		command.Group("key", "the key that encrypts gossip",
-			command.Verb{
-				Name: "make", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyMake,
-				About: "`licet tls init` also creates one. The command overwrites no file.",
-			}.Command(),
-			command.Verb{
-				Name: "show", Usage: "show which key each member has", Run: gossipKeyShow,
-				About: "The command shows the beginning of each key's hash, and what to do if they differ.",
-			}.Command(),
-			command.Verb{
-				Name: "rotate", Usage: "give all members a new key, and remove the old one", Run: gossipKeyRotate,
-				About: "No node restarts. Members that are down get the key when they are back. Do this after you removed a node that somebody\n" +
-					"else could use.\n" +
-					"Exit code 3: a member could not take the key (rotation_incomplete). Gossip goes on; run the command again to finish.",
-			}.Command(),
-		),
+	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
+		command.Verb{
+			Name: "create", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyMake,
+			About: "`licet cluster tls init` also creates one. The command overwrites no file.",
+		}.Command(),
+		command.Verb{
+			Name: "show", Usage: "show which key each member has", Run: gossipKeyShow,
+			About: "The command shows the beginning of each key's hash, and what to do if they differ.",
+		}.Command(),
+		command.Verb{
+			Name: "rotate", Usage: "give all members a new key, and remove the old one", Run: gossipKeyRotate,
+			About: "No node restarts. Members that are down get the key when they are back. Do this after you removed a node that somebody\n" +
+				"else could use.\n" +
+				"Exit code 3: a member could not take the key (rotation_incomplete). Gossip goes on; run the command again to finish.",
+		}.Command(),
 	)
 }
 
@@ -82,11 +80,11 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	}
 	switch {
 	case keys[""] && len(keys) == 1:
-		return "Gossip is not encrypted.\nnext: Make a key with `licet gossip key make`, name it as gossip.key_file on every node, and restart them one after the other."
+		return "Gossip is not encrypted.\nnext: Make a key with `licet cluster gossip-key create`, name it as gossip.key_file on every node, and restart them one after the other."
 	case keys[""]:
 		return "Some nodes do not encrypt gossip.\nnext: Name gossip.key_file on those, and restart them one after the other."
 	case under:
-		return "A rotation has not finished.\nnext: `licet gossip key rotate` continues it."
+		return "A rotation has not finished.\nnext: `licet cluster gossip-key rotate` continues it."
 	case len(keys) > 1:
 		return "The keys differ. The leader corrects this within seconds.\nnext: Run the command again. If nothing changes, look at the leader's log."
 	}

@@ -21,7 +21,7 @@ import (
 // Group is `licet group`.
 func Group() *cli.Command {
 	members := func() []cli.Flag {
-		return command.ReplaceFlags("group show --output json",
+		return command.ReplaceFlags(
 			&cli.StringSliceFlag{Name: "user", Usage: "`USER`, by login or address, or a mail's recipients; you can repeat the flag"},
 			&cli.StringFlag{Name: "users-from", Usage: "`FILE` with users: a directory's export, a workbook, or one on each line; - reads standard input"},
 			&cli.StringFlag{Name: "name-column", Usage: "`COLUMN` of that file with the users: its title, or its number from 1"},
@@ -30,13 +30,14 @@ func Group() *cli.Command {
 			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"})
 	}
 	name := []string{"GROUP"}
-	return command.Group("group", "groups of people and machines that pools can name",
+	return command.Group("group", "manage groups of users and machines, for the rules of pools",
+		command.Verb{
+			Name: "create", Usage: "create a group", Args: name, Run: groupCreate, New: true,
+			Flags: append(members(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
+			About: "With --replace, members who leave keep the seats that they have. --dry-run shows who would come and go.",
+		}.OfCustomer().Command(),
 		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
 		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.OfCustomer().Command(),
-		command.Verb{
-			Name: "set", Usage: "create a group, or replace its members", Args: name, Flags: members(), Run: groupSet,
-			About: "Holders keep their seats. --dry-run shows who would come and go, and which tickets would be dropped.",
-		}.OfCustomer().Command(),
 		command.Verb{Name: "add", Usage: "add members to a group", Args: name, Flags: members(), Run: groupEdit(true)}.OfCustomer().Command(),
 		command.Verb{Name: "remove", Usage: "remove members from a group", Args: name, Flags: members(), Run: groupEdit(false)}.OfCustomer().Command(),
 		command.Verb{
@@ -44,7 +45,7 @@ func Group() *cli.Command {
 			About: "FILE is YAML, such as `groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}`.\n" +
 				"The groups are set one after the other; others stay. You can repeat the command.",
 		}.OfCustomer().Command(),
-		command.Verb{Name: "delete", Usage: "delete a group that no pool names", Args: name, Flags: command.ReplaceFlags("group show --output json"), Run: groupDelete}.OfCustomer().Command(),
+		command.Verb{Name: "delete", Usage: "delete a group that no pool names", Args: name, Flags: command.ReplaceFlags(), Run: groupDelete}.OfCustomer().Command(),
 	)
 }
 
@@ -57,7 +58,7 @@ func groupList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.GroupList) { p.Table(noun.Groups.List(x.Groups)) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.GroupList) { command.List(p, noun.Groups, x.Groups) })
 }
 
 func groupShow(s *command.Session) error {
@@ -80,7 +81,7 @@ func groupShow(s *command.Session) error {
 
 // membersOf reads the members that the flags name. An empty file is no mistake, but no flag is.
 func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
-	if !slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet) {
+	if !namesMembers(s) {
 		return nil, s.Usagef("--user, --users-from, --machine or --network is missing")
 	}
 	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
@@ -132,20 +133,45 @@ func changeGroup(s *command.Session, send func(context.Context, *client.Client) 
 }
 
 func showGroupChange(p *command.Page, x apiv1.GroupChange) {
-	for _, words := range noun.GroupChanged(x) {
-		p.Line("%s", command.Clean(words))
+	sentences := noun.GroupChanged(x)
+	if p.Brief && len(sentences) > 0 {
+		p.Line("%s It has %s.", command.Clean(strings.Join(sentences, " ")), noun.Count(x.Size, "member"))
+		return
+	}
+	for _, sentence := range sentences {
+		p.Line("%s", command.Clean(sentence))
 	}
 	p.Line("Group %s has %s.", command.Clean(x.Name), noun.Count(x.Size, "member"))
 }
 
-func groupSet(s *command.Session) error {
-	m, err := membersOf(s)
-	if err != nil {
-		return err
+func groupCreate(s *command.Session) (err error) {
+	members := new(apiv1.GroupMembers)
+	// A new group may be empty, but an existing one is not emptied by a forgotten flag.
+	if s.Bool("replace") || namesMembers(s) {
+		if members, err = membersOf(s); err != nil {
+			return err
+		}
 	}
 	return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-		return c.PutGroup(ctx, s.Args[0], *m)
+		put := func(ctx context.Context) (*groupAnswer, error) { return c.PutGroup(ctx, s.Args[0], *members) }
+		if s.Bool("replace") {
+			return put(ctx)
+		}
+		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
+		return a, existsAlready(err, "Group "+s.Args[0], "`licet group add` adds members, and --replace replaces them.")
 	})
+}
+
+// existsAlready explains the refusal of a write that was to create something.
+func existsAlready(err error, what, next string) error {
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
+		e.Detail, e.Next, e.Raw = what+" already exists.", next, nil
+	}
+	return err
+}
+
+func namesMembers(s *command.Session) bool {
+	return slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet)
 }
 
 func groupEdit(adds bool) func(*command.Session) error {

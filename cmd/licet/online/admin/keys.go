@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Keys is `licet keys`.
+// Keys is `licet cluster keys`.
 func Keys() *cli.Command {
 	return command.Verb{
 		Name: "keys", Usage: "show the public keys of the vendors and the cluster", Run: showKeys,

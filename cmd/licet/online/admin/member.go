@@ -17,7 +17,7 @@ import (
 
 // Cluster is `licet cluster`.
 func Cluster() *cli.Command {
-	return command.Group("cluster", "the nodes of the cluster",
+	return command.Group("cluster", "add and remove nodes, back up and restore, manage certificates and keys",
 		health.Members(),
 		command.Verb{
 			Name: "transfer", Usage: "move leadership to another voter", Run: clusterTransfer,
@@ -80,7 +80,7 @@ func clusterRemove(s *command.Session) error {
 		return s.Usagef("ID: %.80q is not a node id: use a-z, 0-9 and, inside, -", id)
 	}
 	return changeMembers(s, "Member "+id+" was removed. Its disk still has the operator's token, the signing key and, after `licet init`, the authority's key.\n"+
-		"next: Wipe that disk. If you can't, run `licet shut-out "+id+"` as root on a node.", func(c *client.Client) (*client.Answer[struct{}], error) {
+		"next: Wipe that disk. If you can't, run `licet cluster revoke-node "+id+"` as root on a node.", func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.RemoveMember(s.Ctx(), id)
 	})
 }

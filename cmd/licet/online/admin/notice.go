@@ -9,15 +9,15 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Notice is `licet notice`.
+// Notice is `licet settings notification`.
 func Notice() *cli.Command {
-	return command.Group("notice", "notices that the cluster sends to people",
-		command.Verb{Name: "list", Usage: "list the notices, the oldest first", Flags: command.ViewFlags(), Run: noticeList}.Command(),
+	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
+		command.Verb{Name: "list", Usage: "list the notifications, the oldest first", Flags: command.ViewFlags(), Run: noticeList}.Command(),
 		command.Verb{
-			Name: "deliveries", Usage: "show whether notices have arrived, and why not", Run: noticeDeliveries,
+			Name: "deliveries", Usage: "show whether notifications have arrived, and why not", Run: noticeDeliveries,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, delivered or dead"}, &cli.StringFlag{Name: "notice", Usage: "only those of `NOTICE`"}),
 			About: "If a delivery fails, licet tries again for a day, at growing intervals. Then the delivery is dead.\n" +
-				"`licet notice resend` sends it again.",
+				"`licet settings notification resend` sends it again.",
 		}.Command(),
 		command.Verb{
 			Name: "resend", Usage: "send deliveries again at once", Args: []string{"DELIVERY..."}, Flags: command.WriteFlags(), Run: noticeResend,

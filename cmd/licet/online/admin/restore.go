@@ -19,15 +19,15 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Restore is `licet restore`.
+// Restore is `licet cluster restore`.
 func Restore() *cli.Command {
 	return command.Verb{
 		Name: "restore", Usage: "replace the contents of the cluster with a backup", Args: []string{"FILE"}, Run: restore,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
 			&cli.StringFlag{Name: "from", Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one"},
-			&cli.StringFlag{Name: "public-key", Usage: "refuse the backup unless a key in `FILE` sealed it (`licet keys --out FILE`)"},
-			&cli.StringFlag{Name: "recovery-file", Usage: "`FILE` from licet recovery-file: restore a backup of that cluster, and sign with its key again"},
+			&cli.StringFlag{Name: "public-key", Usage: "refuse the backup unless a key in `FILE` sealed it (`licet cluster keys --out FILE`)"},
+			&cli.StringFlag{Name: "recovery-file", Usage: "`FILE` from licet cluster recovery-file: restore a backup of that cluster, and sign with its key again"},
 			command.RequestIDFlag(),
 		},
 		About: "Contracts, instances, accounts, pools, leases, tickets and settings return to the state of the backup. Everything\n" +

@@ -29,10 +29,10 @@ func settingsNames() (names []string) {
 
 // Settings is `licet settings`.
 func Settings() *cli.Command {
-	return command.Group("settings", "settings of the whole cluster",
+	return command.Group("settings", "change the cluster's settings, prices, webhooks and notifications",
 		command.Verb{Name: "show", Usage: "show the settings of the cluster", Flags: command.ViewFlags(), Run: settingsShow}.Command(),
 		command.Verb{
-			Name: "set", Usage: "change settings of the cluster", Args: []string{"NAME=VALUE..."}, Flags: command.ReplaceFlags("settings show"), Run: settingsSet,
+			Name: "set", Usage: "change settings of the cluster", Args: []string{"NAME=VALUE..."}, Flags: command.ReplaceFlags(), Run: settingsSet,
 			About: "The settings are:" + settingsHelp(),
 		}.Command(),
 	)
@@ -72,13 +72,19 @@ func settingsSet(s *command.Session) error {
 		}
 		field.Set(&wanted, parsed)
 	}
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) { return c.Settings(s.Ctx()) })
+	if err != nil {
+		return err
+	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
 		return c.UpdateSettings(ctx, wanted)
 	})
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showSettings)
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Settings) {
+		p.Updated("the cluster", noun.Changes(before, x))
+	}, showSettings))
 }
 
 func showSettings(p *command.Page, x apiv1.Settings) {

@@ -13,16 +13,16 @@ import (
 )
 
 func signingKeyCommand() *cli.Command {
-	return command.Group("signing-key", "the key that signs license keys, borrow tokens, join tokens and backups",
+	return command.Group("signing-key", "manage the key that signs license keys, borrow tokens, join tokens and backups",
 		command.Verb{
 			Name: "show", Usage: "show the signing keys, and which members have the current one", Run: signingKeyShow,
-			About: "`licet keys` shows the public keys.",
+			About: "`licet cluster keys` shows the public keys.",
 		}.Command(),
 		command.Verb{
 			Name: "rotate", Usage: "make the cluster sign with a new key", Run: signingKeyRotate,
 			About: "Everything that was signed stays valid. Members that are down get the key when they are back. Programs that verify\n" +
-				"offline need the new public key: `licet keys --out FILE`.\n" +
-				"If a whole node got into other hands, use `licet shut-out` instead.\n" +
+				"offline need the new public key: `licet cluster keys --out FILE`.\n" +
+				"If a whole node got into other hands, use `licet cluster revoke-node` instead.\n" +
 				"Exit code 3: a member could not store the key (rotation_incomplete), or there are 16 keys (signing_key_limit_reached).",
 		}.Command(),
 		command.Verb{
@@ -94,7 +94,7 @@ func signingKeyRetire(s *command.Session) error {
 		p.Line("Everything that key %s signed %s refused.", k.ID, is)
 		if k.Stops != nil {
 			p.Line("The vendors' programs %s the seats of these contracts, also those in use: %s.", refuse, command.Clean(strings.Join(*k.Stops, ", ")))
-			p.Line("next: Send the vendors the line cluster_key of `licet keys`, and load the contracts that they sign with it.")
+			p.Line("next: Send the vendors the line cluster_key of `licet cluster keys`, and load the contracts that they sign with it.")
 		}
 		p.Line("next: Take a new backup and a new recovery file. An older pair would bring the key back.")
 	})

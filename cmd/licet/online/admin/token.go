@@ -25,13 +25,7 @@ func Token() *cli.Command {
 	out := func() cli.Flag {
 		return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
 	}
-	return command.Group("token", "API tokens and their roles",
-		command.Verb{
-			Name: "bootstrap", Usage: "create the first operator's token", Run: tokenBootstrap,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, out()),
-			About: "You need the token in a node's configuration (auth.operator_token_file), or an operator's certificate.\n" +
-				"This works only once. Afterwards it ends with exit code 3 (already_bootstrapped).",
-		}.Command(),
+	return command.Group("token", "manage API tokens and their roles",
 		command.Verb{
 			Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
 			Flags: command.WriteFlags(role.Flags(
@@ -56,8 +50,8 @@ func Token() *cli.Command {
 		}.Command(),
 		command.Verb{Name: "self", Usage: "show who you are for the cluster, and your role", Flags: command.ReadFlags(), Run: tokenSelf}.Command(),
 		command.Verb{
-			Name: "limit", Usage: "change the pools or limits of a client's token, which keeps its secret", Args: []string{"TOKEN"}, Run: tokenLimit,
-			Flags: command.ReplaceFlags("token show --output json",
+			Name: "update", New: true, Usage: "change the pools or limits of a client's token, which keeps its secret", Args: []string{"TOKEN"}, Run: tokenUpdate,
+			Flags: command.ReplaceFlags(
 				&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` in place of its pools; '*' is all, and 'VENDOR:*' all of a vendor"},
 				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
 				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"},
@@ -68,8 +62,14 @@ func Token() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: tokenRevoke,
-			About: "TOKEN is the number in `licet token list`. Nodes refuse the token at once. You can't revoke the last operator's token\n" +
+			About: "TOKEN is a name or a number from `licet token list`. Nodes refuse the token at once. You can't revoke the last operator's token\n" +
 				"that never expires. The command lists what the token made, which stays.",
+		}.Command(),
+		command.Verb{
+			Name: "bootstrap", Usage: "create the first operator's token", Run: tokenBootstrap,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, out()),
+			About: "You need the token in a node's configuration (auth.operator_token_file), or an operator's certificate.\n" +
+				"This works only once. Afterwards it ends with exit code 3 (already_bootstrapped).",
 		}.Command(),
 	)
 }
@@ -163,14 +163,14 @@ func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) er
 		shown := a.Value
 		shown.Token = ""
 		return s.PrintOwn(map[string]any{"token": shown, "file": file}, func(p *command.Page) {
-			showToken(p, shown)
-			p.Line("\nThe token is in %s.", command.Clean(file))
+			showNewToken(p, shown)
+			p.Paragraph("The token is in %s.", command.Clean(file))
 		})
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
-		showToken(p, x)
+		showNewToken(p, x)
 		if x.Token != "" {
-			p.Line("\ntoken (shown this once)\n%s", command.Clean(x.Token))
+			p.Paragraph("token (shown this once)\n%s", command.Clean(x.Token))
 		}
 	})
 }
@@ -183,19 +183,23 @@ func tokenList(s *command.Session) error {
 	if s.IsSet("customer") {
 		noteUnknownCustomer(s, s.String("customer"))
 	}
-	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
+	all, err := allTokens(s)
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
+		command.List(p, noun.Tokens, list.Tokens)
+	})
+}
+
+func allTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
 		return command.Pages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
 			if s.Bool("revoked") {
 				return c.RevokedTokens(s.Ctx(), client.NumberPage{After: after}, o...)
 			}
 			return c.Tokens(s.Ctx(), client.NumberPage{After: after}, o...)
 		}, func(l *apiv1.TokenList) uint64 { return l.Next })
-	})
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
-		p.Table(noun.Tokens.List(list.Tokens))
 	})
 }
 
@@ -250,10 +254,13 @@ func tokenRevoke(s *command.Session) error {
 	})
 }
 
-// tokenNumber reads the number of a token. The token itself does not belong there, and is not repeated.
+// tokenNumber reads the number or the name of a token. The token itself does not belong there, and is not repeated.
 func tokenNumber(s *command.Session) (uint64, error) {
 	if strings.HasPrefix(s.Args[0], "licet_") {
-		return 0, s.Usagef("TOKEN must be the number of a token, not the token itself. Other users of this machine can see it now: revoke it")
+		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. Other users of this machine can see it now: revoke it")
+	}
+	if !noun.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
+		return tokenNamed(s, s.Args[0])
 	}
 	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
 	if err != nil {
@@ -262,9 +269,41 @@ func tokenNumber(s *command.Session) (uint64, error) {
 	return n, nil
 }
 
+func tokenNamed(s *command.Session, name string) (uint64, error) {
+	all, err := allTokens(s)
+	if err != nil {
+		return 0, err
+	}
+	var id uint64
+	var numbers []string
+	for _, x := range all.Value.Tokens {
+		if x.Name == name {
+			id = x.ID
+			numbers = append(numbers, noun.Number(x.ID))
+		}
+	}
+	const next = "`licet token list` shows the tokens with their names and numbers."
+	switch len(numbers) {
+	case 0:
+		// The argument may be a secret, so it is not repeated.
+		return 0, command.Usagef(next, "%s: no token has this name", s.Name())
+	case 1:
+		return id, nil
+	}
+	return 0, command.Usagef(next, "%s: the tokens %s are all called %s; give one of the numbers", s.Name(), noun.Some(numbers), name)
+}
+
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.Tokens.Details(x)...) }
 
-func tokenLimit(s *command.Session) error {
+func showNewToken(p *command.Page, x apiv1.Token) {
+	if p.Brief {
+		p.Done("create", "token %s (number %d) with the role %s", x.Name, x.ID, noun.Joined(", for ", string(x.Role), noun.Scope(x)))
+	} else {
+		showToken(p, x)
+	}
+}
+
+func tokenUpdate(s *command.Session) error {
 	id, err := tokenNumber(s)
 	if err != nil {
 		return err
@@ -290,13 +329,22 @@ func tokenLimit(s *command.Session) error {
 	if limits == (apiv1.TokenLimits{}) {
 		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
 	}
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) { return c.Token(s.Ctx(), id) })
+	if err != nil {
+		return err
+	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.LimitToken(ctx, id, limits)
 	})
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showToken)
+	fields := func(x apiv1.Token) any {
+		return apiv1.TokenLimits{Pools: &x.Pools, MaxLeases: &x.MaxLeases, MaxTickets: &x.MaxTickets, MaxHeadStart: &x.MaxHeadStart}
+	}
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Token) {
+		p.Updated("token "+x.Name, noun.Changes(fields(before), fields(x)))
+	}, showToken))
 }
 
 // showMade lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.

@@ -82,8 +82,8 @@ func (f *connectionFile) print(s *command.Session, x apiv1.Token) error {
 		s.Note("the addresses in the connection file work only on this machine")
 	}
 	return s.PrintOwn(map[string]any{"token": x, "connection": name, "endpoints": f.Endpoints}, func(p *command.Page) {
-		showToken(p, x)
-		p.Line("\nThe connection file is %s. It leads to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
+		showNewToken(p, x)
+		p.Paragraph("The connection file is %s. It leads to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
 		p.Line("`licet help token create` says where desktops look for it.")
 	})
 }

@@ -14,17 +14,27 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Webhook is `licet webhook`.
+// Webhook is `licet settings webhook`.
 func Webhook() *cli.Command {
-	return command.Group("webhook", "programs that receive notices",
+	kinds := func(usual string) cli.Flag {
+		return &cli.StringFlag{Name: "kinds", Usage: "send only these notifications: `KIND,...`, or all (default: " + usual + ")"}
+	}
+	args := []string{"NAME", "URL"}
+	return command.Group("webhook", "send notifications to a chat or a program",
 		command.Verb{
-			Name: "add", Usage: "create or replace a webhook", Args: []string{"NAME", "URL"}, Run: webhookAdd,
-			Flags: command.ReplaceFlags("webhook list --output json", &cli.StringFlag{Name: "kinds", Usage: "send only these notices: `KIND,...` (default: all)"}),
-			About: "URL must begin with https://. The cluster signs its requests; docs/notifications.md shows how you verify them.\nThe kinds of notices are:\n  " + strings.Join(noticeKinds(), "\n  "),
+			Name: "create", Usage: "create a webhook", Args: args, Run: webhookPut, New: true,
+			Flags: command.ReplaceFlags(kinds("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
+			About: "URL must begin with https://. The cluster signs its requests; docs/notifications.md shows how you verify them.\n" +
+				"The kinds of notifications are:\n  " + strings.Join(noticeKinds(), "\n  "),
+		}.Command(),
+		command.Verb{
+			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args, Run: webhookPut, New: true,
+			Flags: command.ReplaceFlags(kinds("as before")),
+			About: "The URL is a secret that the cluster never shows, so you have to give it even if it stays the same.",
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the webhooks", Flags: command.ViewFlags(), Run: webhookList}.Command(),
-		command.Verb{Name: "remove", Usage: "remove a webhook", Args: []string{"NAME"}, Flags: command.ReplaceFlags("webhook list --output json"), Run: webhookRemove}.Command(),
-		command.Verb{Name: "test", Usage: "send a test notice to a webhook, and wait until it has arrived", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest}.Command(),
+		command.Verb{Name: "delete", New: true, Usage: "delete a webhook", Args: []string{"NAME"}, Flags: command.ReplaceFlags(), Run: webhookDelete}.Command(),
+		command.Verb{Name: "test", Usage: "send a test notification to a webhook, and wait until it has arrived", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest}.Command(),
 	)
 }
 
@@ -43,22 +53,79 @@ func webhookName(s *command.Session) (string, error) {
 	return s.Args[0], nil
 }
 
-func webhookAdd(s *command.Session) error {
+// webhookPut creates, replaces or updates a webhook.
+func webhookPut(s *command.Session) error {
 	name, err := webhookName(s)
 	if err != nil {
 		return err
 	}
-	definition := apiv1.WebhookDefinition{URL: s.Args[1]}
-	if s.IsSet("kinds") {
-		definition.Kinds = strings.Split(s.String("kinds"), ",")
-	}
+	var before apiv1.Webhook
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
-		return c.PutWebhook(ctx, name, definition)
+		if before, err = findWebhook(s, c, name); err != nil {
+			return nil, err
+		}
+		wanted := apiv1.WebhookDefinition{URL: s.Args[1]}
+		put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
+			return c.PutWebhook(ctx, name, withKinds(s, wanted))
+		}
+		switch updates := s.Command.Name == "update"; {
+		case updates && before.Name == "":
+			return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.", "there is no webhook %s", name)
+		case updates:
+			wanted.Kinds = before.Kinds
+			return command.UnlessChanged(ctx, s, before.Revision, put)
+		case s.Bool("replace"):
+			return put(ctx)
+		}
+		a, err := command.UnlessChanged(ctx, s, client.AbsentRevision, put)
+		return a, existsAlready(err, "Webhook "+name, "`licet settings webhook update` changes it.")
 	})
-	return printWebhook(s, a, err)
+	if err != nil {
+		return err
+	}
+	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": kindsText(w.Kinds)} }
+	changes := noun.Changes(fields(before), fields(a.Value))
+	if before.Name != "" {
+		s.NoteChanges(changes)
+	}
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, w apiv1.Webhook) {
+		switch {
+		case before.Name == "":
+			p.Done("create", "webhook %s for these notifications: %s", name, kindsText(w.Kinds))
+		case changes == nil:
+			// Only the secret part of the URL can have changed.
+			p.Done("update", "the URL of webhook %s", name)
+		default:
+			p.Updated("webhook "+name, changes)
+		}
+	}, showWebhook))
 }
 
-func webhookRemove(s *command.Session) error {
+func withKinds(s *command.Session, d apiv1.WebhookDefinition) apiv1.WebhookDefinition {
+	switch kinds := s.String("kinds"); {
+	case kinds == "all":
+		d.Kinds = nil
+	case s.IsSet("kinds"):
+		d.Kinds = strings.Split(kinds, ",")
+	}
+	return d
+}
+
+// findWebhook returns a webhook without a name if there is none.
+func findWebhook(s *command.Session, c *client.Client, name string) (apiv1.Webhook, error) {
+	all, err := c.Webhooks(s.Ctx())
+	if err != nil {
+		return apiv1.Webhook{}, err
+	}
+	for _, w := range all.Value.Webhooks {
+		if w.Name == name {
+			return w, nil
+		}
+	}
+	return apiv1.Webhook{}, nil
+}
+
+func webhookDelete(s *command.Session) error {
 	name, err := webhookName(s)
 	if err != nil {
 		return err
@@ -66,16 +133,14 @@ func webhookRemove(s *command.Session) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
 		return c.DeleteWebhook(ctx, name)
 	})
-	return printWebhook(s, a, err)
-}
-
-func printWebhook(s *command.Session, a *client.Answer[apiv1.Webhook], err error) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, w apiv1.Webhook) {
-		p.Fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", noun.When(w.Changed))
-	})
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, w apiv1.Webhook) { p.Done("delete", "webhook %s", w.Name) }, showWebhook))
+}
+
+func showWebhook(p *command.Page, w apiv1.Webhook) {
+	p.Fields("webhook", w.Name, "url", w.URL, "kinds", kindsText(w.Kinds), "changed", noun.When(w.Changed))
 }
 
 func kindsText(kinds []string) string {

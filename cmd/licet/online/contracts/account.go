@@ -17,39 +17,39 @@ import (
 
 // Account is `licet account`.
 func Account() *cli.Command {
-	one := []string{"SERIAL", "NAME"}
+	one := []string{"INSTANCE", "NAME"}
 	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "`AREA` of the account"} }
-	return command.Group("account", "accounts of an instance",
+	return command.Group("account", "manage the named users of an instance",
 		command.Verb{
 			Name: "create", Usage: "create an account", Args: one, Run: accountCreate,
 			Flags: command.WriteFlags(area(), &cli.BoolFlag{Name: "blocked", Usage: "create a blocked account, which takes no seat"}),
 			About: "Only active accounts take a seat. If no seat is free, you can only create a blocked account.\n" +
 				"NAME is a user name or an e-mail address.",
 		}.Command(),
-		command.Verb{Name: "block", Usage: "block an account; this frees its seat", Args: one, Flags: command.ReplaceFlags("account show --output json"), Run: accountState(apiv1.AccountStateBlocked)}.Command(),
-		command.Verb{Name: "unblock", Usage: "activate a blocked account", Args: one, Flags: command.ReplaceFlags("account show --output json"), Run: accountState(apiv1.AccountStateActive)}.Command(),
+		command.Verb{Name: "block", Usage: "block an account; this frees its seat", Args: one, Flags: command.ReplaceFlags(), Run: accountState(apiv1.AccountStateBlocked)}.Command(),
+		command.Verb{Name: "unblock", Usage: "activate a blocked account", Args: one, Flags: command.ReplaceFlags(), Run: accountState(apiv1.AccountStateActive)}.Command(),
 		command.Verb{
-			Name: "move", Usage: "move an account to another area", Args: one, Flags: command.ReplaceFlags("account show --output json", area()), Run: accountMove,
+			Name: "update", New: true, Usage: "move an account to another area", Args: one, Flags: command.ReplaceFlags(area()), Run: accountMove,
 			About: "An active account needs a free seat in the new area.",
 		}.Command(),
 		command.Verb{
-			Name: "rename", Usage: "rename an account", Args: []string{"SERIAL", "NAME", "NEW"}, Run: accountRename,
-			Flags: command.ReplaceFlags("account show --output json", &cli.BoolFlag{Name: "merge", Usage: "combine the account with the one called NEW; it is active if one of them was"}),
+			Name: "rename", Usage: "rename an account", Args: []string{"INSTANCE", "NAME", "NEW"}, Run: accountRename,
+			Flags: command.ReplaceFlags(&cli.BoolFlag{Name: "merge", Usage: "combine the account with the one called NEW; it is active if one of them was"}),
 			About: "The account keeps its state and its seat. If another account already has the name NEW, only --merge allows it.",
 		}.Command(),
 		command.Verb{Name: "delete", Usage: "delete an account for good", Args: one, Flags: command.WriteFlags(), Run: accountDelete}.Command(),
-		command.Verb{Name: "list", Usage: "list the accounts of an instance", Args: []string{"SERIAL"}, Flags: command.ViewFlags(), Run: accountList}.Command(),
+		command.Verb{Name: "list", Usage: "list the accounts of an instance", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: accountList}.Command(),
 		command.Verb{Name: "show", Usage: "show an account", Args: one, Flags: command.ViewFlags(), Run: accountShow}.Command(),
-		command.Verb{Name: "totals", Usage: "count the accounts of an instance by area", Args: []string{"SERIAL"}, Flags: command.ViewFlags(), Run: accountTotals}.Command(),
+		command.Verb{Name: "totals", Usage: "count the accounts of an instance by area", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: accountTotals}.Command(),
 		command.Verb{
-			Name: "import", Usage: "create all accounts of a CSV or Excel file, or none", Args: []string{"SERIAL", "FILE"}, Run: accountImport,
+			Name: "import", Usage: "create all accounts of a CSV or Excel file, or none", Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
 			Flags: command.WriteFlags(append(columnFlags(), &cli.StringFlag{Name: "area", Usage: "`AREA` of all accounts (default: the column area, or the instance's only area)"})...),
 			About: "FILE is the user list of Entra ID, Microsoft 365, Google Workspace, Okta or Active Directory as it was saved, or has the\n" +
 				"columns name, area and, if you like, account state (Yes: active, No: blocked). - reads standard input.\n" +
 				"licet says which columns it used, and asks for a flag where it can't tell. A list has up to 250,000 accounts.",
 		}.Command(),
 		command.Verb{
-			Name: "export", Usage: "write all accounts as CSV", Args: []string{"SERIAL"}, Run: accountExport,
+			Name: "export", Usage: "write all accounts as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "The output is CSV, whatever --output says. With --out, the file suits Excel: a workbook if its name ends in .xlsx,\n" +
 				"else CSV with a byte-order mark if names have accents.",
@@ -74,6 +74,9 @@ func accountCreate(s *command.Session) error {
 		return err
 	}
 	area, err := areaFlag(s)
+	if !s.IsSet("area") {
+		area, err = onlyAreaOfInstance(s, "--area", serial)
+	}
 	if err != nil {
 		return err
 	}
@@ -82,7 +85,7 @@ func accountCreate(s *command.Session) error {
 		state := apiv1.AccountStateBlocked
 		creation.State = &state
 	}
-	return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+	return changeAccount(s, "create", func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.CreateAccount(ctx, serial, creation)
 	})
 }
@@ -93,9 +96,7 @@ func accountState(state apiv1.AccountState) func(*command.Session) error {
 		if err != nil {
 			return err
 		}
-		return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-			return c.ChangeAccount(ctx, serial, s.Args[1], apiv1.AccountChange{State: &state})
-		})
+		return updateAccount(s, serial, apiv1.AccountChange{State: &state})
 	}
 }
 
@@ -108,9 +109,7 @@ func accountMove(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.ChangeAccount(ctx, serial, s.Args[1], apiv1.AccountChange{Area: &area})
-	})
+	return updateAccount(s, serial, apiv1.AccountChange{Area: &area})
 }
 
 func accountRename(s *command.Session) error {
@@ -118,9 +117,7 @@ func accountRename(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.ChangeAccount(ctx, serial, s.Args[1], apiv1.AccountChange{Name: &s.Args[2], Merge: s.Bool("merge")})
-	})
+	return updateAccount(s, serial, apiv1.AccountChange{Name: &s.Args[2], Merge: s.Bool("merge")})
 }
 
 func accountDelete(s *command.Session) error {
@@ -128,21 +125,48 @@ func accountDelete(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+	return changeAccount(s, "delete", func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.DeleteAccount(ctx, serial, s.Args[1])
 	})
 }
 
-func changeAccount(s *command.Session, send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error)) error {
+// changeAccount creates or deletes an account.
+func changeAccount(s *command.Session, verb string, send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error)) error {
 	a, err := command.Change(s, send)
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.AccountChanged) {
-		showAccount(p, x.Account, x.Deleted)
-		p.Line("")
-		showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
+		p.Done(verb, "account %s; area %s has %d of %d active", x.Account.Name, x.Account.Area, x.Totals.Active, x.Totals.Maximum)
+	}, showAccountChange))
+}
+
+// updateAccount changes the account that the second argument names.
+func updateAccount(s *command.Session, serial uint64, change apiv1.AccountChange) error {
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
+		return c.Account(s.Ctx(), serial, s.Args[1])
 	})
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
+		return c.ChangeAccount(ctx, serial, s.Args[1], change)
+	})
+	if err != nil {
+		return err
+	}
+	fields := func(x apiv1.Account) any {
+		return map[string]string{"name": x.Name, "area": x.Area, "state": noun.AccountState(x).Code, "exempt": noun.Exemption(x)}
+	}
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
+		p.Updated("account "+before.Name, noun.Changes(fields(before), fields(x.Account)))
+	}, showAccountChange))
+}
+
+func showAccountChange(p *command.Page, x apiv1.AccountChanged) {
+	showAccount(p, x.Account, x.Deleted)
+	p.Line("")
+	showTotals(p, map[string]apiv1.AreaTotals{x.Account.Area: x.Totals})
 }
 
 func showAccount(p *command.Page, a apiv1.Account, deleted bool) {
@@ -205,7 +229,7 @@ func printAccounts(s *command.Session, serial uint64, only ...client.ReadOption)
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.AccountList) {
-		p.Table(noun.Accounts.List(list.Accounts))
+		command.List(p, noun.Accounts, list.Accounts)
 	})
 }
 

@@ -14,9 +14,9 @@ import (
 
 // accountDormant is `licet account dormant`.
 func accountDormant() *cli.Command {
-	serial := []string{"SERIAL"}
+	serial := []string{"INSTANCE"}
 	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
-	return command.Group("dormant", "accounts that have not logged in for a long time",
+	return command.Group("dormant", "find and block accounts that have not logged in for a long time",
 		command.Verb{
 			Name: "list", Usage: "list the active accounts that have not logged in for N days", Args: serial, Flags: command.ViewFlags(days()), Run: dormantList,
 			About: "The days count from the last login, or from when the account got its seat if that was later.\n" +
@@ -29,13 +29,13 @@ func accountDormant() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "rule", Usage: "block them now, and from now on each night", Args: serial, Run: dormantRule,
-			Flags: command.ReplaceFlags("instance show --output json", days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
+			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
 			About: "With --dry-run it says whom it would block today. It blocks nobody until the application has asked about a login.\n" +
 				"`licet instance show` shows the rule.",
 		}.Command(),
 		command.Verb{
-			Name: "exempt", Usage: "keep a service account, or somebody on leave, from being blocked", Args: []string{"SERIAL", "NAME"}, Run: dormantExempt,
-			Flags: command.ReplaceFlags("account show --output json",
+			Name: "exempt", Usage: "keep a service account, or somebody on leave, from being blocked", Args: []string{"INSTANCE", "NAME"}, Run: dormantExempt,
+			Flags: command.ReplaceFlags(
 				&cli.StringFlag{Name: "until", Usage: "`TIME` when the exemption ends, or a date such as 2027-03-31 for the end of that day (default: never)"},
 				&cli.BoolFlag{Name: "off", Usage: "end the exemption now"}),
 			About: "If the account is dormant now, it gets a free seat. When the exemption ends, its days without a login count anew.",
@@ -43,7 +43,7 @@ func accountDormant() *cli.Command {
 	)
 }
 
-// dormancyOf reads SERIAL and --days.
+// dormancyOf reads INSTANCE and --days.
 func dormancyOf(s *command.Session) (serial uint64, days uint32, err error) {
 	if serial, err = serialOf(s); err != nil {
 		return 0, 0, err
@@ -132,9 +132,7 @@ func dormantExempt(s *command.Session) error {
 		}
 		change.ExemptUntil = &until
 	}
-	return changeAccount(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.ChangeAccount(ctx, serial, s.Args[1], change)
-	})
+	return updateAccount(s, serial, change)
 }
 
 func showDormant(p *command.Page, x apiv1.DormantAccounts) {

@@ -22,8 +22,8 @@ import (
 
 func accountSyncVerb() command.Verb {
 	return command.Verb{
-		Name: "sync", Usage: "update the accounts of an instance from a directory", Args: []string{"SERIAL", "[FILE]"}, Run: accountSync,
-		Flags: command.ReplaceFlags("account export --out", append(slices.Concat(directoryFlags(), columnFlags()), &cli.StringFlag{Name: "block-missing", Usage: "block active accounts that are not listed, in the listed areas; refuse the sync if there are more than `N`"})...),
+		Name: "sync", Usage: "update the accounts of an instance from a directory", Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
+		Flags: command.ReplaceFlags(append(slices.Concat(directoryFlags(), columnFlags()), &cli.StringFlag{Name: "block-missing", Usage: "block active accounts that are not listed, in the listed areas; refuse the sync if there are more than `N`"})...),
 		About: "FILE is a list as `licet account import` takes it; - reads standard input. With --ldap, licet reads the\n" +
 			"directory itself:\n" +
 			"  licet account sync SERIAL --ldap ldaps://dc.acme.example --base DC=acme,DC=example --area primary \\\n" +

@@ -20,7 +20,7 @@ import (
 
 // Contract is `licet contract`.
 func Contract() *cli.Command {
-	return command.Group("contract", "contracts of a vendor with a customer",
+	return command.Group("contract", "load the contracts that vendors have signed, and see what they grant",
 		command.Verb{
 			Name: "apply", Usage: "import a signed contract, or a new revision of it", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: contractApply,
 			About: "FILE is the output of `licet vendor sign`; - reads standard input.\n" +
@@ -35,7 +35,7 @@ func Contract() *cli.Command {
 			About: "PEAK is the highest number of seats in use at the same time, in all pools. OVERDRAFT says by how many it exceeded the\n" +
 				"contract. The page names no people. The vendor checks FILE with `licet verify`.",
 		}.Command(),
-		responsibleVerb().Command(),
+		contactVerb().Command(), requestGroup(), quotaGroup(),
 	)
 }
 
@@ -67,7 +67,14 @@ func contractApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showContract)
+	return command.PrintAnswer(s, a, command.BriefOr(confirmContract, showContract))
+}
+
+func confirmContract(p *command.Page, c apiv1.Contract) {
+	p.Done("load", "contract %s. Its revision %d grants %s until %s", c.ID, c.Revision, noun.Some(noun.Grants(c)), noun.LastDay(c.Expiry))
+	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
+		p.Line("%s", line)
+	}
 }
 
 func contractShow(s *command.Session) error {
@@ -98,7 +105,7 @@ func contractList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ContractList) {
-		p.Table(noun.Contracts.List(list.Contracts))
+		command.List(p, noun.Contracts, list.Contracts)
 	})
 }
 
@@ -106,12 +113,12 @@ func showContract(p *command.Page, c apiv1.Contract) {
 	p.Fields(noun.Contracts.Details(c)...)
 	if len(c.Areas) > 0 {
 		p.Line("")
-		p.Table(noun.ContractAreas.List(noun.ContractAreasOf(c, nil)))
+		command.List(p, noun.ContractAreas, noun.ContractAreasOf(c, nil))
 	}
 	products := noun.ContractProductsOf(c)
 	if len(products) > 0 {
 		p.Line("")
-		p.Table(noun.ContractProducts.List(products))
+		command.List(p, noun.ContractProducts, products)
 	}
 	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
 		p.Line("%s", line)

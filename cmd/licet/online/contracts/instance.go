@@ -22,9 +22,9 @@ func Instance() *cli.Command {
 		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
 	}
 	allocate := func() cli.Flag {
-		return &cli.StringSliceFlag{Name: "allocate", Usage: "`AREA=NUMBER` of accounts; repeat the flag, or separate areas with commas"}
+		return &cli.StringSliceFlag{Name: "allocate", Usage: "`[AREA=]NUMBER` of named users; the area can be left out if there is only one. Repeat the flag for more areas"}
 	}
-	return command.Group("instance", "installations that use a contract",
+	return command.Group("instance", "manage the installations of an application with named users",
 		command.Verb{
 			Name: "create", Usage: "create an instance and its license key", Args: []string{"CONTRACT", "NAME"}, Run: instanceCreate,
 			Flags: command.WriteFlags(command.FieldFlags(noun.InstanceCreationFields, allocate(), out())...),
@@ -33,21 +33,21 @@ func Instance() *cli.Command {
 			Name: "list", Usage: "list the instances", Run: instanceList,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
 		}.Command(),
-		command.Verb{Name: "show", Usage: "show an instance", Args: []string{"SERIAL"}, Flags: command.ViewFlags(), Run: instanceShow}.Command(),
+		command.Verb{Name: "show", Usage: "show an instance, by name or serial number", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: instanceShow}.Command(),
 		command.Verb{
-			Name: "resize", Usage: "change an instance's allocation, site or note", Args: []string{"SERIAL"}, Run: instanceResize,
-			Flags: command.ReplaceFlags("instance show --output json", command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
+			Name: "update", New: true, Usage: "change an instance's allocation, site or note", Args: []string{"INSTANCE"}, Run: instanceUpdate,
+			Flags: command.ReplaceFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
 			About: "Areas that you do not name stay as they are. You can always reduce an area.\n" +
 				"A new allocation makes a new license key, and the old key becomes stale.",
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "remove an instance for good", Args: []string{"SERIAL"}, Flags: command.WriteFlags(), Run: instanceWrite((*client.Client).RemoveInstance),
+			Name: "delete", New: true, Usage: "delete an instance for good", Args: []string{"INSTANCE"}, Flags: command.WriteFlags(), Run: instanceWrite("delete", "instance", (*client.Client).RemoveInstance),
 			About: "The license key stops working, and the accounts are free for other instances at once.",
 		}.Command(),
-		command.Verb{Name: "key", Usage: "show the current license key of an instance", Args: []string{"SERIAL"}, Flags: command.ReadFlags(out(), command.ProofFlag()), Run: instanceKey}.Command(),
+		command.Verb{Name: "key", Usage: "show the current license key of an instance", Args: []string{"INSTANCE"}, Flags: command.ReadFlags(out(), command.ProofFlag()), Run: instanceKey}.Command(),
 		activateVerb().Command(),
 		command.Verb{
-			Name: "forget-report", Usage: "undo a report that was sent by mistake", Args: []string{"SERIAL"}, Flags: command.WriteFlags(), Run: instanceWrite((*client.Client).ForgetReport),
+			Name: "forget-report", Usage: "undo a report that was sent by mistake", Args: []string{"INSTANCE"}, Flags: command.WriteFlags(), Run: instanceWrite("discard", "the report of instance", (*client.Client).ForgetReport),
 			About: "Afterwards the instance can have its accounts in the cluster. To correct a number, report again instead.",
 		}.Command(),
 	)
@@ -62,14 +62,6 @@ func activateVerb() command.Verb {
 		About: "If an instance has more active accounts than it may have, the answer says how many must go.\n" +
 			"Areas that you do not report keep the last reported number. You need no token: the license key is enough.",
 	}
-}
-
-func serialOf(s *command.Session) (uint64, error) {
-	n, err := noun.Whole(s.Args[0], 1, noun.MaxExact)
-	if err != nil {
-		return 0, s.Usagef("SERIAL: %v", err)
-	}
-	return n, nil
 }
 
 // quantitiesOf reads a flag of the form AREA=NUMBER.
@@ -97,7 +89,7 @@ func quantitiesOf(s *command.Session, flag string) (apiv1.Quantities, error) {
 		q[area] = n
 	}
 	if len(q) == 0 && flag == "allocate" {
-		return nil, s.Usagef("--allocate AREA=NUMBER is missing")
+		return nil, s.Usagef("--allocate NUMBER is missing")
 	}
 	return q, nil
 }
@@ -106,7 +98,15 @@ func instanceCreate(s *command.Session) error {
 	if err := cmp.Or(signed.CheckContractName("CONTRACT", s.Args[0]), signed.CheckName("NAME", s.Args[1])); err != nil {
 		return s.Usagef("%v", err)
 	}
-	allocation, err := quantitiesOf(s, "allocate")
+	allocation, err := allocationOf(s, func() (string, error) {
+		a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
+			return c.Contract(s.Ctx(), s.Args[0])
+		})
+		if err != nil {
+			return "", err
+		}
+		return onlyArea(s, "--allocate", a.Value.Areas)
+	})
 	wanted := apiv1.InstanceCreation{Contract: s.Args[0], Name: s.Args[1], Allocation: allocation}
 	if err == nil {
 		err = s.ReadFields(noun.InstanceCreationFields, &wanted)
@@ -117,10 +117,12 @@ func instanceCreate(s *command.Session) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.CreateInstanceFor(ctx, wanted)
 	})
-	return printInstance(s, a, err)
+	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
+		p.Done("create", "instance %s with the serial number %d", x.Name, x.Serial)
+	})
 }
 
-func instanceResize(s *command.Session) error {
+func instanceUpdate(s *command.Session) error {
 	serial, err := serialOf(s)
 	if err != nil {
 		return err
@@ -130,18 +132,43 @@ func instanceResize(s *command.Session) error {
 		return err
 	}
 	if reflect.ValueOf(wanted).IsZero() || s.IsSet("allocate") {
-		if wanted.Allocation, err = quantitiesOf(s, "allocate"); err != nil {
+		area := func() (string, error) { return onlyAreaOfInstance(s, "--allocate", serial) }
+		if wanted.Allocation, err = allocationOf(s, area); err != nil {
 			return err
 		}
+	}
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) { return c.Instance(s.Ctx(), serial) })
+	if err != nil {
+		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
 		return c.ChangeInstance(ctx, serial, wanted)
 	})
-	return printInstance(s, a, err)
+	return printInstance(s, a, err, func(p *command.Page, x apiv1.Instance) {
+		p.Updated("instance "+x.Name, noun.Changes(changeable(before), changeable(x)))
+		showExcess(p, x)
+	})
+}
+
+// changeable is the part of an instance that an update can change.
+func changeable(x apiv1.Instance) any {
+	allocation := apiv1.Quantities{}
+	for name, area := range x.Areas {
+		allocation[name] = area.Allocation
+	}
+	return map[string]any{"allocation": allocation, "site": x.Site, "note": x.Note}
+}
+
+func showExcess(p *command.Page, x apiv1.Instance) {
+	for _, area := range noun.AreasOf(x) {
+		if area.MustRemove > 0 {
+			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name), noun.Count(area.MustRemove, "active account"))
+		}
+	}
 }
 
 // printInstance shows an instance after a write, its key going to a file if --out is set.
-func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err error) error {
+func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err error, confirm func(*command.Page, apiv1.Instance)) error {
 	if err != nil {
 		return err
 	}
@@ -152,11 +179,13 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 		}
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Instance) {
-		showInstance(p, x)
+		command.BriefOr(confirm, showInstance)(p, x)
 		switch {
 		case x.Key == "":
 		case file != "":
-			p.Line("\nThe license key is in %s.", command.Clean(file))
+			p.Paragraph("The license key is in %s.", command.Clean(file))
+		case p.Brief:
+			p.Line("`licet instance key %d` prints its license key.", x.Serial)
 		default:
 			p.Line("\nlicense key\n%s", command.Clean(x.Key))
 		}
@@ -164,7 +193,7 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 }
 
 // instanceWrite runs a write that needs nothing but the serial number.
-func instanceWrite(send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error)) func(*command.Session) error {
+func instanceWrite(verb, what string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error)) func(*command.Session) error {
 	return func(s *command.Session) error {
 		serial, err := serialOf(s)
 		if err != nil {
@@ -176,7 +205,9 @@ func instanceWrite(send func(*client.Client, context.Context, uint64) (*client.A
 		if err != nil {
 			return err
 		}
-		return command.PrintAnswer(s, a, showInstance)
+		return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Instance) {
+			p.Done(verb, "%s %s", what, x.Name)
+		}, showInstance))
 	}
 }
 
@@ -185,9 +216,7 @@ func instanceShow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Instance], error) {
-		return c.Instance(s.Ctx(), serial, o...)
-	})
+	a, err := readInstance(s, serial)
 	if err != nil {
 		return err
 	}
@@ -201,16 +230,12 @@ func instanceList(s *command.Session) error {
 			return s.Usagef("%v", err)
 		}
 	}
-	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
-			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
-		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
-	})
+	all, err := allInstances(s, contract)
 	if err != nil {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.InstanceList) {
-		p.Table(noun.Instances.List(list.Instances))
+		command.List(p, noun.Instances, list.Instances)
 	})
 }
 
@@ -272,7 +297,10 @@ func activate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showInstance)
+	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.Instance) {
+		p.Done("activate", "instance %s", x.Name)
+		showExcess(p, x)
+	}, showInstance))
 }
 
 func showInstance(p *command.Page, x apiv1.Instance) {
@@ -282,5 +310,5 @@ func showInstance(p *command.Page, x apiv1.Instance) {
 	}
 	p.Fields(fields...)
 	p.Line("")
-	p.Table(noun.InstanceAreas.List(noun.AreasOf(x)))
+	command.List(p, noun.InstanceAreas, noun.AreasOf(x))
 }

@@ -12,12 +12,11 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Request is `licet request`.
-func Request() *cli.Command {
+func requestGroup() *cli.Command {
 	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a line of `TEXT`"} }
-	return command.Group("request", "a customer's requests to the vendor for more seats",
+	return command.Group("request", "ask a vendor for more seats, and follow the requests",
 		command.Verb{
-			Name: "open", Usage: "ask the vendor for more seats, or to move seats between areas", Args: []string{"CONTRACT"}, Run: requestOpen,
+			Name: "create", New: true, Usage: "ask the vendor for more seats, or to move seats between areas", Args: []string{"CONTRACT"}, Run: requestOpen,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"}, &cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
 				&cli.StringFlag{Name: "seats", Usage: "`NUMBER` of seats, in an area at least 5 unless you move them"},
 				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"}, note()),
@@ -102,7 +101,11 @@ func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest], er
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
-		p.Fields(noun.Requests.Details(r)...)
+		if p.Brief && s.Command.Name != "show" {
+			p.Done(s.Command.Name, "request %d for %s", r.ID, noun.Wish(r))
+		} else {
+			p.Fields(noun.Requests.Details(r)...)
+		}
 	})
 }
 
@@ -122,6 +125,6 @@ func requestList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.LicenseRequestList) {
-		p.Table(noun.Requests.List(list.Requests))
+		command.List(p, noun.Requests, list.Requests)
 	})
 }

@@ -14,9 +14,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// VendorKey is `licet vendor-key`.
-func VendorKey() *cli.Command {
-	return command.Group("vendor-key", "the vendor keys that the cluster accepts",
+func vendorKeyGroup() *cli.Command {
+	return command.Group("key", "list and rotate the vendor keys that the cluster accepts",
 		command.Verb{
 			Name: "list", Usage: "list the vendor keys, the most senior first", Flags: command.ViewFlags(), Run: vendorKeyList,
 			About: "A key can revoke the later keys of its vendor.",

@@ -16,9 +16,9 @@ import (
 
 // Vendors is `licet vendors`.
 func Vendors() *cli.Command {
-	return command.Group("vendors", "the vendors that you buy from",
+	return command.Group("vendors", "manage the vendors that you buy from",
 		command.Verb{
-			Name: "admit", Usage: "accept the contracts of a vendor", Args: []string{"NAME", "FILE..."}, Flags: command.WriteFlags(), Run: vendorsAdmit,
+			Name: "add", Usage: "accept the contracts of a vendor", Args: []string{"NAME", "FILE..."}, Flags: command.WriteFlags(), Run: vendorsAdd,
 			About: "Each FILE has public keys of the vendor; - reads standard input. Give the most senior key first: it can revoke the\n" +
 				"others. From then on only the vendor changes its keys. A removed vendor comes back with its keys and contracts.\n" +
 				"Its contracts are called NAME:ID, in at most 64 bytes, so keep NAME short. You can leave NAME out as long as no other\n" +
@@ -26,20 +26,21 @@ func Vendors() *cli.Command {
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the vendors", Flags: command.ViewFlags(), Run: vendorsList}.Command(),
 		command.Verb{
-			Name: "rename", Usage: "give the cluster's first vendor a name", Args: []string{"NAME", "NEW"}, Flags: command.ReplaceFlags("vendors list --output json"), Run: vendorsRename,
+			Name: "rename", Usage: "give the cluster's first vendor a name", Args: []string{"NAME", "NEW"}, Flags: command.ReplaceFlags(), Run: vendorsRename,
 			About: "The vendor of cluster.vendor_keys is called first. That name keeps working.",
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "part with a vendor", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: vendorsRemove,
-			About: "Delete its pools and remove its instances first. Its tokens are revoked, and its license requests and shares are\n" +
+			Name: "remove", Usage: "remove a vendor", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: vendorsRemove,
+			About: "Delete its pools and remove its instances first. Its tokens are revoked, and its license requests and quotas are\n" +
 				"deleted. Its contracts leave all lists, but `licet contract usage` still works for the last bill.",
 		}.Command(),
+		vendorKeyGroup(),
 	)
 }
 
 type vendorAnswer = client.Answer[apiv1.Vendor]
 
-func vendorsAdmit(s *command.Session) error {
+func vendorsAdd(s *command.Session) error {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -94,5 +95,5 @@ func vendorsList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, list apiv1.VendorList) { p.Table(noun.Vendors.List(list.Vendors)) })
+	return command.PrintAnswer(s, a, func(p *command.Page, list apiv1.VendorList) { command.List(p, noun.Vendors, list.Vendors) })
 }

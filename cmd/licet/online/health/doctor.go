@@ -21,7 +21,7 @@ import (
 // Doctor is `licet doctor`.
 func Doctor() *cli.Command {
 	return command.Verb{
-		Name: "doctor", Usage: "check the cluster, or with --config also this machine and its node",
+		Name: "doctor", Usage: "find problems of the cluster or of this node, and say how to fix them",
 		About: "Each check prints ok, warn or fail, and then what to do. Exit code 1: at least one check failed.\n" +
 			"Without --config, the command checks the cluster at --endpoints:\n" +
 			"  cluster     fails if no node answers, there is no leader, or nodes contradict each other\n" +
@@ -33,7 +33,7 @@ func Doctor() *cli.Command {
 			"  versions    warns if nodes run different versions\n" +
 			"  backups     warns if a node fails to write or copy one, none is copied, or the newest is older than twice backup.every\n" +
 			"  recovery    warns if the recovery file is outdated, or there is none\n" +
-			"  keys        warns if `licet shut-out` was interrupted, or is not finished\n" +
+			"  keys        warns if `licet cluster revoke-node` was interrupted, or is not finished\n" +
 			"  cuts        warns of pools and seats that would not ride out a cut between the sites\n" +
 			"  contracts   warns if the vendor key of a contract was revoked, or the vendor's programs refuse its seats\n" +
 			"  names       warns if a person has two accounts in an instance, or a pool both includes and excludes somebody\n" +
@@ -109,6 +109,9 @@ func (d *doctor) took(check string, f findings, format string, args ...any) {
 func runDoctor(s *command.Session) error {
 	if s.String("config") == "" && len(s.StringSlice("set")) > 0 {
 		return s.Usagef("--set changes the configuration that --config names; --config is missing")
+	}
+	if s.String("config") != "" {
+		s.IgnoreLogin()
 	}
 	d := &doctor{Session: s}
 	o, err := s.ClientOptions()

@@ -80,7 +80,7 @@ func (d *doctor) examineContracts(c *client.Client) {
 				"contract %s is signed by vendor key %s, which was revoked", x.ID, x.VendorKey)
 		}
 		if x.Unproven && !x.Ended {
-			d.warn("contracts", "Send the vendor this cluster's key, and ask for the contract with it: `licet keys` shows the key.",
+			d.warn("contracts", "Send the vendor this cluster's key, and ask for the contract with it: `licet cluster keys` shows the key.",
 				"contract %s is for the cluster with key %s, and nothing leads from there to this cluster's key, so the vendor's programs refuse its seats", x.ID, x.ClusterKey)
 		}
 	}

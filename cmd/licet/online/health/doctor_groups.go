@@ -17,7 +17,7 @@ func (d *doctor) examineTrust(pools []apiv1.Pool) {
 		case len(groups) == 0:
 			harmless = append(harmless, p.Name)
 		default:
-			d.warn("groups", "List the members with `licet group set`, then run `licet pool change --name "+p.Name+" --trust-caller-groups=false`.",
+			d.warn("groups", "List the members with `licet group create`, then run `licet pool update "+p.Name+" --trust-caller-groups=false`.",
 				"pool %s believes any caller who claims to be in a group: %s", p.Name, strings.Join(groups, ", "))
 		}
 	}

@@ -99,7 +99,7 @@ func (d *doctor) examineLists(p apiv1.PoolDefinition) {
 		}
 		for _, email := range r.IncludeEmails {
 			if other, both := out[names.Key(email)]; both {
-				d.warn("names", fmt.Sprintf("Remove one of them from the pool's file, then run `licet pool change FILE`. Until then, %s gets no seat.", names.Key(email)),
+				d.warn("names", fmt.Sprintf("Remove one of them with `licet pool edit POOL`. Until then, %s gets no seat.", names.Key(email)),
 					"%s includes and excludes one user: %s and %s", of, email, other)
 			}
 		}

@@ -42,7 +42,7 @@ func (d *doctor) examineNode(o *client.Options) {
 	d.examineDisk(c.Node.DataDir)
 	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
 	if err != nil {
-		d.fail("certificates", "Issue a new certificate: `licet tls node "+c.Node.ID+"`, or whatever your authority has.", "%v", err)
+		d.fail("certificates", "Issue a new certificate: `licet cluster tls node "+c.Node.ID+"`, or whatever your authority has.", "%v", err)
 		return
 	}
 	d.examineCertificate(c, certificates)

@@ -31,7 +31,7 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 		seats     uint64
 		why, next string
 	}{
-		{x.NoRideOut, "the pool has no `ride_out`", "Give the pools one with `licet pool change --name NAME --ride-out SECONDS`."},
+		{x.NoRideOut, "the pool has no `ride_out`", "Give the pools one with `licet pool update NAME --ride-out 4h`."},
 		{x.Away, "the program renews at another site's node", "Check that each site's node runs, and is in the desktops' connection file. Programs then move there within 30 minutes."},
 		{x.Unanchored, "no node is the lease's anchor", "After a new `ride_out` or a restore, wait for the next renewal. Otherwise the program doesn't ask for one; see docs/ride-out.md."},
 	} {
@@ -58,7 +58,7 @@ func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
 	}
 	if unnamed := lacking(sites, x.Sites); len(unnamed) > 0 {
 		guessed = ", provided that the fastest node is a program's own. To be sure, name the networks of " + strings.Join(unnamed, ", ") +
-			": `licet group set " + fsm.SiteGroup + unnamed[0] + " --network NETWORK`"
+			": `licet group create " + fsm.SiteGroup + unnamed[0] + " --network NETWORK`"
 	}
 	d.took("cuts", f, "of %s in use, none would end with a cut%s", noun.Count(x.Safe, "seat"), guessed)
 }
@@ -72,7 +72,7 @@ func (d *doctor) examineRideOut(pools []apiv1.Pool) {
 		}
 	}
 	if len(without) > 0 {
-		d.warn("cuts", "`licet pool change --name "+without[0]+" --ride-out "+noun.Number(noun.UsualRideOut)+"` keeps people working for four hours; docs/ride-out.md says what that costs.",
+		d.warn("cuts", "`licet pool update "+without[0]+" --ride-out 4h` keeps people working for four hours; docs/ride-out.md says what that costs.",
 			"these pools don't ride out a cut: %s", strings.Join(without, ", "))
 	}
 }

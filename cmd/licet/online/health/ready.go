@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 )
 
-// Ready is `licet ready`.
+// Ready is `licet cluster ready`.
 func Ready() *cli.Command {
 	return command.Verb{
 		Name: "ready", Usage: "check that nodes serve, without a token", Run: askEach((*client.Client).Ready, "serves"),
@@ -19,7 +19,7 @@ func Ready() *cli.Command {
 	}.Command()
 }
 
-// Alive is `licet alive`.
+// Alive is `licet cluster alive`.
 func Alive() *cli.Command {
 	return command.Verb{
 		Name: "alive", Usage: "check that nodes run; for health checks, without a token", Run: askEach((*client.Client).Health, "runs"),
@@ -46,7 +46,7 @@ func askEach(ask func(*client.Client, context.Context) (*client.Answer[apiv1.Hea
 				return err
 			}
 		}
-		return s.PrintOwn(map[string][]string{s.Name(): c.Endpoints()}, func(p *command.Page) {
+		return s.PrintOwn(map[string][]string{s.Command.Name: c.Endpoints()}, func(p *command.Page) {
 			for _, endpoint := range c.Endpoints() {
 				p.Line("%s %s", command.Clean(endpoint), yes)
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// `licet shut-out` revokes all operators' tokens, but a cluster must keep one, or a backup would bring the others
+// `licet cluster revoke-node` revokes all operators' tokens, but a cluster must keep one, or a backup would bring the others
 // back. So it makes one whose secret nobody gets. That token's name says how far the command has come, and its
 // number tells the stolen tokens from the later ones.
 const (
@@ -38,12 +38,12 @@ func AllTokens(ctx context.Context, page func(context.Context, client.NumberPage
 	return all.Value.Tokens, nil
 }
 
-// MarksShutOut reports whether `licet shut-out` has made a token.
+// MarksShutOut reports whether `licet cluster revoke-node` has made a token.
 func MarksShutOut(x apiv1.Token) bool {
 	return string(x.Role) == string(fsm.Operator) && (x.Name == ShutOutBegun || x.Name == ShutOutFinished || strings.HasPrefix(x.Name, ShutOutDone("")))
 }
 
-// LastShutOut returns the newest token of `licet shut-out`. Its name is empty if there is none.
+// LastShutOut returns the newest token of `licet cluster revoke-node`. Its name is empty if there is none.
 func LastShutOut(ctx context.Context, c *client.Client) (last apiv1.Token, err error) {
 	active, err := AllTokens(ctx, c.Tokens)
 	revoked, more := AllTokens(ctx, c.RevokedTokens)
@@ -59,9 +59,9 @@ func (d *doctor) examineShutOut(c *client.Client) {
 	switch last, err := LastShutOut(d.Ctx(), c); {
 	case err != nil, last.Name == "", last.Name == ShutOutFinished:
 	case last.Name == ShutOutBegun:
-		d.warn("keys", "Run the same command again, as root on a node.", "`licet shut-out` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
+		d.warn("keys", "Run the same command again, as root on a node.", "`licet cluster revoke-node` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
 	default:
-		d.warn("keys", "`licet shut-out --finish --dry-run`, as root on a node, says what is left to do.",
+		d.warn("keys", "`licet cluster revoke-node --finish --dry-run`, as root on a node, says what is left to do.",
 			"a machine was shut out at %s, but the programs' tokens and the signing key that it knew are still good", noun.When(last.Created))
 	}
 }

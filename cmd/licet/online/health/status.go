@@ -28,7 +28,7 @@ const (
 // Status is `licet status`.
 func Status() *cli.Command {
 	return command.Verb{
-		Name: "status", Usage: "show the state of every node, what is wrong and what to do", Run: showStatus,
+		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
 		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "ask all members, not only the endpoints"}),
 		About: "It also says how many seats would not survive a cut of their site, and after an upgrade whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: nodes contradict each other.\n" +

@@ -27,7 +27,7 @@ func (f *findings) cuts(nodes []Asked) {
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
 		r, next := sites[site], "Repair the line, or start the other nodes. Tell people there to keep their programs open."
 		if !alive[site] {
-			next = "Repair the line. If the site has lost power and no program runs there, `licet cluster declare-dark " + site + "` frees the seats."
+			next = "Repair the line. If the site has lost power and no program runs there, `licet cluster mark-down " + site + "` frees the seats."
 		}
 		rides, revoked := "ride", ""
 		if r.Seats == 1 {

@@ -34,7 +34,7 @@ func TestStatus(t *testing.T) {
 		}, command.ExitOK, []string{"paris has been alone for 2 min", "site paris is cut off: 1 seat rides out the cut until 1970-01-01T02:00:00Z\n", "keep their programs open"}},
 		{"waiting for a site", func(s *apiv1.NodeStatus) {
 			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 12, Revoked: 1}}
-		}, command.ExitOK, []string{"site nice is cut off: 12 seats ride out", "1 revoked lease will end when it is back", "`licet cluster declare-dark nice`"}},
+		}, command.ExitOK, []string{"site nice is cut off: 12 seats ride out", "1 revoked lease will end when it is back", "`licet cluster mark-down nice`"}},
 		{"behind", func(s *apiv1.NodeStatus) { s.State.Index = 100 }, command.ExitOK, []string{"paris is 4900 entries behind lyon"}},
 		{"behind with applying", func(s *apiv1.NodeStatus) { s.Consensus.CommitIndex, s.Consensus.AppliedIndex = 7000, 5000 }, command.ExitOK, []string{"paris has 2000 committed entries still to apply"}},
 		{"late", func(s *apiv1.NodeStatus) { s.Consensus.LastContactMs = new(int64(4200)) }, command.ExitOK, []string{"paris last heard of its leader 4.2 s ago"}},

@@ -2,6 +2,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -18,7 +19,7 @@ import (
 
 // Audit is `licet audit`.
 func Audit() *cli.Command {
-	return command.Group("audit", "the audit trail: every decision, its reason, and proof that nobody altered it",
+	return command.Group("audit", "search, export and verify the audit trail",
 		command.Verb{
 			Name: "list", Usage: "list the newest decisions, or search for some", Run: auditList,
 			Flags: command.ViewFlags(
@@ -133,6 +134,10 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 			noun.Number(row.Seq), noun.When(row.Time), noun.Actor(row), row.Kind, string(row.Subject), row.Outcome, noun.ActorToken(row), noun.Story(row, noun.When),
 		})
 	}
+	if p.Short {
+		showShortAudit(p, rows)
+		return
+	}
 	// People don't need the last two columns if they are empty.
 	for _, column := range []int{7, 6} {
 		if !p.Sheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
@@ -143,6 +148,14 @@ func ShowAuditList(p *command.Page, x apiv1.AuditList) {
 		}
 	}
 	p.Table(header, rows)
+}
+
+// showShortAudit shows a row's subject only if there are no words for it.
+func showShortAudit(p *command.Page, rows [][]string) {
+	for i, row := range rows {
+		rows[i] = []string{row[0], row[1], row[2], row[3], row[5], cmp.Or(row[7], row[4])}
+	}
+	p.Table([]string{"ROW", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
 }
 
 func auditShow(s *command.Session) error {

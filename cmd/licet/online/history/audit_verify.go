@@ -23,7 +23,7 @@ func auditVerifyVerb() command.Verb {
 		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "dir", Usage: "data `DIRECTORY` of a node, or a copy of its directory audit; repeat the flag to compare several"},
 			&cli.StringSliceFlag{Name: "file", Usage: "`FILE` with exported or copied rows; repeat the flag for files that follow each other"},
-			&cli.StringFlag{Name: "public-key", Usage: "check the nodes' signatures, with the keys in `FILE` (`licet keys --out FILE`)"},
+			&cli.StringFlag{Name: "public-key", Usage: "check the nodes' signatures, with the keys in `FILE` (`licet cluster keys --out FILE`)"},
 			&cli.StringFlag{Name: "checkpoints", Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere"},
 			&cli.BoolFlag{Name: "server", Usage: "also compare with the nodes in --endpoints"},
 		},

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Events is `licet events`.
+// Events is `licet audit events`.
 func Events() *cli.Command {
 	return command.Verb{
 		Name: "events", Usage: "show decisions as they happen", Run: showEvents,

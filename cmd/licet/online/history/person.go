@@ -21,7 +21,7 @@ const erasePatience = 10 * time.Minute
 
 // Person is `licet person`.
 func Person() *cli.Command {
-	return command.Group("person", "what is stored about a person",
+	return command.Group("person", "show or erase what is stored about a person",
 		command.Verb{
 			Name: "show", Usage: "collect all that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),

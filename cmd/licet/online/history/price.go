@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/urfave/cli/v2"
 
@@ -9,15 +10,16 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/noun/reportnoun"
 )
 
-// Price is `licet price`.
+// Price is `licet settings price`.
 func Price() *cli.Command {
-	return command.Group("price", "what seats cost, for the amounts in reports",
+	return command.Group("price", "record what seats cost, for the amounts in reports",
 		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
 		command.Verb{
-			Name: "set", Usage: "note what a seat of a product costs for a year", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet,
+			Name: "set", Usage: "note what a seat of a product costs for a year", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet, New: true,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several have one of that name"}),
 			About: "PRICE is a number such as 4200 or 4200.50, in the setting currency. 0 removes it. If products take units, give\n" +
 				"the price of a unit to the product that grants them.",
@@ -43,11 +45,34 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) { return c.Prices(s.Ctx()) })
+	if err != nil {
+		return err
+	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Price], error) {
 		return c.PutPrice(ctx, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
 	})
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Price) { p.Table(reportnoun.Prices.List([]apiv1.Price{x})) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Price) {
+		if !p.Brief {
+			p.Table(reportnoun.Prices.List([]apiv1.Price{x}))
+			return
+		}
+		var old apiv1.Price
+		for _, y := range before.Prices {
+			if y.Product == x.Product && y.Vendor == x.Vendor {
+				old = y
+			}
+		}
+		p.Updated("product "+x.Product, noun.Changes(yearly(old), yearly(x)))
+	})
+}
+
+func yearly(x apiv1.Price) map[string]string {
+	if x.Cents == 0 {
+		return map[string]string{}
+	}
+	return map[string]string{"price": fmt.Sprintf("%d.%02d %s", x.Cents/100, x.Cents%100, x.Currency)}
 }

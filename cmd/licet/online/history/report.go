@@ -18,7 +18,7 @@ const usualMore = "1,2,5,10"
 
 // Report is `licet report`.
 func Report() *cli.Command {
-	return command.Group("report", "reports on seats: use, denials, holders, and how many you need",
+	return command.Group("report", "report on usage and denials, and recommend how many seats to buy",
 		command.Verb{
 			Name: "usage", Usage: "show how many seats were in use, and how many checkouts were denied", Run: reporting(reportUsage),
 			Flags: ReportFlags(true,
@@ -30,6 +30,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "denials", Usage: "show why checkouts were denied, and how many users never got a seat", Run: reporting(reportDenials),
 			Flags: ReportFlags(true,
+				&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; this implies --names"},
 				&cli.StringFlag{Name: "within", Usage: "a user who gets the seat within `DURATION` was not really denied (default: 10m)"},
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"}, namesFlag()),
 			About: "If a user asks again in time, it counts as the same need. TRUE: the need was missed, because it got no seat in time.\n" +
@@ -74,10 +75,10 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
 		&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
 		&cli.StringFlag{Name: "vendor", Usage: "only the pools of `VENDOR`"},
-		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data; for verdict, what-if and forecast, a year before the end)"},
+		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data; for recommend, what-if and forecast, a year before the end)"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: the newest data)"},
-		&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
-		&cli.StringFlag{Name: "file", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},
+		&cli.StringFlag{Name: "dir", Category: "report-flags", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
+		&cli.StringFlag{Name: "file", Category: "report-flags", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},
 	}, more...)
 	if pictured {
 		flags = append(flags, &cli.StringFlag{Name: "picture", Usage: "also draw a chart into `FILE`, .svg or .png"})
@@ -94,6 +95,11 @@ func reportUsage(s *command.Session, q reports.Question, a *reports.Answer) erro
 }
 
 func reportDenials(s *command.Session, q reports.Question, a *reports.Answer) error {
+	if user := strings.ToLower(s.String("user")); user != "" {
+		a.Denials = slices.DeleteFunc(a.Denials, func(x *reports.DenialCount) bool {
+			return x.Of != user && !strings.HasPrefix(x.Of, user+"@")
+		})
+	}
 	if err := draw(s, chart.Denials(a.Denials, q.By).Picture(), a.Notes); err != nil {
 		return err
 	}

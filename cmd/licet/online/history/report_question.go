@@ -24,6 +24,9 @@ const longestSpan = 366 * 24 * time.Hour
 // questionOf reads the flags of a report.
 func questionOf(s *command.Session) (q reports.Question, err error) {
 	q = reports.Question{Kind: s.Command.Name, Names: s.Bool("names"), Vendor: s.String("vendor")}
+	if q.Kind == "recommend" {
+		q.Kind = "verdict" // the API's name
+	}
 	by, per := reports.Choices(q.Kind)
 	var errs [7]error
 	q.Span, errs[0] = spanOf(s)
@@ -38,6 +41,12 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	// It is read when there is something to draw; what is wrong with it is said before.
 	_, errs[5] = pictureFormat(s)
 	q.Zone, errs[6] = zoneOf(s)
+	if s.IsSet("user") {
+		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
+			return q, s.Usagef("--user needs a name, and goes only with --by user")
+		}
+		q.By, q.Names = "user", true
+	}
 	if err := cmp.Or(errs[:]...); err != nil || q.Kind != "what-if" {
 		return q, err
 	}

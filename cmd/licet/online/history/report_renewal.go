@@ -18,12 +18,12 @@ import (
 
 func verdictCommand() *cli.Command {
 	return command.Verb{
-		Name: "verdict", Usage: "say for each product whether to buy seats, move them or give them up", Run: reporting(reportVerdict),
+		Name: "recommend", Usage: "recommend for each product whether to buy seats, move them or give them up", Run: reporting(reportVerdict),
 		Flags: slices.DeleteFunc(ReportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list what each number of seats comes to, for each pool"}),
 			func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
-		About: "The verdict covers all pools of a product in the last 12 months, and needs three weeks of data. It replays each pool\n" +
+		About: "The recommendation covers all pools of a product in the last 12 months, and needs three weeks of data. It replays each pool\n" +
 			"as what-if does, and advises the fewest seats that meet the settings missed_per_thousand and job_wait_minutes.\n" +
-			"It advises more only if seats lacked on three days. Seats move only within a contract. `licet price` adds amounts.",
+			"It advises more only if seats lacked on three days. Seats move only within a contract. `licet settings price` adds amounts.",
 	}.Command()
 }
 

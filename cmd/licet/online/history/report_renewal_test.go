@@ -37,9 +37,9 @@ func TestReportOfTheWeek(t *testing.T) {
 
 func TestRenewalReportsAsSpreadsheets(t *testing.T) {
 	for args, want := range map[string]string{
-		"verdict --product cad": "cad,check,12,11,0,",
+		"recommend --product cad": "cad,check,12,11,0,",
 		// Simulations were refused because cad filled their pool, and never reached their cap.
-		"verdict":              "simulation,check,4,3,0,",
+		"recommend":            "simulation,check,4,3,0,",
 		"seat-hours --by user": "ann@acme.example,cad,",
 	} {
 		args := append(strings.Fields("report "+args), "--file", officeFile(t), "-o")

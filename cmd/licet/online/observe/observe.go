@@ -24,7 +24,7 @@ import (
 // Command is the verb.
 func Command() *cli.Command {
 	return command.Verb{
-		Name: "observe", Usage: "watch a FlexNet or RLM server: show who has its seats, and let jobs wait for them",
+		Name: "observe", Usage: "monitor a FlexNet or RLM server",
 		Args: []string{"NAME", "[FILE]"}, Run: observe,
 		Flags: command.WriteFlags(&cli.StringFlag{
 			Name: "valid-for", Usage: "the pools are stale after `DURATION` without another observation (default 5m)",

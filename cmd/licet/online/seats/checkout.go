@@ -23,6 +23,9 @@ const maxPatience = 7 * 24 * time.Hour
 // maxTTL is the longest TTL or priority that any pool or token can allow, in seconds (rule Q8).
 const maxTTL = 30 * 24 * 3600
 
+// checkoutTopic is the help topic of a checkout's less common flags.
+const checkoutTopic = "checkout-flags"
+
 func askFlags() []cli.Flag {
 	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, or the \"longest\" time allowed, and work offline"})
 }
@@ -30,47 +33,41 @@ func askFlags() []cli.Flag {
 // seatFlags are those of a checkout that is no borrow.
 func seatFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats; an e-mail address if the pool's restrictions name addresses"},
-		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device"},
+		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats; an e-mail address if the pool's rules name addresses (default: your login)"},
+		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this host)"},
 		&cli.StringFlag{Name: "count", Usage: "take `N` seats, all or none (default 1)"},
-		&cli.StringFlag{Name: "ttl", Usage: "keep the seats for `DURATION` without a renewal (default: as the pool says)"},
-		&cli.StringFlag{Name: "project", Usage: "`PROJECT` that connects, for mono and team products"},
-		&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user, for a pool that believes the caller"},
-		&cli.StringFlag{Name: "vendor", Usage: "`VENDOR` of the product, if you name no pool and several vendors have it"},
-		&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
-		&cli.StringFlag{Name: "seat", Usage: "take the `SEAT` with this name or number, in a pool of your own seats"},
-		&cli.StringFlag{Name: "priority", Usage: "stand in the queue as if you had come `DURATION` earlier, such as 30m; the pool or your token must allow it"},
-		&cli.StringFlag{Name: "job", Usage: "`TEXT` that tells lists which job has the seats"},
+		&cli.StringFlag{Name: "ttl", Category: checkoutTopic, Usage: "keep the seats for `DURATION` without a renewal (default: as the pool says)"},
+		&cli.StringFlag{Name: "project", Category: checkoutTopic, Usage: "`PROJECT` that connects, for mono and team products"},
+		&cli.StringFlag{Name: "groups", Category: checkoutTopic, Usage: "comma-separated `GROUPS` of the user, for a pool that trusts groups sent by clients"},
+		&cli.StringFlag{Name: "vendor", Category: checkoutTopic, Usage: "`VENDOR` of the product, if you name no pool and several vendors have it"},
+		&cli.StringFlag{Name: "cost-centre", Category: checkoutTopic, Usage: "charge the seats to `COST-CENTRE` in reports"},
+		&cli.StringFlag{Name: "seat", Usage: "take the shared resource `SEAT`, by name or number"},
+		&cli.StringFlag{Name: "priority", Category: checkoutTopic, Usage: "stand in the queue as if you had come `DURATION` earlier, such as 30m; the pool or your token must allow it"},
+		&cli.StringFlag{Name: "job", Category: checkoutTopic, Usage: "`TEXT` that tells lists which job has the seats"},
 	}
 }
 
 // Checkout is `licet checkout`.
 func Checkout() *cli.Command {
 	return command.Verb{
-		Name: "checkout", Usage: "take seats of a product, or queue for them", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
+		Name: "checkout", Usage: "check out a seat, or queue for one", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
 		Flags: command.WriteFlags(append(askFlags(),
 			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
 			&cli.StringFlag{Name: "wait", Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and take them"},
 			&cli.StringFlag{Name: "out", Usage: "write the secret handle, or the token of borrowed seats, to `FILE`, which only you can read"}, command.ProofFlag())...),
 		About: "Without POOL, licet chooses among the pools that you may use, and a ticket waits in all of them.\n" +
-			"The answer has a secret handle. You need it to renew or return the lease: store it with --out, and name the file with\n" +
+			"The answer has a secret handle. You need it to renew the lease or to check it in: store it with --out, and name the file with\n" +
 			"--handle-file later, or put the handle into LICET_HANDLE. Without the handle, only an operator can end the lease.\n" +
 			"Exit code 7: there are no free seats, and you have a ticket in the queue.",
 	}.Command()
 }
 
-// Explain is `licet explain`.
-func Explain() *cli.Command {
-	return command.Verb{
-		Name: "explain", Usage: "show why a checkout would be granted or denied", Args: []string{"[POOL]", "PRODUCT"}, Run: explain,
-		Flags: command.ReadFlags(append(askFlags(), &cli.StringFlag{Name: "address", Usage: "suppose that the request comes from the address `IP`"})...), About: "The command checks every condition and changes nothing. The first condition that fails is the reason of the denial.\n" +
-			"Without POOL, it shows the answer of each pool, in the order in which licet tries them.",
-	}.Command()
-}
-
 // strictCheckoutOf is checkoutOf for commands whose --vendor chooses no connection file. The cluster
-// would ignore it beside a pool, and lend another vendor's seat.
+// would ignore it beside a pool, and grant another vendor's seat.
 func strictCheckoutOf(s *command.Session) (apiv1.Checkout, error) {
+	if err := whoRuns(s); err != nil {
+		return apiv1.Checkout{}, err
+	}
 	ask, err := checkoutOf(s)
 	if err == nil && ask.Pool != "" && ask.Vendor != "" {
 		err = s.Usagef("name either the pool or --vendor; a pool has only one vendor")
@@ -225,25 +222,41 @@ func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 		}
 	}
 	err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.CheckoutDone) {
-		if x.Lease != nil {
+		switch {
+		case x.Lease != nil && p.Brief:
+			confirmLease(p, *x.Lease)
+		case x.Lease != nil:
 			showLease(p, *x.Lease)
-		} else if x.Ticket != nil {
+		case x.Ticket != nil && p.Brief:
+			p.Done("create", "ticket %d in the queue of pool %s", x.Ticket.ID, x.Ticket.Pool)
+		case x.Ticket != nil:
 			showTicket(p, *x.Ticket)
 		}
 		switch {
 		case secret == "":
 		case file != "":
-			p.Line("\nThe %s is in %s.", what, command.Clean(file))
+			p.Paragraph("The %s is in %s.", what, command.Clean(file))
 		case held != "":
-			p.Line("\nThe %s is in %s, as before.", what, command.Clean(held))
+			p.Paragraph("The %s is in %s, as before.", what, command.Clean(held))
+		case p.Brief && what == "handle" && x.Lease != nil:
+			p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, x.Lease.ID)
 		default:
-			p.Line("\n%s\n%s", what, secret)
+			p.Paragraph("%s\n%s", what, secret)
 		}
 	})
 	if err != nil {
 		return err
 	}
 	return wantedSeats(s, a, file)
+}
+
+func confirmLease(p *command.Page, x apiv1.Lease) {
+	what := noun.Joined(", seat ", noun.Held(x.Product, x.Project, x.Count), noun.SeatNames(x))
+	until := noun.When(x.Ends) + " unless it is renewed"
+	if x.Borrow {
+		until = noun.When(x.Ends) + ", also offline"
+	}
+	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, x.Pool, x.User, x.ID, until)
 }
 
 // wantedSeats says what is still missing after a checkout: the seats, or the proof that was asked for.
@@ -264,58 +277,4 @@ func clause(text string) string {
 		return ""
 	}
 	return ", " + text
-}
-
-func explain(s *command.Session) error {
-	ask, err := strictCheckoutOf(s)
-	if err != nil {
-		return err
-	}
-	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
-		if s.IsSet("address") {
-			o = append(o, client.FromAddress(s.String("address")))
-		}
-		return c.Explain(s.Ctx(), ask, o...)
-	})
-	if err != nil {
-		return withOlderNodes(err)
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Explanation) {
-		if x.Pool != "" {
-			showPoolAnswers(p, x)
-			return
-		}
-		rows := make([][]string, len(x.Conditions))
-		for i, c := range x.Conditions {
-			rows[i] = []string{c.Name, strings.ReplaceAll(string(c.Outcome), "_", " "), string(c.Code), c.Detail}
-		}
-		p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
-		if x.Granted {
-			p.Line("\nThe checkout would be granted.")
-		} else {
-			p.Line("\nThe checkout would be denied.")
-		}
-	})
-}
-
-// showPoolAnswers has a line for each pool that would grant the request, and for each condition that
-// fails in the others.
-func showPoolAnswers(p *command.Page, x apiv1.Explanation) {
-	var rows [][]string
-	for _, pool := range x.Pools {
-		if pool.Granted {
-			rows = append(rows, []string{pool.Pool, "grants", "", ""})
-		}
-		for _, c := range pool.Conditions {
-			if c.Outcome == apiv1.ConditionOutcomeFails {
-				rows = append(rows, []string{pool.Pool, "refuses", string(c.Code), c.Detail})
-			}
-		}
-	}
-	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
-	if x.Granted {
-		p.Line("\nThe checkout would be granted, by pool %s.", command.Clean(x.Pool))
-	} else {
-		p.Line("\nThe checkout would be denied, with the answer of pool %s.", command.Clean(x.Pool))
-	}
 }

@@ -299,7 +299,7 @@ func returnEntry(s *command.Session, c *client.Client, entries []desktop.Entry) 
 		return e.Of(c.Endpoints()) && strconv.FormatUint(e.Lease.ID, 10) == s.String("return")
 	})
 	if at < 0 {
-		return s.Usagef("--return: %.40q is not one of the numbers that `licet mine` lists", s.String("return"))
+		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
 	}
 	var a *client.Answer[apiv1.LeaseEnded]
 	var err error

@@ -2,7 +2,9 @@ package seats
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -16,9 +18,9 @@ import (
 
 // Lease is `licet lease`.
 func Lease() *cli.Command {
-	return command.Group("lease", "seats in use",
+	return command.Group("lease", "see who has seats, and take them back",
 		command.Verb{
-			Name: "list", Usage: "list the leases", Run: leaseList,
+			Name: "list", Usage: "list who has seats, of all pools or of one pool or product", Args: []string{"[POOL]"}, Run: leaseList,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "pool", Usage: "only those of `POOL`"}, &cli.StringFlag{Name: "user", Usage: "only those of `USER`"},
 				&cli.StringFlag{Name: "project", Usage: "only connections to `PROJECT`"}),
 		}.Command(),
@@ -28,34 +30,17 @@ func Lease() *cli.Command {
 			Flags: command.WriteFlags(handleFlag(), &cli.StringFlag{Name: "ttl", Usage: "keep the seats for `DURATION` without a renewal (default: as before)"},
 				&cli.StringFlag{Name: "idle", Usage: "nobody has used the program for `DURATION`"}),
 		}.Command(),
-		command.Verb{
-			Name: "return", Usage: "return the seats of a lease", Args: []string{"LEASE"}, Flags: command.WriteFlags(handleFlag()), Run: leaseReturn,
-			About: "It is not an error if the lease has already ended.",
-		}.Command(),
-		command.Verb{
-			Name: "revoke", Usage: "end a lease, whoever has it", Args: []string{"LEASE"}, Run: leaseRevoke,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "reason", Usage: "reason `TEXT` for the holder and the audit trail"},
-				&cli.BoolFlag{Name: "force", Usage: "free own seats at once, although their job may still run"}),
-			About: "Seats of your own go to the next job only when this one has stopped and returned them, or the lease's time is up.\n" +
-				"Use --force if you know that the job is gone.\n" +
-				"A borrowed seat is free at once, for a new laptop perhaps. But the old one can go on until the borrow's last day.",
-		}.Command(),
-	)
-}
-
-// Borrow is `licet borrow`.
-func Borrow() *cli.Command {
-	return command.Group("borrow", "seats that a user borrowed for days",
-		command.Verb{
-			Name: "return", Usage: "return borrowed seats early", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: borrowReturn,
-			About: "TOKEN is the token of the borrowed seats, or a file with it; - reads standard input.",
-		}.Command(),
+		revokeVerb(),
 	)
 }
 
 // handleFlag names a file, as other users of a machine can see arguments.
 func handleFlag() cli.Flag {
 	return &cli.StringFlag{Name: "handle-file", Usage: "`FILE` with the secret handle; - reads standard input (or the handle itself in LICET_HANDLE)"}
+}
+
+func hasHandle(s *command.Session) bool {
+	return s.IsSet("handle-file") || s.Getenv("LICET_HANDLE") != ""
 }
 
 func handleOf(s *command.Session) (string, error) {
@@ -85,30 +70,64 @@ func idOf(s *command.Session, what string) (uint64, error) {
 }
 
 func leaseList(s *command.Session) error {
-	page := client.LeasePage{Pool: s.String("pool"), User: s.String("user"), Project: s.String("project")}
-	for _, flag := range []string{"pool", "user", "project"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return s.Usagef("--%s is empty", flag)
+	pool := s.String("pool")
+	if len(s.Args) > 0 {
+		if s.IsSet("pool") || s.Args[0] == "" {
+			return s.Usagef("name one pool, either as POOL or with --pool")
 		}
+		pool = s.Args[0]
 	}
-	if page.Pool != "" {
-		if err := signed.CheckName("--pool", page.Pool); err != nil {
-			return s.Usagef("%v", err)
-		}
+	all, err := readLeases(s, pool)
+	if err == nil && len(all.Value.Leases) == 0 && len(s.Args) > 0 && !poolExists(s, pool) {
+		all, err = leasesOfProduct(s, pool)
 	}
-	all, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LeaseList], error) {
-		return command.Pages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
-			page.After = after
-			return c.Leases(s.Ctx(), page, o...)
-		}, func(l *apiv1.LeaseList) uint64 { return l.Next })
-	})
 	if err != nil {
 		return err
 	}
 	return command.PrintAnswer(s, all, showLeases)
 }
 
-func showLeases(p *command.Page, list apiv1.LeaseList) { p.Table(noun.Leases.List(list.Leases)) }
+// readLeases reads the leases that --user and --project select, in one pool or with "" in all.
+func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList], error) {
+	page := client.LeasePage{Pool: pool, User: s.String("user"), Project: s.String("project")}
+	for _, flag := range []string{"pool", "user", "project"} {
+		if s.IsSet(flag) && s.String(flag) == "" {
+			return nil, s.Usagef("--%s is empty", flag)
+		}
+	}
+	if err := signed.CheckName("--pool", pool); err != nil && pool != "" {
+		return nil, s.Usagef("%v", err)
+	}
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LeaseList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
+			page.After = after
+			return c.Leases(s.Ctx(), page, o...)
+		}, func(l *apiv1.LeaseList) uint64 { return l.Next })
+	})
+}
+
+// poolExists is also true if the cluster doesn't say.
+func poolExists(s *command.Session, pool string) bool {
+	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
+		return c.Pool(s.Ctx(), pool, o...)
+	})
+	return client.CodeOf(err) != apiv1.CodePoolNotFound
+}
+
+func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.LeaseList], error) {
+	all, err := readLeases(s, "")
+	if err != nil {
+		return nil, err
+	}
+	all.Value.Leases = slices.DeleteFunc(all.Value.Leases, func(x apiv1.Lease) bool { return x.Product != product })
+	if len(all.Value.Leases) == 0 {
+		s.Note("there is no pool %s, and nobody has a seat of a product of that name", product)
+	}
+	all.Raw, err = json.Marshal(all.Value)
+	return all, err
+}
+
+func showLeases(p *command.Page, list apiv1.LeaseList) { command.List(p, noun.Leases, list.Leases) }
 
 func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.Leases.Details(x)...) }
 
@@ -154,54 +173,15 @@ func leaseRenew(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Renewed) {
-		p.Fields("lease", noun.Number(x.Lease), "ttl", noun.Number(uint64(x.TTL))+" s", "renewals", noun.Number(x.Renewals), "ends", noun.When(x.Ends))
+		if p.Brief {
+			p.Done("renew", "lease %d until %s", x.Lease, noun.When(x.Ends))
+		} else {
+			p.Fields("lease", noun.Number(x.Lease), "ttl", noun.Number(uint64(x.TTL))+" s", "renewals", noun.Number(x.Renewals), "ends", noun.When(x.Ends))
+		}
 		if x.Warned {
 			p.Line("The seat is idle, so the lease was not extended. To keep it, renew it without --idle.")
 		}
 	})
-}
-
-func leaseReturn(s *command.Session) error {
-	id, err := idOf(s, "LEASE")
-	if err != nil {
-		return err
-	}
-	handle, err := handleOf(s)
-	if err != nil {
-		return err
-	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		return c.Return(ctx, id, handle)
-	})
-	return printEnded(s, a, err)
-}
-
-func leaseRevoke(s *command.Session) error {
-	id, err := idOf(s, "LEASE")
-	if err != nil {
-		return err
-	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		if s.Bool("force") {
-			return c.RevokeByForce(ctx, id, s.String("reason"))
-		}
-		return c.Revoke(ctx, id, s.String("reason"))
-	})
-	return printEnded(s, a, err)
-}
-
-func borrowReturn(s *command.Session) error {
-	token, err := s.ReadSigned("TOKEN", s.Args[0], signed.BorrowKind)
-	if err != nil {
-		return err
-	}
-	if token == "" {
-		return s.Usagef("TOKEN: %s is empty", s.Args[0])
-	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		return c.ReturnBorrow(ctx, token)
-	})
-	return printEnded(s, a, err)
 }
 
 func printEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err error) error {
@@ -233,7 +213,7 @@ func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {
 
 // withHandle adds the handle to a read, if one is given.
 func withHandle(s *command.Session, o []client.ReadOption) ([]client.ReadOption, error) {
-	if !s.IsSet("handle-file") && s.Getenv("LICET_HANDLE") == "" {
+	if !hasHandle(s) {
 		return o, nil
 	}
 	handle, err := handleOf(s)

@@ -1,5 +1,13 @@
 package seats
 
-import "github.com/licet/licet/cmd/licet/command/commandtest"
+import (
+	"github.com/urfave/cli/v2"
 
-var run = commandtest.Only(Pool, Checkout, Run, Lease, Queue)
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+var run = commandtest.Of(command.Program{
+	Commands: []func() *cli.Command{Pool, Checkout, Run, Lease, Queue},
+	Aliases:  []command.Alias{{Old: "pool change", New: "pool update", Flag: "replace-products"}},
+})

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Mine is `licet mine`.
+// Mine is `licet lease mine`.
 func Mine() *cli.Command {
 	return command.Verb{
 		Name: "mine", Usage: "show your own seats, or give one back", Run: mine,
@@ -38,7 +38,7 @@ func mine(s *command.Session) error {
 	}
 	id, err := strconv.ParseUint(s.String(given[0]), 10, 53)
 	if err != nil || id == 0 {
-		return s.Usagef("--%s: %.40q is not one of the numbers that `licet mine` lists", given[0], s.String(given[0]))
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", given[0], s.String(given[0]))
 	}
 	if given[0] == "return" {
 		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {

@@ -2,7 +2,6 @@
 package seats
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -21,36 +20,23 @@ import (
 
 // Pool is `licet pool`.
 func Pool() *cli.Command {
-	return command.Group("pool", "pools of seats", append([]*cli.Command{
-		command.Verb{
-			Name: "create", Usage: "create a pool from a file or from flags", Args: []string{"[FILE]"}, Flags: command.WriteFlags(poolfile.Flags()...), Run: poolCreate,
-			About: "FILE is YAML, as `licet pool example` prints it; - reads standard input. Flags override the file.\n" +
-				"A date without a time in valid_until includes that day. Unknown or repeated fields are errors.\n" +
-				"Without FILE, a pool of a cluster with several sites rides out a cut for four hours, unless you give --ride-out.\n" +
-				"The new pool is inactive. `licet pool activate` starts it.",
-		}.Command(),
-		ownVerb().Command(),
-		command.Verb{Name: "example", Usage: "print a pool file with every field", Run: func(s *command.Session) error { return s.Write([]byte(poolfile.Example)) }}.Command(),
+	return command.Group("pool", "create pools of seats or of shared resources, and set their access rules",
+		createVerb(),
 		command.Verb{
 			Name: "list", Usage: "list the pools", Run: poolList,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
 		}.Command(),
-		command.Verb{Name: "show", Usage: "show a pool and the use of its seats", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: poolShow}.Command(),
 		command.Verb{
-			Name: "change", Usage: "change a pool, from a file or from flags", Args: []string{"[FILE]"}, Run: poolChange,
-			Flags: command.ReplaceFlags("pool show", poolfile.Flags()...),
-			About: "With FILE, fields that the file does not name return to their defaults, except the list of own seats.\n" +
-				"Without FILE, --name names the pool, and everything that no flag names stays. If somebody else changes the pool at the\n" +
-				"same time, licet reads it and tries again, up to five times.\n" +
-				"--dry-run shows which tickets the change would drop, and which users have seats that they could not get again.",
+			Name: "show", Usage: "show a pool and the use of its seats, or with -o yaml its file", Args: []string{"POOL"},
+			Flags: command.ViewFlags(), Run: poolShow,
 		}.Command(),
-		addContractVerb(), removeContractVerb(), moveSeatsVerb(),
-		poolVerb("activate", "start a pool", (*client.Client).ActivatePool).Command(),
-		poolVerb("deactivate", "stop new checkouts and offers of a pool; its leases go on", (*client.Client).DeactivatePool).Command(),
+		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
 			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: poolDelete,
 			Flags: command.WriteFlags(&cli.BoolFlag{Name: "force", Usage: "end its leases, offers and tickets"}),
 		}.Command(),
+		poolVerb("activate", "let an inactive pool grant seats", (*client.Client).ActivatePool).Command(),
+		poolVerb("deactivate", "stop new checkouts and offers of a pool; its leases go on", (*client.Client).DeactivatePool).Command(),
 		command.Verb{
 			Name: "usage", Usage: "show the peak and the denials of each hour", Args: []string{"POOL"}, Run: poolUsage,
 			Flags: command.ViewFlags(&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
@@ -58,7 +44,12 @@ func Pool() *cli.Command {
 				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"}),
 			About: "Without --from and --to, you see the last 24 hours. One answer has up to 1,000 hours.",
 		}.Command(),
-	}, seatVerbs()...)...)
+		seatGroup(), addContractVerb(), removeContractVerb(), moveSeatsVerb(),
+		command.Verb{
+			Name: "example", Usage: "print a pool file that explains every field",
+			Run: func(s *command.Session) error { return s.Write([]byte(poolfile.Example)) },
+		}.Command(),
+	)
 }
 
 // poolName is the pool that the first argument names.
@@ -67,76 +58,6 @@ func poolName(s *command.Session) (string, error) {
 		return "", s.Usagef("%v", err)
 	}
 	return s.Args[0], nil
-}
-
-func poolCreate(s *command.Session) error {
-	d, err := poolfile.FromFile(s)
-	if err != nil {
-		return err
-	}
-	if d == nil {
-		d = new(apiv1.PoolDefinition)
-	}
-	if err := poolfile.FromFlags(s, d); err != nil {
-		return err
-	}
-	if d.Name == "" || d.Contract == "" || d.Size == 0 || len(d.Products) == 0 {
-		return s.Usagef("FILE is missing, or some of --name, --contract, --size and --product")
-	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		return createPool(ctx, s, c, *d, len(s.Args) > 0)
-	})
-	return printPoolChange(s, a, err)
-}
-
-func poolChange(s *command.Session) error {
-	d, err := poolfile.FromFile(s)
-	if err != nil {
-		return err
-	}
-	if d == nil && signed.CheckName("--name", s.String("name")) != nil {
-		return s.Usagef("FILE is missing, or --name POOL")
-	}
-	revision, err := s.Revision()
-	if err != nil {
-		return err
-	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		if d == nil {
-			return changePool(ctx, s, c, s.String("name"), revision, func(d *apiv1.PoolDefinition) error { return poolfile.FromFlags(s, d) })
-		}
-		if err := poolfile.FromFlags(s, d); err != nil {
-			return nil, err
-		}
-		return c.ReplacePool(ctx, *d)
-	})
-	return printPoolChange(s, a, err)
-}
-
-// poolAttempts is how often a pool is read and changed before it is left to who else changes it.
-const poolAttempts = 5
-
-// changePool changes a pool as it is (rule E4). If it was changed since it was read, that is done
-// again, unless the user has said at which revision, or under which request id, whose outcome is recorded by then.
-func changePool(ctx context.Context, s *command.Session, c *client.Client, pool string, revision uint64, change func(*apiv1.PoolDefinition) error) (*client.Answer[apiv1.PoolChange], error) {
-	for attempt := 1; ; attempt++ {
-		now, err := c.Pool(ctx, pool)
-		if err != nil {
-			return nil, err
-		}
-		d := now.Value.Definition
-		if err := change(&d); err != nil {
-			return nil, err
-		}
-		expected := cmp.Or(revision, now.Value.Revision)
-		a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
-		switch {
-		case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
-			return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(expected)}
-		case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
-			return a, err
-		}
-	}
 }
 
 // poolVerb is a verb that names a pool and nothing else.
@@ -149,7 +70,7 @@ func poolVerb(name, usage string, send func(*client.Client, context.Context, str
 		a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 			return send(c, ctx, pool)
 		})
-		return printPoolChange(s, a, err)
+		return printPoolChange(s, name, a, err)
 	}}
 }
 
@@ -161,59 +82,7 @@ func poolDelete(s *command.Session) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		return c.DeletePool(ctx, pool, s.Bool("force"))
 	})
-	return printPoolChange(s, a, err)
-}
-
-func printPoolChange(s *command.Session, a *client.Answer[apiv1.PoolChange], err error) error {
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PoolChange) {
-		if x.Deleted {
-			x.Pool.State = "deleted"
-		}
-		showPool(p, x.Pool)
-		verb := "ended"
-		if a.DryRun && !x.Deleted {
-			verb = "could not be taken again"
-		}
-		showDropped(p, x)
-		if x.LeasesTotal > 0 {
-			p.Line("\n%s %s: %s", noun.Count(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
-		}
-		if x.UsersTotal > 0 {
-			p.Line("Held by %s: %s", noun.Count(x.UsersTotal, "user"), command.Clean(strings.Join(x.Users, ", ")))
-		}
-		if lines := noun.Losses(x.Losses); len(lines) > 0 {
-			p.Line("\n%s", strings.Join(lines, "\n"))
-		} else if u := x.Pool.Use.Used; u > x.Pool.Definition.Size && !x.Deleted {
-			p.Line("\nWarning: %s are in use. The pool gives out no seat until fewer than %d are.", noun.Amount(x.Pool, u), x.Pool.Definition.Size)
-		}
-		if x.NoClient {
-			p.Line("\nNo desktop's or job's token can use this pool yet. `licet token limit TOKEN --pools LIST` changes the pools of one.\n" +
-				"`licet token create desktops --role client --pools '*' --connection default.licet` makes one for all pools.")
-		}
-		if x.Deleted {
-			p.Line("\nThe pool is deleted.")
-		}
-		if x.Deleted && x.LeasesTotal > 0 && noun.HasOwnSeats(x.Pool) {
-			p.Line("Its name is free when their jobs have stopped; `licet lease list --pool %s` shows those that haven't.", x.Pool.Definition.Name)
-		}
-	})
-}
-
-func showDropped(p *command.Page, x apiv1.PoolChange) {
-	if x.TicketsTotal > 0 {
-		p.Line("\nThe queue loses %s: %s", noun.Count(x.TicketsTotal, "ticket"), numbers(x.Tickets))
-	}
-}
-
-func numbers(list []uint64) string {
-	texts := make([]string, len(list))
-	for i, n := range list {
-		texts[i] = noun.Number(n)
-	}
-	return strings.Join(texts, ", ")
+	return printPoolChange(s, "delete", a, err)
 }
 
 func poolShow(s *command.Session) error {
@@ -226,6 +95,9 @@ func poolShow(s *command.Session) error {
 	})
 	if err != nil {
 		return err
+	}
+	if s.Output() == command.OutputYAML {
+		return s.Write(poolfile.Print(a.Value.Definition))
 	}
 	return command.PrintAnswer(s, a, showPool)
 }
@@ -246,27 +118,8 @@ func poolList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.PoolList) {
-		p.Table(noun.Pools.List(list.Pools))
+		command.List(p, noun.Pools, list.Pools)
 	})
-}
-
-func showPool(p *command.Page, x apiv1.Pool) {
-	p.Fields(noun.Pools.Details(x)...)
-	p.Line("")
-	p.Table(noun.PoolProducts.List(noun.ProductsOf(x)))
-	if len(x.Definition.Seats) > 0 {
-		p.Line("")
-		p.Table(noun.ListedSeats.List(noun.OwnSeatsOf(x.Definition, nil)))
-	}
-	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
-		p.Line("")
-		p.Table(noun.Reservations.List(reserved))
-	}
-	if limits := noun.LimitsOf(x); len(limits) > 0 {
-		p.Line("")
-		p.Table(noun.SeatLimits.List(limits))
-	}
-	showSupply(p, x)
 }
 
 func poolUsage(s *command.Session) error {

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 func addContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "add-contract", Usage: "add the seats of another purchase to a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.WriteFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards, and its caps stay"}),
+		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards, and its caps stay"}),
 		About: "The pool and its caps grow by the seats that the contract has not promised to other pools.\n" +
 			"A contract that has not begun counts from its start. One that begins when the pool ends takes over, and the size stays.",
 		Run: func(s *command.Session) error {
@@ -38,7 +39,7 @@ func addContractVerb() *cli.Command {
 func removeContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "remove-contract", Usage: "take one of its contracts out of a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.WriteFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards (default: as many as it has now)"}),
+		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards (default: as many as it has now)"}),
 		About: "Seats in use move to the pool's other contracts. If those have no room for them, nothing changes.",
 		Run: func(s *command.Session) error {
 			return changeContracts(s, func(_ context.Context, _ *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
@@ -68,28 +69,19 @@ func changeContracts(s *command.Session, change func(context.Context, *client.Cl
 			return s.Usagef("--size: %v", err)
 		}
 	}
-	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		now, err := c.Pool(ctx, pool)
-		if err != nil {
-			return nil, err
-		}
-		d, err := change(ctx, c, now.Value)
-		if err != nil {
-			return nil, err
-		}
-		if size != 0 {
-			d.Size = size
-		}
-		return c.ReplacePool(ctx, d, client.IfRevision(now.Value.Revision))
+	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
+		d, err := change(s.Ctx(), c, x)
+		d.Size = cmp.Or(size, d.Size)
+		return d, err
 	})
-	return printPoolChange(s, a, err)
+	return printUpdate(s, u, err, showPoolChange)
 }
 
 // showSupply shows what a pool has of each contract, if it has several, and its warnings.
 func showSupply(p *command.Page, x apiv1.Pool) {
 	if x.Supply != nil {
 		p.Line("")
-		p.Table(noun.PoolContracts.List(x.Supply.Contracts))
+		command.List(p, noun.PoolContracts, x.Supply.Contracts)
 	}
 	for _, w := range noun.PoolWarnings(x, time.Now()) {
 		p.Line("\nWarning: %s. %s", w.What, w.Next)

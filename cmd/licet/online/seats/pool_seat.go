@@ -19,36 +19,36 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// seatVerbs are the verbs for the single seats of a pool of own seats (rules V6, V7).
-func seatVerbs() []*cli.Command {
+// seatGroup has the verbs for the single seats of a pool of shared resources (rules V6, V7).
+func seatGroup() *cli.Command {
 	value := func(more string) cli.Flag {
 		return &cli.StringSliceFlag{Name: "value", Usage: "`KEY=TEXT` for its job, such as address=192.0.2.5; you can repeat the flag" + more}
 	}
-	flags := func(more ...cli.Flag) []cli.Flag { return command.ReplaceFlags("pool show", more...) }
+	flags := command.ReplaceFlags
 	args := []string{"POOL", "SEAT"}
-	return []*cli.Command{
-		command.Verb{Name: "seats", Usage: "list a pool's own seats, and which job has each", Args: args[:1], Flags: command.ViewFlags(), Run: poolSeats}.Command(),
+	return command.Group("seat", "manage the single rigs or devices of a pool of shared resources",
+		command.Verb{Name: "list", Usage: "list a pool's shared resources, and which job has each", Args: args[:1], Flags: command.ViewFlags(), Run: poolSeats}.Command(),
 		command.Verb{
-			Name: "add-seat", Usage: "add a named seat to a pool of own seats", Args: []string{"POOL", "NAME"}, Flags: flags(value("")), Run: addSeat,
+			Name: "create", New: true, Usage: "add a named resource to a pool", Args: []string{"POOL", "NAME"}, Flags: flags(value("")), Run: addSeat,
 			About: "The seat gets the lowest number that no other has.",
 		}.Command(),
 		command.Verb{
-			Name: "change-seat", Usage: "give an own seat a name or values", Args: args, Run: changeSeat,
+			Name: "update", New: true, Usage: "give a resource a name, or values for its jobs", Args: args, Run: changeSeat,
 			Flags: flags(&cli.StringFlag{Name: "name", Usage: "its new `NAME`; an empty NAME removes it"}, value(". An empty TEXT removes the value")),
 			About: "SEAT is a name or a number. A job that runs keeps the values that it has started with.",
 		}.Command(),
 		command.Verb{
-			Name: "remove-seat", Usage: "remove an own seat for good", Args: args, Flags: flags(), Run: removeSeat,
+			Name: "delete", New: true, Usage: "remove a resource for good", Args: args, Flags: flags(), Run: removeSeat,
 			About: "SEAT is a name or a number. The other seats keep theirs. A named seat can't be removed while a job has it.",
 		}.Command(),
 		command.Verb{
-			Name: "disable-seat", Usage: "take an own seat out of service", Args: args, Run: disableSeat,
+			Name: "disable", New: true, Usage: "take a resource out of service", Args: args, Run: disableSeat,
 			Flags: flags(&cli.StringFlag{Name: "reason", Usage: "`TEXT` that lists show, and those who ask for the seat (required)"},
 				&cli.BoolFlag{Name: "now", Usage: "also revoke its lease, which stops its job"}),
-			About: "SEAT is a name or a number. Nobody gets it until `licet pool enable-seat`. Without --now, its job may finish.",
+			About: "SEAT is a name or a number. Nobody gets it until `licet pool seat enable`. Without --now, its job may finish.",
 		}.Command(),
-		command.Verb{Name: "enable-seat", Usage: "put an own seat back into service", Args: args, Flags: flags(), Run: enableSeat}.Command(),
-	}
+		command.Verb{Name: "enable", New: true, Usage: "put a resource back into service", Args: args, Flags: flags(), Run: enableSeat}.Command(),
+	)
 }
 
 func poolSeats(s *command.Session) error {
@@ -65,7 +65,7 @@ func poolSeats(s *command.Session) error {
 	if a.Raw, err = json.Marshal(a.Value); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) { p.Table(noun.OwnSeats.List(x.Seats)) })
+	return command.PrintAnswer(s, a, func(p *command.Page, x seatList) { command.List(p, noun.OwnSeats, x.Seats) })
 }
 
 type seatList struct {
@@ -91,32 +91,28 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 
 func checkOwn(s *command.Session, x apiv1.Pool) error {
 	if !noun.HasOwnSeats(x) {
-		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; `licet pool own` makes a pool of your own", x.Definition.Name)
+		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; `licet pool create NAME --resources LIST` makes a pool of shared resources", x.Definition.Name)
 	}
 	return nil
 }
 
 // editSeats replaces the list of a pool's seats by what edit makes of it.
-func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (*client.Answer[apiv1.PoolChange], error) {
+func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (update, error) {
 	pool, err := poolName(s)
 	if err != nil {
-		return nil, err
+		return update{}, err
 	}
 	if err := signed.CheckName("SEAT", s.Args[1]); err != nil {
-		return nil, s.Usagef("%v", err)
+		return update{}, s.Usagef("%v", err)
 	}
-	revision, err := s.Revision()
-	if err != nil {
-		return nil, err
-	}
-	return command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		return changePool(ctx, s, c, pool, revision, func(d *apiv1.PoolDefinition) (err error) {
-			if err = checkOwn(s, apiv1.Pool{Definition: *d}); err == nil {
-				d.Seats, err = edit(noun.AllSeats(*d))
-				d.Size = uint64(len(d.Seats))
-			}
-			return err
-		})
+	return updatePool(s, pool, func(_ *client.Client, x apiv1.Pool) (d apiv1.PoolDefinition, err error) {
+		d = x.Definition
+		if err := checkOwn(s, apiv1.Pool{Definition: d}); err != nil {
+			return d, err
+		}
+		d.Seats, err = edit(noun.AllSeats(d))
+		d.Size = uint64(len(d.Seats))
+		return d, err
 	})
 }
 
@@ -126,14 +122,14 @@ func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
 	if i < 0 {
 		return 0, &client.Error{
 			Code: apiv1.CodeSeatNotFound, Status: http.StatusNotFound,
-			Detail: "Pool " + s.Args[0] + " has no seat " + s.Args[1] + ".", Next: "`licet pool seats " + s.Args[0] + "` shows its seats.",
+			Detail: "Pool " + s.Args[0] + " has no seat " + s.Args[1] + ".", Next: "`licet pool seat list " + s.Args[0] + "` shows its seats.",
 		}
 	}
 	return i, nil
 }
 
 // editSeat is editSeats for the seat that the arguments name.
-func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (*client.Answer[apiv1.PoolChange], error) {
+func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (update, error) {
 	return editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		i, err := findSeat(s, list)
 		if err != nil {
@@ -248,13 +244,10 @@ func disableSeat(s *command.Session) error {
 	return err
 }
 
-// printSeats shows the seats of a pool that has been changed.
-func printSeats(s *command.Session, a *client.Answer[apiv1.PoolChange], err error) error {
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PoolChange) {
-		p.Table(noun.ListedSeats.List(noun.OwnSeatsOf(x.Pool.Definition, nil)))
+// printSeats prints the update of a pool's seats.
+func printSeats(s *command.Session, u update, err error) error {
+	return printUpdate(s, u, err, func(p *command.Page, x apiv1.PoolChange) {
+		command.List(p, noun.ListedSeats, noun.OwnSeatsOf(x.Pool.Definition, nil))
 		showDropped(p, x)
 	})
 }

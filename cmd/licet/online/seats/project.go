@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// Project is `licet project`.
+// Project is `licet lease project`.
 func Project() *cli.Command {
-	return command.Group("project", "projects that use a token of a pool",
+	return command.Group("project", "list and convert the projects that use project tokens",
 		command.Verb{Name: "list", Usage: "list the open projects of a pool", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: projectList}.Command(),
 		command.Verb{
 			Name: "convert", Usage: "move an open project to a product with another model", Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
@@ -38,7 +38,7 @@ func projectList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ProjectList) {
-		p.Table(noun.Projects.List(list.Projects))
+		command.List(p, noun.Projects, list.Projects)
 	})
 }
 
@@ -66,6 +66,10 @@ func projectConvert(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Project) {
-		p.Fields(noun.Projects.Details(x)...)
+		if p.Brief {
+			p.Done("convert", "project %s to product %s", x.Project, x.Product)
+		} else {
+			p.Fields(noun.Projects.Details(x)...)
+		}
 	})
 }

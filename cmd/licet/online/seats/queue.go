@@ -15,7 +15,7 @@ import (
 // Queue is `licet queue`.
 func Queue() *cli.Command {
 	out := &cli.StringFlag{Name: "out", Usage: "write the secret handle, the same as the ticket's, to `FILE`, which only you can read"}
-	return command.Group("queue", "the queue for seats",
+	return command.Group("queue", "see who waits for seats, and claim an offer",
 		command.Verb{Name: "list", Usage: "list the tickets of a pool, the first in the queue first", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: queueList}.Command(),
 		command.Verb{Name: "show", Usage: "show a ticket", Args: []string{"TICKET"}, Flags: command.ViewFlags(handleFlag()), Run: queueShow}.Command(),
 		command.Verb{
@@ -43,7 +43,7 @@ func queueList(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TicketList) {
-		p.Table(noun.Tickets.List(list.Tickets))
+		command.List(p, noun.Tickets, list.Tickets)
 	})
 }
 
@@ -106,7 +106,13 @@ func queueKeep(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, showTicket)
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Ticket) {
+		if p.Brief {
+			p.Done("renew", "ticket %d until %s; it is %s, with %d ahead of it", x.ID, noun.When(x.Ends), x.State, x.Ahead)
+		} else {
+			showTicket(p, x)
+		}
+	})
 }
 
 func queueClaim(s *command.Session) error {

@@ -15,7 +15,7 @@ import (
 // Run is `licet run`.
 func Run() *cli.Command {
 	return command.Verb{
-		Name: "run", Usage: "run a program with a seat, and return the seat afterwards", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Run: runProgram,
+		Name: "run", Usage: "run a program with a seat", Args: []string{"[POOL]", "PRODUCT", "PROGRAM..."}, Run: runProgram,
 		Flags: append(append(seatFlags(), alsoFlag(),
 			&cli.StringFlag{Name: "wait", Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"}),
 			jobFlags()...),

@@ -42,7 +42,7 @@ const aboutJob = "Signals reach the program as they would without licet. While l
 	"such as ssh-agent or Gradle, use --leftovers end or --leftovers leave.\n" +
 	"If the site is cut off and the pool has ride_out, the program goes on. licet says until when, and warns before the end.\n" +
 	"If the seat is lost or licet is killed, the program and all that it started get TERM, and KILL after 10 seconds. With a\n" +
-	"seat of `licet pool own`, KILL comes sooner if the seat could go to another job before then.\n" +
+	"shared resource, KILL comes sooner if the seat could go to another job before then.\n" +
 	"On Windows, closing their windows stands for TERM, and they all end at once if licet is killed.\n" +
 	"A program that was suspended for longer than its seat lasts is paused until it has a seat again. So is an idle program\n" +
 	"whose seat went back, once it is used again. With --on-loss warn, licet neither ends nor pauses the program.\n" +

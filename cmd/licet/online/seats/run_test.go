@@ -50,7 +50,7 @@ func TestRunRefusesWrongRequests(t *testing.T) {
 		"--seat a --count 2":    "--count can't be 2",
 		"--seat=":               "--seat",
 		"--job=":                "--job",
-		"--priority 5":          "such as 2h",
+		"--priority 5x":         "such as 2h",
 		"--priority -1m":        "such as 2h",
 		"--priority 721h":       "to 30 days",
 	} {

@@ -9,17 +9,18 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
 )
 
-func responsibleVerb() command.Verb {
+func contactVerb() command.Verb {
 	return command.Verb{
-		Name: "responsible", Usage: "show or change the address that gets a contract's notices", Args: []string{"CONTRACT"}, Run: contractResponsible,
-		Flags: command.ReplaceFlags("contract responsible --output json", &cli.StringFlag{Name: "set", Usage: "send notices to `ADDRESS`"}, &cli.BoolFlag{Name: "own", Usage: "use the address in the contract again"}),
+		Name: "contact", Usage: "show or change the address that gets a contract's notifications", Args: []string{"CONTRACT"}, Run: contractContact, New: true,
+		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"}, &cli.BoolFlag{Name: "own", Usage: "use the address in the contract again"}),
 		About: "Without --set or --own, the command shows the address.",
 	}
 }
 
-func contractResponsible(s *command.Session) error {
+func contractContact(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -31,6 +32,12 @@ func contractResponsible(s *command.Session) error {
 		if s.Bool("own") {
 			return s.Usagef("--set and --own exclude each other")
 		}
+	}
+	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Responsible], error) {
+		return c.Responsible(s.Ctx(), s.Args[0])
+	})
+	if err != nil {
+		return err
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Responsible], error) {
 		switch {
@@ -45,6 +52,10 @@ func contractResponsible(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Responsible) {
+		if p.Brief && (address != "" || s.Bool("own")) {
+			p.Updated("contract "+r.Contract, noun.Changes(map[string]string{"contact": before.Address}, map[string]string{"contact": r.Address}))
+			return
+		}
 		whose := "the contract's own"
 		if r.Overridden {
 			whose = "set by an operator"

@@ -1,0 +1,74 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Done confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
+// verb is in the present tense.
+func (p *Page) Done(verb, format string, args ...any) {
+	p.Line("%s %s.", p.did(verb), Clean(fmt.Sprintf(format, args...)))
+}
+
+func (p *Page) did(verb string) string {
+	if p.DryRun {
+		return "Would " + verb
+	}
+	if verb == "withdraw" {
+		return "Withdrew"
+	}
+	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
+}
+
+// Updated confirms an update with the old and the new values.
+func (p *Page) Updated(what string, changes []noun.Change) {
+	what = Clean(what)
+	switch len(changes) {
+	case 0:
+		p.Line("%s is unchanged.", strings.ToUpper(what[:1])+what[1:])
+	case 1:
+		p.Line("%s %s: %s", p.did("update"), what, Clean(changes[0].String()))
+	default:
+		p.Line("%s %s:", p.did("update"), what)
+		for _, c := range changes {
+			p.Line("  %s", Clean(c.String()))
+		}
+	}
+}
+
+// NoteChanges tells what an update changes if the output doesn't, because scripts parse it.
+func (s *Session) NoteChanges(changes []noun.Change) {
+	if s.Brief() {
+		return
+	}
+	for _, c := range changes {
+		s.Note("%s", c)
+	}
+}
+
+// Before reads what an update is about to change, if the output will compare it with the result.
+func Before[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
+	if !s.Brief() {
+		return before, nil
+	}
+	a, err := Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[T], error) { return read(c) })
+	if err != nil {
+		return before, err
+	}
+	return a.Value, nil
+}
+
+// BriefOr prints with confirm on a brief page, and otherwise with details.
+func BriefOr[T any](confirm, details func(*Page, T)) func(*Page, T) {
+	return func(p *Page, x T) {
+		if p.Brief {
+			confirm(p, x)
+		} else {
+			details(p, x)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package command
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// Example is a command line for the help.
+type Example struct {
+	// Comment says what it does, and begins with #.
+	Comment, Line string
+	// Call is the part of Line after the program's name.
+	Call string
+}
+
+// ParsedExamples reads the program's examples.
+func (p Program) ParsedExamples() (all []Example) {
+	comment := ""
+	for line := range strings.Lines(p.Examples) {
+		line = strings.TrimSpace(line)
+		_, call, isCall := strings.Cut(line, cmp.Or(p.Name, "licet")+" ")
+		switch {
+		case strings.HasPrefix(line, "#"):
+			comment = line
+		case isCall:
+			all = append(all, Example{Comment: comment, Line: line, Call: call})
+			comment = ""
+		}
+	}
+	return all
+}
+
+// listExamples prints the examples of a verb, or the first one of each of a group's first verbs.
+func listExamples(p *Page, app *cli.App, name string) {
+	const mostInGroup = 3
+	examples := programOf(app).ParsedExamples()
+	of := func(verb string) []Example {
+		return slices.DeleteFunc(slices.Clone(examples), func(x Example) bool { return !strings.HasPrefix(x.Call+" ", verb+" ") })
+	}
+	shown := of(name)
+	if below := Find(app, strings.Fields(name)...).Subcommands; len(below) > 0 {
+		shown = nil
+		for _, c := range below[:min(len(below), mostInGroup)] {
+			own := of(name + " " + c.Name)
+			shown = append(shown, own[:min(len(own), 1)]...)
+		}
+	}
+	if len(shown) > 0 {
+		p.Line("\nExamples:")
+	}
+	for _, x := range shown {
+		if x.Comment != "" {
+			p.Line("  %s", x.Comment)
+		}
+		p.Line("  %s", x.Line)
+	}
+}

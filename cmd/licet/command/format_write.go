@@ -1,0 +1,108 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/licet/licet/internal/noun"
+)
+
+// Write prints a file from which Read gets the same value. Fields stand in the order of
+// format.Fields. Empty ones are left out, unless always names them.
+func (format Format[T]) Write(value *T, always ...string) []byte {
+	lines := objectLines(reflect.ValueOf(value), format.Fields, always)
+	return []byte(strings.Join(lines, "\n") + "\n")
+}
+
+// objectLines writes the fields of the struct to which a value points.
+func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
+	for _, f := range fields {
+		value := reflect.Indirect(f.In(pointer.Interface()))
+		empty := !value.IsValid() || value.IsZero() || (f.Kind == noun.KindList || f.Kind == noun.KindMap) && value.Len() == 0
+		if !empty || slices.Contains(always, f.Name) {
+			lines = append(lines, pairLines(f.Name, value, &f)...)
+		}
+	}
+	return lines
+}
+
+// pairLines writes a key with its value, on the same line or indented below it.
+func pairLines(key string, value reflect.Value, f *noun.Field) []string {
+	const width = 80
+	var below []string
+	switch f.Kind {
+	case noun.KindObject:
+		below = objectLines(pointerTo(value), f.Fields, nil)
+	case noun.KindMap:
+		entries := map[string]reflect.Value{}
+		for name, entry := range value.Seq2() {
+			entries[name.String()] = entry
+		}
+		for _, name := range slices.Sorted(maps.Keys(entries)) {
+			below = append(below, pairLines(yamlText(name), entries[name], f.Of)...)
+		}
+	case noun.KindList:
+		var items []string
+		for _, item := range value.Seq2() {
+			if f.Of.Kind == noun.KindObject {
+				below = append(below, indented("- ", objectLines(pointerTo(item), f.Of.Fields, nil))...)
+				continue
+			}
+			items = append(items, scalarText(item, f.Of))
+			below = append(below, "- "+scalarText(item, f.Of))
+		}
+		if line := key + ": [" + strings.Join(items, ", ") + "]"; items != nil && len(line) <= width {
+			return []string{line}
+		}
+	default:
+		return []string{key + ": " + scalarText(value, f)}
+	}
+	if below == nil {
+		return []string{key + ": {}"}
+	}
+	return append([]string{key + ":"}, indented("  ", below)...)
+}
+
+// pointerTo points to a copy, because the entries of a map have no address.
+func pointerTo(value reflect.Value) reflect.Value {
+	pointer := reflect.New(value.Type())
+	pointer.Elem().Set(value)
+	return pointer
+}
+
+func indented(first string, lines []string) []string {
+	for i := range lines {
+		lines[i] = first + lines[i]
+		first = "  "
+	}
+	return lines
+}
+
+func scalarText(value reflect.Value, f *noun.Field) string {
+	scale, hasUnit := noun.Scales[f.Name]
+	switch {
+	case f.Kind == noun.KindTime:
+		return value.Interface().(time.Time).UTC().Format(time.RFC3339Nano)
+	case value.Kind() == reflect.String:
+		return yamlText(value.String())
+	case hasUnit && !value.IsZero():
+		return scale.Spell(value.Uint(), f.Max)
+	}
+	return fmt.Sprint(value)
+}
+
+// yamlText quotes a text unless every YAML reader takes it for a text as it is.
+func yamlText(text string) string {
+	const letters = "abcdefghijklmnopqrstuvwxyz"
+	lower := strings.ToLower(text)
+	isWord := strings.IndexAny(lower, letters) == 0 && strings.Trim(lower, letters+"0123456789._@/-") == ""
+	if isWord && !slices.Contains([]string{"true", "false", "null", "yes", "no", "on", "off", "y", "n"}, lower) {
+		return text
+	}
+	return strconv.Quote(text)
+}

@@ -1,0 +1,132 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+func TestEveryVerbHasAnExample(t *testing.T) { commandtest.HasExamples(t, program()) }
+
+// calledBy is the command that a command line begins with.
+func calledBy(t *testing.T, app *cli.App, line string) *cli.Command {
+	t.Helper()
+	words := strings.Fields(line)
+	for n := len(words); n > 0; n-- {
+		if c, err := command.Resolve(app, words[:n]...); err == nil {
+			return c
+		}
+	}
+	t.Fatalf("%s calls no command", line)
+	return nil
+}
+
+func TestAliasesLeadToCommands(t *testing.T) {
+	app := program().App(command.Streams{})
+	for _, x := range program().Aliases {
+		if command.Find(app, strings.Fields(x.Old)...) != nil || command.Find(app, strings.Fields(x.New)...) == nil {
+			t.Fatalf("%s hides a command, or %s is none", x.Old, x.New)
+		}
+		old := run(t, nil, strings.Fields(x.Old+" --help")...)
+		current := run(t, nil, strings.Fields(x.New+" --help")...)
+		if !strings.HasSuffix(old.Out, current.Out) || !strings.Contains(old.Out, "is now `licet "+x.New+"`") {
+			t.Errorf("the help of %s: %+v", x.Old, old)
+		}
+	}
+}
+
+func TestRareFlagsHaveTopics(t *testing.T) {
+	for _, c := range []struct{ command, flag, topic string }{
+		{"pool list", "--min-index", "flags"},
+		{"pool update", "--if-revision", "flags"},
+		{"pool update", "--pass-for", "pool-flags"},
+		{"checkout", "--cost-centre", "checkout-flags"},
+	} {
+		page := run(t, nil, strings.Fields("help "+c.command)...).Out
+		if strings.Contains(page, c.flag) || !strings.Contains(page, "`licet help "+c.topic+"`") {
+			t.Errorf("the help of %s has %s, or doesn't name its topic:\n%s", c.command, c.flag, page)
+		}
+		run.Want(t, command.ExitOK, c.flag, "help", c.topic)
+	}
+	run.Want(t, command.ExitOK, "licet "+program().Version, "--version")
+}
+
+var (
+	// mention is a command in backticks, or on a line of a shell script in the manual.
+	mention = regexp.MustCompile("(?m)(?:`|^|sudo |until |\\| |\\$\\()(?:\\./)?licet ([a-z][^`\n|;#)\"]*)")
+	fences  = regexp.MustCompile("(?ms)^```sh$.*?^```$|`licet [^`\n]*`")
+)
+
+// The manual, and the advice in messages, name only current commands with flags that they have.
+func TestMentionedCommandsExist(t *testing.T) {
+	app := program().App(command.Streams{})
+	root, checked := os.DirFS("../.."), 0
+	err := fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && e.IsDir() && name != "." && (e.Name()[0] == '.' || e.Name() == "testdata" || name == "e2e") {
+			return fs.SkipDir
+		}
+		if err != nil || !mayAdvise(name) {
+			return err
+		}
+		text, err := fs.ReadFile(root, name)
+		for _, part := range fences.FindAllString(string(text), -1) {
+			for _, found := range mention.FindAllStringSubmatch(part, -1) {
+				checked++
+				if fault := faultOf(app, found[1]); fault != "" && !slices.Contains(keptMentions, found[1]) {
+					t.Errorf("%s: `licet %s`: %s", name, found[1], fault)
+				}
+			}
+		}
+		return err
+	})
+	if err != nil || checked < 500 {
+		t.Fatalf("%d mentions were checked: %v", checked, err)
+	}
+}
+
+// keptMentions are in a message that the state machine stores, so it can't change.
+var keptMentions = []string{"pool add-seat", "pool remove-seat"}
+
+func mayAdvise(name string) bool {
+	isSource := slices.Contains([]string{".go", ".md", ".yaml"}, path.Ext(name))
+	return isSource && name != "CHANGELOG.md" && !strings.HasSuffix(name, "_test.go") && !strings.HasSuffix(name, ".pb.go")
+}
+
+// faultOf says what is wrong with a command line that may be incomplete or have placeholders.
+func faultOf(app *cli.App, line string) string {
+	words := strings.Fields(line)
+	n := 0
+	for n < len(words) && command.Find(app, words[:n+1]...) != nil {
+		n++
+	}
+	c := command.Find(app, words[:n]...)
+	isWord := func(word string) bool {
+		return strings.Trim(word, "abcdefghijklmnopqrstuvwxyz-") == "" && word[0] != '-'
+	}
+	switch {
+	case c == nil || len(c.Subcommands) > 0 && n < len(words) && isWord(words[n]):
+		return "there is no such command"
+	case len(c.Subcommands) > 0 || c.Name == "help":
+		return ""
+	}
+	for _, word := range words[n:] {
+		flag, _, _ := strings.Cut(strings.TrimPrefix(word, "--"), "=")
+		named := func(f cli.Flag) bool { return slices.Contains(f.Names(), flag) }
+		switch {
+		case word == "--":
+			return ""
+		case strings.HasPrefix(word, "--") && isWord(flag) && flag != "help" && !slices.ContainsFunc(slices.Concat(c.Flags, app.Flags), named):
+			return "it has no flag " + word
+		}
+	}
+	return ""
+}

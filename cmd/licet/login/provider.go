@@ -1,0 +1,178 @@
+package login
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	gooidc "github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4/jwt"
+	"golang.org/x/oauth2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/oidc"
+)
+
+// provider has what is needed to refresh a token of an OpenID Connect provider.
+type provider struct {
+	Issuer       string    `json:"issuer"`
+	ClientID     string    `json:"client_id"`
+	TokenURL     string    `json:"token_url"`
+	RefreshToken string    `json:"refresh_token,omitempty"`
+	Expires      time.Time `json:"expires"`
+	// Session is random. It tells a refreshed login from a new one.
+	Session string `json:"session"`
+}
+
+// signInTime is how long a user has to sign in.
+const signInTime = 10 * time.Minute
+
+// signIn gets a token from the cluster's provider, through a browser or the device flow.
+func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
+	ctx, cancel := context.WithTimeout(x.withClient(s.Ctx()), signInTime)
+	defer cancel()
+	config, err := discover(ctx, named)
+	if err != nil {
+		return command.Failf(command.ExitUnreachable, "If its CA is private, add it to the file of --ca. You can also log in with a token.",
+			"the OpenID Connect provider %s can't be used: %.300v", named.Issuer, err)
+	}
+	flow := browserFlow
+	switch hasDevice := strings.HasPrefix(config.Endpoint.DeviceAuthURL, "https://"); {
+	case s.Bool("device") && !hasDevice:
+		return s.Usagef("--device: the provider %s has no device flow; leave the flag out", named.Issuer)
+	case hasDevice && (s.Bool("device") || browserOf(s) == ""):
+		flow = deviceFlow
+	}
+	answer, err := flow(ctx, s, config)
+	// Keycloak lists the scopes of the whole realm, and refuses those that the client lacks.
+	for errorCode(err) == "invalid_scope" && len(config.Scopes) > 1 {
+		config.Scopes = config.Scopes[:len(config.Scopes)-1]
+		answer, err = flow(ctx, s, config)
+	}
+	if err != nil {
+		return signInFailed(err, "Try again. If it keeps failing, an operator should check the provider's client "+named.ClientID+" (docs/roles.md).")
+	}
+	x.Provider = &provider{Issuer: named.Issuer, ClientID: named.ClientID, TokenURL: config.Endpoint.TokenURL, Session: rand.Text()}
+	if answer.RefreshToken == "" {
+		s.Note("the provider gave no refresh token, so you have to log in again when this token expires")
+	}
+	return x.take(answer)
+}
+
+func discover(ctx context.Context, named apiv1.LoginProvider) (*oauth2.Config, error) {
+	if !strings.HasPrefix(named.Issuer, "https://") {
+		return nil, errors.New("it has no https address")
+	}
+	found, err := gooidc.NewProvider(ctx, named.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	config := &oauth2.Config{ClientID: named.ClientID, Endpoint: found.Endpoint(), Scopes: []string{gooidc.ScopeOpenID, "email", "profile"}}
+	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client has no secret
+	if !strings.HasPrefix(config.Endpoint.AuthURL, "https://") || !strings.HasPrefix(config.Endpoint.TokenURL, "https://") {
+		return nil, errors.New("it names no https addresses for signing in")
+	}
+	var document struct {
+		Scopes []string `json:"scopes_supported"`
+	}
+	_ = found.Claims(&document) // the list is optional
+	for _, scope := range []string{gooidc.ScopeOfflineAccess, "groups"} {
+		if slices.Contains(document.Scopes, scope) {
+			config.Scopes = append(config.Scopes, scope)
+		}
+	}
+	return config, nil
+}
+
+// withClient makes the libraries trust the system's CAs and the cluster's, and follow no redirects.
+func (x *saved) withClient(ctx context.Context) context.Context {
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+	roots.AppendCertsFromPEM(x.Authority())
+	return gooidc.ClientContext(ctx, &http.Client{
+		Timeout:       refreshTime,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("it redirects") },
+		Transport: &http.Transport{
+			Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true,
+			TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		},
+	})
+}
+
+// take keeps the ID token of an answer. It reads only when the token expires: the cluster verifies it.
+func (x *saved) take(answer *oauth2.Token) error {
+	token, _ := answer.Extra("id_token").(string)
+	_, rest, _ := strings.Cut(token, ".")
+	payload, _, _ := strings.Cut(rest, ".")
+	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
+	var claims jwt.Claims
+	if json.Unmarshal(text, &claims) != nil || claims.Expiry == nil {
+		return command.Usagef("Run `licet login` again. If that doesn't help, an operator should allow the client the scope openid.",
+			"the answer of %s has no ID token", x.Provider.Issuer)
+	}
+	x.Token, x.Provider.Expires = token, claims.Expiry.Time()
+	x.Provider.RefreshToken = cmp.Or(answer.RefreshToken, x.Provider.RefreshToken)
+	return nil
+}
+
+func (x *saved) refresh(ctx context.Context) error {
+	const next = "Run `licet login` again."
+	if x.Provider.RefreshToken == "" {
+		return command.Usagef(next, "your login expired at %s", noun.When(x.Provider.Expires))
+	}
+	config := oauth2.Config{ClientID: x.Provider.ClientID, Endpoint: oauth2.Endpoint{TokenURL: x.Provider.TokenURL, AuthStyle: oauth2.AuthStyleInParams}}
+	answer, err := config.TokenSource(x.withClient(ctx), &oauth2.Token{RefreshToken: x.Provider.RefreshToken}).Token()
+	if errorCode(err) != "" {
+		return command.Usagef(next, "your login has expired, and %s did not refresh it: %s", x.Provider.Issuer, reason(err))
+	}
+	if err != nil {
+		return command.Failf(command.ExitUnreachable, "Try again later.", "your token has expired, and %s can't be reached to refresh it: %s", x.Provider.Issuer, reason(err))
+	}
+	return x.take(answer)
+}
+
+// errorCode is the provider's own code in an error, or "".
+func errorCode(err error) string {
+	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return ""
+	}
+	if refused.ErrorCode == "" {
+		// The library leaves the answer of the device endpoint unparsed.
+		var body struct{ Error string }
+		_ = json.Unmarshal(refused.Body, &body)
+		return body.Error
+	}
+	return refused.ErrorCode
+}
+
+func reason(err error) string {
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && errorCode(err) != "" {
+		return oidc.Explanation(errorCode(err), refused.ErrorDescription)
+	}
+	return fmt.Sprintf("%.300v", err)
+}
+
+func signInFailed(err error, next string) error {
+	switch {
+	case errors.Is(err, context.Canceled):
+		return command.Failf(command.ExitInternal, "", "the sign-in was interrupted")
+	case errors.Is(err, context.DeadlineExceeded):
+		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in was not finished in time")
+	}
+	return command.Failf(command.ExitRefused, next, "the sign-in failed: %s", reason(err))
+}

@@ -1,0 +1,153 @@
+package login
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/connection"
+)
+
+// fileName is not that of a connection file, because applications must not find an administrator's token.
+const fileName = "login.json"
+
+// saved is the content of the file: a connection file, with more fields.
+type saved struct {
+	command.Login
+	// Provider is set if the token came from an OpenID Connect provider.
+	Provider *provider `json:"oidc,omitempty"`
+}
+
+func pathOf(s *command.Session) (string, error) {
+	dir := connection.UserDirectory(s.Getenv)
+	if dir == "" {
+		return "", s.Usagef("there is no directory for the login; set HOME or XDG_CONFIG_HOME")
+	}
+	return filepath.Join(dir, fileName), nil
+}
+
+// load returns nil if nobody has logged in.
+func load(s *command.Session) (*saved, error) {
+	path, noHome := pathOf(s)
+	text, err := os.ReadFile(path)
+	// sudo can leave HOME at a directory that this user can't enter.
+	if noHome != nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil //nolint:nilnil,nilerr // There is no login.
+	}
+	x := new(saved)
+	if err != nil || json.Unmarshal(text, x) != nil || len(x.Endpoints) == 0 {
+		return nil, command.Usagef("Run `licet login URL` again, or `licet logout`.", "the saved login in %s is damaged", path)
+	}
+	x.Path = path
+	return x, nil
+}
+
+func (x *saved) save(ctx context.Context, path string) error {
+	text, _ := json.MarshalIndent(x, "", "  ") // it has only texts and a time
+	return command.Save(ctx, path, append(text, '\n'), command.SecretMode)
+}
+
+// lock keeps two commands from using the same refresh token, which many providers take for theft.
+func lock(ctx context.Context, path string) (*flock.Flock, error) {
+	const retry = 20 * time.Millisecond
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, command.PathError(err)
+	}
+	l := flock.New(path + ".lock")
+	_, err := l.TryLockContext(ctx, retry)
+	return l, err
+}
+
+func (x *saved) saveLocked(s *command.Session, path string) error {
+	l, err := lock(s.Ctx(), path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(x.save(s.Ctx(), path), l.Close())
+}
+
+// Saved is [command.Program.Login].
+func Saved(s *command.Session) (*command.Login, error) {
+	x, err := load(s)
+	if x == nil {
+		return nil, err
+	}
+	if x.Provider != nil {
+		r := &refresher{s: s, login: *x}
+		x.Fresh = r.begin
+	}
+	return &x.Login, nil
+}
+
+const (
+	// refreshEarly is how long before its end a token is refreshed. It allows for clocks that differ.
+	refreshEarly = time.Minute
+	// refreshPause is the time between two attempts of a running command.
+	refreshPause = 5 * time.Second
+	refreshTime  = 10 * time.Second
+)
+
+// refresher keeps the token of one command fresh. It is safe for concurrent use.
+type refresher struct {
+	s *command.Session
+
+	mu    sync.Mutex
+	login saved
+	tried time.Time
+}
+
+// begin fails only if the token has expired and can't be refreshed.
+func (r *refresher) begin() (func() string, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err := r.refresh(); err != nil && time.Now().After(r.login.Provider.Expires) {
+		return nil, err
+	}
+	return r.current, nil
+}
+
+func (r *refresher) current() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.tried) >= refreshPause {
+		_ = r.refresh() // the old token may still work, and otherwise the cluster says so
+	}
+	return r.login.Token
+}
+
+func (r *refresher) refresh() error {
+	if time.Until(r.login.Provider.Expires) > refreshEarly {
+		return nil
+	}
+	defer func() { r.tried = time.Now() }()
+	// A job returns its seat after Ctrl-C, too.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.s.Ctx()), refreshTime)
+	defer cancel()
+	l, err := lock(ctx, r.login.Path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = l.Close() }() // the lock ends with the process anyway
+	// Another command may have refreshed the token, or the user may have logged out or in elsewhere.
+	latest, _ := load(r.s)
+	if latest == nil || latest.Provider == nil || latest.Provider.Session != r.login.Provider.Session {
+		return command.Usagef("Run `licet login` again.", "the login has ended")
+	}
+	if latest.Token == r.login.Token || time.Until(latest.Provider.Expires) <= refreshEarly {
+		if err := latest.refresh(ctx); err != nil {
+			return err
+		}
+		err = latest.save(ctx, latest.Path)
+	}
+	r.login = *latest
+	return err
+}

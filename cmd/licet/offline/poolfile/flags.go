@@ -1,0 +1,130 @@
+package poolfile
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Topic is the help topic of a pool's less common flags.
+const Topic = "pool-flags"
+
+// commonFields have their flags in the help of the commands.
+var commonFields = []string{"contract", "size", "valid_until", "note", "queue_limit", "ride_out", "idle_after"}
+
+// Flags are those that FromFlags reads.
+func Flags() []cli.Flag {
+	var flags []cli.Flag
+	for _, f := range noun.PoolDefinitionFields {
+		topic := Topic
+		if slices.Contains(commonFields, f.Name) {
+			topic = ""
+		}
+		if f.Name == "size" {
+			flags = append(flags, &cli.StringFlag{Name: "size", Aliases: []string{"seats"}, Usage: f.Flag})
+			continue
+		}
+		flags = append(flags, command.FieldFlag(f, topic)...)
+	}
+	return slices.Concat(flags, []cli.Flag{
+		&cli.StringSliceFlag{Name: "product", Usage: "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag"},
+		&cli.StringFlag{Name: "limit-each", Usage: "one user may have `N` seats (or units) at a time; 0 removes the limit"},
+	}, ruleFlags())
+}
+
+// FromFlags changes what the flags mention in a definition, and keeps the rest.
+func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
+	if err := FromSettingFlags(s, d); err != nil {
+		return err
+	}
+	return flagRules(s, d)
+}
+
+// FromSettingFlags is FromFlags without the access rules, which need the pool's products.
+func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
+	return cmp.Or(s.ReadFields(noun.PoolDefinitionFields, d), flagLimit(s, d), flagProducts(s, d))
+}
+
+// flagProducts adds and removes products. One that the pool has already keeps its rules.
+func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
+	named := map[string]apiv1.PoolProduct{}
+	for _, text := range command.Items(s.StringSlice("product")) {
+		name, most, capped := strings.Cut(text, "=")
+		if err := signed.CheckName("--product", name); err != nil {
+			return s.Usagef("%v", err)
+		}
+		if _, twice := named[name]; twice {
+			return s.Usagef("--product: %s is given twice", name)
+		}
+		x := d.Products[name]
+		if capped {
+			var err error
+			if x.Cap, err = capOf(s, name, most); err != nil {
+				return err
+			}
+		}
+		named[name] = x
+	}
+	replaces := s.Bool("replace-products") || s.Command.Name == "create"
+	if d.Products == nil || replaces && len(named) > 0 {
+		d.Products = named
+	}
+	maps.Copy(d.Products, named)
+	for _, name := range command.Items(s.StringSlice("remove-product")) {
+		if err := checkProduct(s, "--remove-product", d, name); err != nil {
+			return err
+		}
+		delete(d.Products, name)
+	}
+	return nil
+}
+
+func capOf(s *command.Session, product, typed string) (uint64, error) {
+	if one, rest, two := strings.Cut(typed, ","); two {
+		return 0, s.Usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product",
+			product, typed, noun.Ungrouped(typed), one, rest)
+	}
+	most, err := noun.Whole(typed, 0, signed.MaxQuantity)
+	if err != nil {
+		return 0, s.Usagef("--product: %s: %v", product, err)
+	}
+	return most, nil
+}
+
+func checkProduct(s *command.Session, flag string, d *apiv1.PoolDefinition, name string) error {
+	if _, has := d.Products[name]; !has {
+		return s.Usagef("%s: pool %s has no product %.80q; it has %s", flag, d.Name, name, productNames(d))
+	}
+	return nil
+}
+
+func productNames(d *apiv1.PoolDefinition) string {
+	return noun.Some(slices.Sorted(maps.Keys(d.Products)))
+}
+
+// eachPerson names the limit that --limit-each sets.
+const eachPerson = "each-person"
+
+// flagLimit sets or removes the limit for each person. It goes last, so that others can be exceptions.
+func flagLimit(s *command.Session, d *apiv1.PoolDefinition) error {
+	if !s.IsSet("limit-each") {
+		return nil
+	}
+	seats, err := noun.Whole(s.String("limit-each"), 0, signed.MaxQuantity)
+	if err != nil {
+		return s.Usagef("--limit-each: %v", err)
+	}
+	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == eachPerson })
+	if seats > 0 {
+		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: eachPerson, Seats: seats, Each: "person"})
+	}
+	return nil
+}

@@ -1,0 +1,168 @@
+package poolfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/names"
+	"github.com/licet/licet/internal/noun"
+)
+
+func ruleFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringSliceFlag{Name: "reserve-user", Usage: "reserve N seats for a user, as `USER=N`; 0 ends the reservation"},
+		&cli.StringSliceFlag{Name: "reserve-group", Usage: "reserve N seats for a group of licet group create, as `GROUP=N`"},
+		&cli.StringSliceFlag{Name: "allow-user", Usage: "add `USER` to the allow list; once that has an entry, all others are denied"},
+		&cli.StringSliceFlag{Name: "allow-group", Usage: "add `GROUP` to the allow list"},
+		&cli.StringSliceFlag{Name: "deny-user", Usage: "exclude `USER`"},
+		&cli.StringSliceFlag{Name: "deny-group", Usage: "exclude `GROUP`"},
+		&cli.StringSliceFlag{Name: "clear-user", Usage: "take `USER` off the allow and deny lists"},
+		&cli.StringSliceFlag{Name: "clear-group", Usage: "take `GROUP` off the allow and deny lists"},
+		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
+	}
+}
+
+// party is the user or the group that a rule is about.
+type party struct {
+	name    string
+	isGroup bool
+}
+
+func (p party) is(entry string) bool { return strings.EqualFold(entry, p.name) }
+
+// flagRules applies the flags that reserve, allow, deny and clear.
+func flagRules(s *command.Session, d *apiv1.PoolDefinition) error {
+	if s.IsSet("for-product") {
+		if err := checkProduct(s, "--for-product", d, s.String("for-product")); err != nil {
+			return err
+		}
+	}
+	// Allowing comes before denying, so that one command can replace the last entry of an allow list.
+	for _, action := range []string{"allow", "deny", "clear", "reserve"} {
+		for _, kind := range []string{"user", "group"} {
+			flag := action + "-" + kind
+			for _, text := range command.Items(s.StringSlice(flag)) {
+				if err := applyRule(d, s.String("for-product"), action, kind == "group", text); err != nil {
+					return s.Usagef("--%s: %v", flag, err)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func applyRule(d *apiv1.PoolDefinition, product, action string, isGroup bool, text string) error {
+	name, seats, hasSeats := strings.Cut(text, "=")
+	who := party{names.Person(strings.TrimSpace(name)), isGroup}
+	switch {
+	case who.name == "":
+		return errors.New("the name is missing")
+	case action == "reserve" && !hasSeats:
+		return fmt.Errorf("say how many seats, as in %.80s=2", name)
+	case action == "reserve":
+		return reserve(d, product, who, seats)
+	case hasSeats:
+		return fmt.Errorf("%.80q is not a name", text)
+	case product == "":
+		return restrict(&d.Restriction, action, who)
+	}
+	x := d.Products[product]
+	err := restrict(&x.Restriction, action, who)
+	d.Products[product] = x
+	return err
+}
+
+// restrict takes a party off both lists, and then puts it on the one that the action names.
+func restrict(lists **apiv1.Restriction, action string, who party) error {
+	r := *cmp.Or(*lists, new(apiv1.Restriction))
+	hadAllowList := len(noun.Included(&r)) > 0
+	allowed := []*[]string{&r.IncludeUsers, &r.IncludeEmails}
+	denied := []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
+	if who.isGroup {
+		allowed, denied = []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
+	}
+	target := map[string][]*[]string{"allow": allowed, "deny": denied}[action]
+	has := func(list *[]string) bool { return slices.ContainsFunc(*list, who.is) }
+	if slices.ContainsFunc(target, has) {
+		return nil
+	}
+	if target == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), has) {
+		return fmt.Errorf("%.80s is on neither list; the lists of one product need --for-product", who.name)
+	}
+	for _, list := range slices.Concat(allowed, denied) {
+		*list = slices.DeleteFunc(slices.Clone(*list), who.is)
+	}
+	if action == "deny" && hadAllowList && len(noun.Included(&r)) == 0 {
+		return fmt.Errorf("%.80s is the allow list's only entry, and without it everybody else would get seats; allow somebody else too", who.name)
+	}
+	if target != nil {
+		list := target[0]
+		if strings.Contains(who.name, "@") {
+			list = target[len(target)-1]
+		}
+		*list = append(*list, who.name)
+	}
+	*lists = &r
+	return nil
+}
+
+// reserve sets the number of seats in the reservation that is for this party alone.
+func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) error {
+	seats, err := noun.Whole(typed, 0, signed.MaxQuantity)
+	if err != nil {
+		return err
+	}
+	if product == "" && len(d.Products) != 1 {
+		return fmt.Errorf("the pool has the products %s; choose one with --for-product", productNames(d))
+	}
+	product = cmp.Or(product, slices.Collect(maps.Keys(d.Products))[0])
+	x := d.Products[product]
+	list := slices.Clone(x.Reservations)
+	switch i := slices.IndexFunc(list, who.isAloneIn); {
+	case i >= 0 && seats == 0:
+		list = slices.Delete(list, i, i+1)
+	case i >= 0:
+		list[i].Seats = seats
+	case seats == 0:
+		return fmt.Errorf("no reservation is for %.80s alone; `licet pool edit %s` changes the others", who.name, d.Name)
+	case who.isGroup:
+		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Groups: []string{who.name}})
+	default:
+		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Users: []string{who.name}})
+	}
+	x.Reservations = list
+	d.Products[product] = x
+	return nil
+}
+
+func (p party) isAloneIn(r apiv1.Reservation) bool {
+	own := r.Users
+	if p.isGroup {
+		own = r.Groups
+	}
+	return len(slices.Concat(r.Users, r.Groups, r.Domains, r.Machines, r.Networks)) == 1 && slices.ContainsFunc(own, p.is)
+}
+
+// reservationName is a group's name, or else a numbered one. A user's name would stay behind when
+// `licet person forget` erases it elsewhere.
+func reservationName(who party, taken []apiv1.Reservation) string {
+	name := who.name
+	for n := 1; ; n++ {
+		if !who.isGroup || n > 1 {
+			name = "reservation-" + strconv.Itoa(n)
+		}
+		if !slices.ContainsFunc(taken, func(r apiv1.Reservation) bool { return r.Name == name }) {
+			return name
+		}
+	}
+}

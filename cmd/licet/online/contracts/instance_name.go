@@ -1,0 +1,99 @@
+package contracts
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+const listInstances = "`licet instance list` shows the instances with their names and serial numbers."
+
+// serialOf reads the first argument, which is an instance's serial number or its name.
+func serialOf(s *command.Session) (uint64, error) {
+	typed := s.Args[0]
+	if noun.IsDigits(noun.Ungrouped(typed)) || signed.CheckName("", typed) != nil {
+		n, err := noun.Whole(typed, 1, noun.MaxExact)
+		if err != nil {
+			return 0, command.Usagef(listInstances, "%s: INSTANCE: %.40q is neither a name nor a serial number", s.Name(), typed)
+		}
+		return n, nil
+	}
+	all, err := allInstances(s, "")
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		return 0, s.Usagef("INSTANCE: your role may not look up names, so give the serial number; `licet token self` shows it")
+	}
+	if err != nil {
+		return 0, err
+	}
+	return serialByName(s, all.Value.Instances, typed)
+}
+
+func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64, error) {
+	named := slices.DeleteFunc(all, func(x apiv1.Instance) bool {
+		return !strings.EqualFold(x.Name, name) || x.State == apiv1.InstanceStateRemoved
+	})
+	switch len(named) {
+	case 0:
+		return 0, command.Usagef(listInstances, "%s: there is no instance %s", s.Name(), name)
+	case 1:
+		return named[0].Serial, nil
+	}
+	var choices []string
+	for _, x := range named {
+		choices = append(choices, fmt.Sprintf("%d (%s of contract %s)", x.Serial, x.Name, x.Contract))
+	}
+	return 0, s.Usagef("%d instances are called %s; give one of the serial numbers %s", len(named), name, noun.Some(choices))
+}
+
+func allInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
+		return command.Pages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
+			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
+		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
+	})
+}
+
+func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Instance], error) {
+	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Instance], error) {
+		return c.Instance(s.Ctx(), serial, o...)
+	})
+}
+
+// onlyArea is the area that a flag means if it names none.
+func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (string, error) {
+	names := slices.Sorted(maps.Keys(areas))
+	if len(names) != 1 {
+		return "", s.Usagef("%s must name an area; there are %s", flag, cmp.Or(noun.Some(names), "none"))
+	}
+	return names[0], nil
+}
+
+func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string, error) {
+	a, err := readInstance(s, serial)
+	if err != nil {
+		return "", err
+	}
+	return onlyArea(s, flag, a.Value.Areas)
+}
+
+// allocationOf reads --allocate. area finds the area for a bare number.
+func allocationOf(s *command.Session, area func() (string, error)) (apiv1.Quantities, error) {
+	typed := s.StringSlice("allocate")
+	if len(typed) != 1 || !noun.IsDigits(noun.Ungrouped(typed[0])) {
+		return quantitiesOf(s, "allocate")
+	}
+	n, err := noun.Whole(typed[0], 0, signed.MaxQuantity)
+	if err != nil {
+		return nil, s.Usagef("--allocate: %v", err)
+	}
+	name, err := area()
+	return apiv1.Quantities{name: n}, err
+}

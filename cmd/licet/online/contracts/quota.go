@@ -1,0 +1,120 @@
+package contracts
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+func quotaGroup() *cli.Command {
+	site := []string{"CONTRACT", "SITE"}
+	return command.Group("quota", "limit how much of a contract each site may have",
+		command.Verb{
+			Name: "list", Usage: "list the quotas of a contract, and what is taken of them", Args: site[:1],
+			Flags: command.ViewFlags(), Run: quotaList,
+		}.Command(),
+		command.Verb{
+			Name: "set", Usage: "create or update the quota of a site", Args: site, Run: quotaSet, New: true,
+			Flags: command.ReplaceFlags(
+				&cli.StringSliceFlag{Name: "area", Usage: "its instances may have `AREA=NUMBER` users together; you can repeat the flag"},
+				&cli.StringSliceFlag{Name: "product", Usage: "its pools may have `PRODUCT=NUMBER` seats together; you can repeat the flag"},
+				&cli.BoolFlag{Name: "replace", Usage: "remove the areas and products that you don't name"}),
+			About: "A site with a quota gets nothing of the areas and products that the quota lacks. If it has more already, it keeps that.",
+		}.Command(),
+		command.Verb{
+			Name: "delete", Usage: "let a site have any part of a contract", Args: site, Flags: command.ReplaceFlags(), Run: quotaDelete,
+		}.Command(),
+	)
+}
+
+func quotaList(s *command.Session) error {
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ShareList], error) {
+		return c.Shares(s.Ctx(), s.Args[0], o...)
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.ShareList) { showShares(p, x.Shares...) })
+}
+
+func quotaSet(s *command.Session) error {
+	areas, badAreas := quantitiesOf(s, "area")
+	products, badProducts := quantitiesOf(s, "product")
+	if err := cmp.Or(badAreas, badProducts); err != nil {
+		return err
+	}
+	if len(areas)+len(products) == 0 {
+		return s.Usagef("--area or --product is missing")
+	}
+	before := apiv1.Share{Revision: client.AbsentRevision}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
+		all, err := c.Shares(s.Ctx(), s.Args[0])
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all.Value.Shares, func(x apiv1.Share) bool { return x.Site == s.Args[1] }); i >= 0 {
+			before = all.Value.Shares[i]
+		}
+		if s.Bool("replace") {
+			return c.PutShare(ctx, s.Args[0], s.Args[1], apiv1.ShareChange{Areas: areas, Products: products})
+		}
+		wanted := linesOf(before)
+		maps.Copy(wanted.Areas, areas)
+		maps.Copy(wanted.Products, products)
+		return command.UnlessChanged(ctx, s, before.Revision, func(ctx context.Context) (*client.Answer[apiv1.Share], error) {
+			return c.PutShare(ctx, s.Args[0], s.Args[1], wanted)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	changes := noun.Changes(linesOf(before), linesOf(a.Value))
+	if len(before.Lines) > 0 {
+		s.NoteChanges(changes)
+	}
+	return command.PrintAnswer(s, a, command.BriefOr(
+		func(p *command.Page, x apiv1.Share) { p.Updated("the quota of site "+x.Site, changes) },
+		func(p *command.Page, x apiv1.Share) { showShares(p, x) }))
+}
+
+func linesOf(x apiv1.Share) apiv1.ShareChange {
+	lines := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
+	for _, line := range x.Lines {
+		if line.Of == "area" {
+			lines.Areas[line.Name] = line.Share
+		} else {
+			lines.Products[line.Name] = line.Share
+		}
+	}
+	return lines
+}
+
+func quotaDelete(s *command.Session) error {
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
+		return c.RemoveShare(ctx, s.Args[0], s.Args[1])
+	})
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Share) {
+		p.Line("Site %s has no limit in contract %s.", command.Clean(x.Site), command.Clean(x.Contract))
+	})
+}
+
+func showShares(p *command.Page, list ...apiv1.Share) {
+	var rows [][]string
+	for _, x := range list {
+		for _, line := range x.Lines {
+			rows = append(rows, []string{x.Site, line.Of, line.Name, noun.Number(line.Share), noun.Number(line.Taken)})
+		}
+	}
+	p.Table([]string{"SITE", "OF", "NAME", "SHARE", "TAKEN"}, rows)
+}

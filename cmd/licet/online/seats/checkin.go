@@ -1,0 +1,63 @@
+package seats
+
+import (
+	"context"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Checkin is `licet checkin`.
+func Checkin() *cli.Command {
+	return command.Verb{
+		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"LEASE|TOKEN"},
+		Flags: command.WriteFlags(handleFlag()), Run: checkin,
+		About: "A lease needs its number, and the handle from `licet checkout`. It is not an error if the lease has already ended.\n" +
+			"A borrowed seat needs its token, or a file with it; - reads standard input.\n" +
+			"To take back somebody else's seat, use `licet lease revoke`.",
+	}.Command()
+}
+
+func checkin(s *command.Session) error {
+	_, missing := os.Stat(s.Args[0])
+	// A token's file may have a number for its name.
+	if noun.IsDigits(noun.Ungrouped(s.Args[0])) && (hasHandle(s) || missing != nil) {
+		return checkinLease(s)
+	}
+	token, err := s.ReadSigned("TOKEN", s.Args[0], signed.BorrowKind)
+	if err != nil {
+		return err
+	}
+	if token == "" {
+		return s.Usagef("TOKEN: %s is empty", s.Args[0])
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		return c.ReturnBorrow(ctx, token)
+	})
+	return printEnded(s, a, err)
+}
+
+func checkinLease(s *command.Session) error {
+	id, err := idOf(s, "LEASE")
+	if err != nil {
+		return err
+	}
+	if !hasHandle(s) {
+		return command.Usagef("Give the handle in --handle-file or LICET_HANDLE. Without it, an administrator can run `licet lease revoke "+noun.Number(id)+"`.",
+			"%s: --handle-file is missing; only the handle from its checkout can check in lease %d", s.Name(), id)
+	}
+	handle, err := handleOf(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
+		return c.Return(ctx, id, handle)
+	})
+	return printEnded(s, a, err)
+}

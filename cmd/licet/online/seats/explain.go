@@ -1,0 +1,127 @@
+package seats
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+// Explain is `licet explain`.
+func Explain() *cli.Command {
+	return command.Verb{
+		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"}, Run: explain,
+		Flags: command.ReadFlags(append(askFlags(), &cli.StringFlag{Name: "address", Usage: "suppose that the request comes from the address `IP`"})...),
+		About: "The command changes nothing. It shows the conditions that fail now; -o wide also shows those that hold.\n" +
+			"With --user but without --client, it assumes the host of that user's last checkout, if you may read the audit trail.\n" +
+			"Without POOL, it asks each pool that has the product. `licet report denials --user USER` shows earlier denials.",
+	}.Command()
+}
+
+func explain(s *command.Session) error {
+	guessesHost := s.IsSet("user") && !s.IsSet("client")
+	ask, err := strictCheckoutOf(s)
+	if err != nil {
+		return err
+	}
+	a, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
+		if guessesHost {
+			ask.Client = cmp.Or(lastHost(s, c, ask.User), ask.Client)
+		}
+		if s.IsSet("address") {
+			o = append(o, client.FromAddress(s.String("address")))
+		}
+		return c.Explain(s.Ctx(), ask, o...)
+	})
+	if err != nil {
+		return withOlderNodes(err)
+	}
+	// No release accepted this call, so no script parses its table.
+	s.Released = s.Released && !guessesHost
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Explanation) {
+		switch {
+		case p.Brief:
+			showFailures(p, ask, x)
+		case x.Pool != "":
+			showPoolAnswers(p, x)
+		default:
+			showConditions(p, x)
+		}
+	})
+}
+
+// lastHost is the host of a user's last checkout, granted or not. It is "" if the audit trail doesn't say.
+func lastHost(s *command.Session, c *client.Client, user string) string {
+	a, err := c.SearchAudit(s.Ctx(), client.AuditPage{User: user, Kind: "checkout", Limit: 1})
+	if err != nil || len(a.Value.Rows) == 0 {
+		return ""
+	}
+	var subject struct{ Client string }
+	_ = json.Unmarshal(a.Value.Rows[0].Subject, &subject) // then the host is unknown
+	return subject.Client
+}
+
+func fails(c apiv1.Condition) bool { return c.Outcome == apiv1.ConditionOutcomeFails }
+
+// showFailures has the answer in one line, and then the conditions that fail.
+func showFailures(p *command.Page, ask apiv1.Checkout, x apiv1.Explanation) {
+	who := command.Clean(ask.User + " on " + ask.Client)
+	if x.Granted {
+		p.Line("%s would be granted %s from pool %s.", who, ask.Product, command.Clean(cmp.Or(x.Pool, ask.Pool)))
+		return
+	}
+	p.Line("%s would be denied %s:", who, ask.Product)
+	conditions := x.Conditions
+	if len(x.Pools) > 0 {
+		conditions = nil
+		for _, pool := range x.Pools {
+			conditions = slices.Concat(conditions, pool.Conditions)
+		}
+	}
+	for _, c := range conditions {
+		if fails(c) {
+			p.Line("  %s (%s)", command.Clean(c.Detail), command.Clean(string(c.Code)))
+		}
+	}
+}
+
+func showConditions(p *command.Page, x apiv1.Explanation) {
+	rows := make([][]string, len(x.Conditions))
+	for i, c := range x.Conditions {
+		rows[i] = []string{c.Name, noun.Spoken(c.Outcome), string(c.Code), c.Detail}
+	}
+	p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
+	if x.Granted {
+		p.Line("\nThe checkout would be granted.")
+	} else {
+		p.Line("\nThe checkout would be denied.")
+	}
+}
+
+// showPoolAnswers has a line for each pool that would grant the request, and for each condition that
+// fails in the others.
+func showPoolAnswers(p *command.Page, x apiv1.Explanation) {
+	var rows [][]string
+	for _, pool := range x.Pools {
+		if pool.Granted {
+			rows = append(rows, []string{pool.Pool, "grants", "", ""})
+		}
+		for _, c := range pool.Conditions {
+			if fails(c) {
+				rows = append(rows, []string{pool.Pool, "refuses", string(c.Code), c.Detail})
+			}
+		}
+	}
+	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
+	if x.Granted {
+		p.Line("\nThe checkout would be granted, by pool %s.", command.Clean(x.Pool))
+	} else {
+		p.Line("\nThe checkout would be denied, with the answer of pool %s.", command.Clean(x.Pool))
+	}
+}

@@ -1,0 +1,289 @@
+package seats
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pooldef"
+)
+
+func applyVerb() *cli.Command {
+	return command.Verb{
+		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply, New: true,
+		Flags: []cli.Flag{
+			&cli.StringSliceFlag{Name: "filename", Aliases: []string{"f"}, Usage: "a pool's `FILE`, a directory of .yaml, .yml and .json files, or - for standard input"},
+			command.DryRunFlag(),
+		},
+		About: "A file describes one whole pool, so deleting a line removes the rule or restores the default. `licet pool show POOL -o yaml`\n" +
+			"prints the file of an existing pool, and `licet pool example` explains every field.\n" +
+			"licet checks all files before it changes anything, and leaves a pool alone if it matches its file. A new pool is active\n" +
+			"at once. Pools that have no file are not deleted.",
+	}.Command()
+}
+
+// step brings one pool in line with its file.
+type step struct {
+	file   string
+	wanted apiv1.PoolDefinition
+	// current is nil if the pool does not exist yet.
+	current *apiv1.Pool
+	// result is that of the dry run, and later of the write. It is nil if nothing changes, or if the step waits.
+	result *client.Answer[apiv1.PoolChange]
+	// waits is the refusal of a dry run for lack of seats, which another step may free.
+	waits error
+}
+
+func poolApply(s *command.Session) error {
+	files, err := poolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
+	if err != nil {
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	steps, err := readSteps(s, c, files)
+	if err != nil {
+		return err
+	}
+	for _, x := range steps {
+		now, err := c.Pool(s.Ctx(), x.wanted.Name)
+		if err == nil {
+			x.current = &now.Value
+		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
+			return x.blame(err)
+		}
+	}
+	return applySteps(s, c, steps)
+}
+
+// poolFiles replaces directories by their files.
+func poolFiles(s *command.Session, names []string) (files []string, err error) {
+	if len(names) == 0 {
+		return nil, s.Usagef("-f FILE is missing")
+	}
+	for _, name := range names {
+		if info, err := os.Stat(name); err != nil || !info.IsDir() {
+			files = append(files, name)
+			continue
+		}
+		entries, err := os.ReadDir(name)
+		if err != nil {
+			return nil, s.Usagef("%v", command.PathError(err))
+		}
+		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
+			return e.IsDir() || !hasPoolExtension(e.Name()) || strings.HasPrefix(e.Name(), ".")
+		})
+		if len(entries) == 0 {
+			return nil, s.Usagef("the directory %s has no .yaml, .yml or .json file", name)
+		}
+		for _, e := range entries {
+			files = append(files, filepath.Join(name, e.Name()))
+		}
+	}
+	return files, nil
+}
+
+// readSteps reports the mistakes of all files at once.
+func readSteps(s *command.Session, c *client.Client, files []string) (steps []*step, err error) {
+	defaults, err := pooldef.Defaults(s.Ctx(), c)
+	if err != nil {
+		return nil, err
+	}
+	var mistakes []error
+	fileOf := map[string]string{}
+	for _, file := range files {
+		d, err := poolfile.Read(s, file, defaults)
+		switch {
+		case err != nil:
+			mistakes = append(mistakes, err)
+		case fileOf[d.Name] != "":
+			mistakes = append(mistakes, fmt.Errorf("%s: pool %s is already in %s", file, d.Name, fileOf[d.Name]))
+		default:
+			fileOf[d.Name] = file
+			steps = append(steps, &step{file: file, wanted: *d})
+		}
+	}
+	if mistakes != nil {
+		return nil, command.Usagef("Nothing was changed. `licet pool example` prints a pool's file with every field.", "%v", errors.Join(mistakes...))
+	}
+	return steps, nil
+}
+
+// applySteps tries all steps, carries them out unless this is a dry run, and prints what was done.
+func applySteps(s *command.Session, c *client.Client, steps []*step) error {
+	for _, x := range steps {
+		if err := x.try(s.Ctx(), c); err != nil {
+			return x.blame(err)
+		}
+	}
+	mayFreeSeats := slices.ContainsFunc(steps, func(x *step) bool { return x.result != nil && x.current != nil })
+	if i := slices.IndexFunc(steps, func(x *step) bool { return x.waits != nil }); i >= 0 && !mayFreeSeats {
+		return steps[i].blame(steps[i].waits)
+	}
+	slices.SortStableFunc(steps, func(a, b *step) int { return cmp.Compare(a.turn(), b.turn()) })
+	if s.Bool("dry-run") {
+		return printSteps(s, steps)
+	}
+	for i, x := range steps {
+		if x.result == nil && x.waits == nil {
+			continue
+		}
+		var err error
+		if x.result, err = x.send(s.Ctx(), c); err != nil {
+			return cmp.Or(printSteps(s, steps[:i]), x.blame(unfinished(err, len(steps)-i-1)))
+		}
+		x.waits = nil
+	}
+	return printSteps(s, steps)
+}
+
+// turn puts the pools that shrink first, so that others can have their seats.
+func (x *step) turn() int {
+	switch {
+	case x.waits != nil:
+		return 2
+	case x.current != nil && x.wanted.Size < x.current.Definition.Size:
+		return 0
+	}
+	return 1
+}
+
+// try finds out what the step would change. Only the cluster knows a definition's normal form.
+func (x *step) try(ctx context.Context, c *client.Client) error {
+	if x.current != nil {
+		if bytes.Equal(poolfile.Print(x.current.Definition), poolfile.Print(withExplicitTrust(x.wanted))) {
+			return nil
+		}
+		spellOutRemovals(&x.wanted, x.current.Definition)
+	}
+	a, err := x.send(client.WithDryRun(ctx), c)
+	switch code := client.CodeOf(err); {
+	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded:
+		x.waits = err
+	case err != nil:
+		return err
+	case x.current == nil || poolChanges(x.current.Definition, a.Value.Pool.Definition) != nil:
+		x.result = a
+	}
+	return nil
+}
+
+func withExplicitTrust(d apiv1.PoolDefinition) apiv1.PoolDefinition {
+	d.TrustCallerGroups = cmp.Or(d.TrustCallerGroups, new(false))
+	return d
+}
+
+// spellOutRemovals names what the API would keep although the file no longer has it.
+func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
+	if d.Fixed == nil && noun.Fixed(current) {
+		d.Fixed = new(false)
+	}
+	if d.TrustCallerGroups == nil && noun.TrustsCaller(current) {
+		d.TrustCallerGroups = new(false)
+	}
+	if len(d.Seats) == 0 && len(current.Seats) > 0 {
+		d.Seats = noun.AllSeats(*d)
+	}
+}
+
+func (x *step) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+	if x.current == nil {
+		return pooldef.Create(ctx, c, x.wanted)
+	}
+	return c.ReplacePool(ctx, x.wanted, client.IfRevision(x.current.Revision))
+}
+
+// blame names the step's file in the cluster's error.
+func (x *step) blame(err error) error {
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		e.Detail = x.file + ": " + e.Detail
+		e.Raw = nil
+	}
+	return err
+}
+
+// unfinished says how to go on after a step has failed.
+func unfinished(err error, remaining int) error {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return err
+	}
+	if e.Code == apiv1.CodeOutcomeUnknown {
+		// The files say what is wanted, so no request id is needed.
+		e.RequestID, e.Next = "", "Apply the file again."
+	}
+	if remaining > 0 {
+		e.Next += " licet stopped here, with " + noun.Count(remaining, "file") + " left; applying all files again is safe."
+	}
+	return err
+}
+
+// applied is a step as JSON.
+type applied struct {
+	Pool string `json:"pool"`
+	File string `json:"file"`
+	// Action is create, update or none.
+	Action  string        `json:"action"`
+	Changes []noun.Change `json:"changes,omitempty"`
+}
+
+func printSteps(s *command.Session, steps []*step) (err error) {
+	a := &client.Answer[[]*step]{Value: steps}
+	a.DryRun = s.Bool("dry-run")
+	list := []applied{}
+	for _, x := range steps {
+		one := applied{Pool: x.wanted.Name, File: x.file, Action: "none"}
+		switch {
+		case x.current == nil:
+			one.Action = "create"
+		case x.waits != nil:
+			one.Action = "update"
+		case x.result != nil:
+			one.Action, one.Changes = "update", update{x.result, x.current.Definition}.changes()
+		}
+		list = append(list, one)
+	}
+	if a.Raw, err = json.Marshal(map[string]any{"pools": list}); err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, a, func(p *command.Page, steps []*step) {
+		for _, x := range steps {
+			x.show(p)
+		}
+	})
+}
+
+func (x *step) show(p *command.Page) {
+	name := x.wanted.Name
+	switch {
+	case x.waits != nil:
+		f, _ := command.AsFailure(x.waits)
+		p.Line("Pool %s can't be checked before the other pools have changed. As they are now: %s", name, command.Clean(f.Detail))
+	case x.current == nil:
+		showCreated(p, x.result.Value)
+	case x.result == nil:
+		p.Updated("pool "+name, nil)
+	default:
+		showUpdate(p, update{x.result, x.current.Definition})
+	}
+	if x.current != nil {
+		showInactive(p, *x.current)
+	}
+}

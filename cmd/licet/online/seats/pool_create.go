@@ -1,0 +1,232 @@
+package seats
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+	"github.com/licet/licet/internal/pooldef"
+)
+
+func createVerb() *cli.Command {
+	resources := &cli.StringFlag{Name: "resources", Usage: "share your own `RESOURCES`, such as test rigs: their names with commas between them, or their number"}
+	return command.Verb{
+		Name: "create", Usage: "create a pool of a vendor's seats, or of shared resources such as test rigs", Args: []string{"[NAME]"},
+		Flags: command.WriteFlags(append([]cli.Flag{resources}, withoutFlags(poolfile.Flags(), "clear-user", "clear-group")...)...), Run: poolCreate, New: true,
+		About: "A vendor's seats need --size and --product; licet finds the contract if only one grants the product.\n" +
+			"Shared resources need only --resources. Their product has the pool's name.\n" +
+			"The pool is active at once, and 1,000 requests can wait in its queue. If the cluster has several sites, programs keep\n" +
+			"their seats through a network partition of up to four hours. To create a pool from a file, use `licet pool apply`.",
+	}.Command()
+}
+
+func withoutFlags(flags []cli.Flag, names ...string) []cli.Flag {
+	return slices.DeleteFunc(flags, func(f cli.Flag) bool { return slices.Contains(names, f.Names()[0]) })
+}
+
+// isPoolFile tells a file from a pool's name, in the commands that took only a file in earlier releases.
+func isPoolFile(word string) bool {
+	if info, err := os.Stat(word); err == nil && !info.IsDir() {
+		return true
+	}
+	return word == "-" || strings.ContainsAny(word, `/\`) || hasPoolExtension(word)
+}
+
+func hasPoolExtension(file string) bool {
+	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file)))
+}
+
+func poolCreate(s *command.Session) error {
+	switch {
+	case len(s.Args) == 0 && !s.IsSet("name"):
+		return s.Usagef("NAME is missing")
+	case !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])):
+		s.Released = true
+		return createInactive(s)
+	}
+	name, err := poolToChange(s)
+	if err != nil {
+		return err
+	}
+	wanted := apiv1.PoolDefinition{Name: name}
+	if s.IsSet("resources") {
+		if err := readResources(s, &wanted); err != nil {
+			return err
+		}
+	} else if !s.IsSet("size") {
+		return command.Usagef(resourcesHint(name), "%s: --size is missing; it says how many seats can be in use at once", s.Name())
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		d, err := newPool(s, c, wanted)
+		if err != nil {
+			return nil, err
+		}
+		noteUnknownGroups(s, c)
+		return pooldef.Create(ctx, c, d)
+	})
+	return printPoolChange(s, "create", a, err)
+}
+
+func resourcesHint(pool string) string {
+	return "Give --size and --product for a vendor's seats. For test rigs and the like, use `licet pool create " + pool + " --resources rig-a,rig-b`."
+}
+
+// newPool completes a definition with the flags, the contract and the defaults.
+func newPool(s *command.Session, c *client.Client, d apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
+	// Bad flags are reported before the cluster is asked. The rules need a product, so they come later.
+	if err := poolfile.FromSettingFlags(s, &d); err != nil {
+		return d, err
+	}
+	if d.Contract == "" || len(d.Products) == 0 {
+		if err := findContract(s, c, &d); err != nil {
+			return d, err
+		}
+	}
+	defaults, err := pooldef.Defaults(s.Ctx(), c)
+	if err != nil {
+		return d, err
+	}
+	d.QueueLimit, d.RideOut = defaults.QueueLimit, defaults.RideOut
+	return d, poolfile.FromFlags(s, &d)
+}
+
+// findContract fills in the contract or the product, where there is only one choice.
+func findContract(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) error {
+	if d.Contract != "" {
+		a, err := c.Contract(s.Ctx(), d.Contract)
+		if err != nil {
+			return err
+		}
+		products := slices.Sorted(maps.Keys(a.Value.Products))
+		if _, has := a.Value.Products[d.Name]; has {
+			products = []string{d.Name}
+		}
+		if len(products) != 1 {
+			return s.Usagef("--product is missing; contract %s has %s", d.Contract, cmp.Or(noun.Some(products), "no products"))
+		}
+		d.Products = map[string]apiv1.PoolProduct{products[0]: {}}
+		return nil
+	}
+	all, err := command.Pages(func(after string) (*client.Answer[apiv1.ContractList], error) {
+		return c.Contracts(s.Ctx(), client.ContractPage{After: after})
+	}, func(l *apiv1.ContractList) string { return l.Next })
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		return s.Usagef("--contract is missing, and your role may not look it up")
+	}
+	if err != nil {
+		return err
+	}
+	if len(d.Products) == 0 {
+		d.Products = map[string]apiv1.PoolProduct{d.Name: {}}
+	}
+	return chooseContract(s, all.Value.Contracts, d)
+}
+
+func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefinition) error {
+	wanted := slices.Sorted(maps.Keys(d.Products))
+	var fitting, offered []string
+	for _, x := range all {
+		if x.Ends.Before(time.Now()) {
+			continue
+		}
+		products := slices.Sorted(maps.Keys(x.Products))
+		offered = append(offered, products...)
+		if !slices.ContainsFunc(wanted, func(name string) bool { return !slices.Contains(products, name) }) {
+			fitting = append(fitting, x.ID)
+		}
+	}
+	slices.Sort(offered)
+	have := "the contracts have " + cmp.Or(noun.Some(slices.Compact(offered)), "no products")
+	switch {
+	case len(fitting) == 1:
+		d.Contract = fitting[0]
+		return nil
+	case len(fitting) > 1:
+		return s.Usagef("--contract is missing; the contracts %s grant %s", noun.Some(fitting), noun.Some(wanted))
+	case !s.IsSet("product"):
+		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), have)
+	}
+	return command.Failf(command.ExitNotFound, "Load the vendor's contract with `licet contract apply FILE`.",
+		"no current contract grants %s; %s", noun.Some(wanted), have)
+}
+
+// readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
+func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
+	if s.IsSet("contract") || s.IsSet("size") {
+		return s.Usagef("--resources gives the pool its size and needs no contract; leave out --size and --contract")
+	}
+	*d = client.OwnPool(d.Name, 0)
+	typed := s.String("resources")
+	firstLetter := strings.IndexFunc(typed, unicode.IsLetter)
+	if firstLetter < 0 || firstLetter > 0 && !strings.Contains(typed, ",") {
+		if d.Size, err = noun.Whole(typed, 1, plain.MaxOwnSeats); err != nil {
+			return s.Usagef("--resources: %v", err)
+		}
+		return nil
+	}
+	for name := range strings.SplitSeq(typed, ",") {
+		if err := signed.CheckName("--resources", name); err != nil {
+			return s.Usagef("%v", err)
+		}
+		d.Seats = append(d.Seats, apiv1.OwnSeat{Name: name})
+		d.Size++
+	}
+	return nil
+}
+
+// createInactive is `pool create` with a file or with --name, as the releases had it. The pool has
+// no queue unless it names one, and a file gets no partition grace period either.
+func createInactive(s *command.Session) (err error) {
+	d := new(apiv1.PoolDefinition)
+	if len(s.Args) > 0 {
+		if d, err = poolfile.Read(s, s.Args[0], *d); err != nil {
+			return err
+		}
+	}
+	if err := poolfile.FromFlags(s, d); err != nil {
+		return err
+	}
+	if d.Name == "" || d.Contract == "" || d.Size == 0 || len(d.Products) == 0 {
+		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
+	}
+	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		if len(s.Args) == 0 && !s.IsSet("ride-out") {
+			defaults, err := pooldef.Defaults(s.Ctx(), c)
+			if err != nil {
+				return nil, err
+			}
+			d.RideOut = defaults.RideOut
+		}
+		a, err := c.CreatePool(ctx, *d)
+		if err == nil && len(s.Args) > 0 {
+			noteGracePeriod(s, c, d)
+		}
+		return a, err
+	})
+	return printPoolChange(s, "create", a, err)
+}
+
+func noteGracePeriod(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) {
+	if d.RideOut != 0 || s.IsSet("ride-out") || s.JSON() {
+		return
+	}
+	// The pool exists, whatever the answer.
+	if defaults, _ := pooldef.Defaults(s.Ctx(), c); defaults.RideOut != 0 {
+		s.Note("users at an isolated site will lose their seats of this pool. To keep them working, add `ride_out: 4h` to the file, and run `licet pool apply -f FILE`")
+	}
+}

@@ -1,0 +1,95 @@
+package seats
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+)
+
+const editHeader = `# Save this file and close the editor to update the pool. Deleting a line removes the rule or restores the default.
+# "licet pool example" explains every field.
+`
+
+func editVerb() *cli.Command {
+	return command.Verb{
+		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
+		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, New: true,
+		About: "The editor is $VISUAL, $EDITOR or vi. If the changes can't be applied, licet keeps the file and tells you where.",
+	}.Command()
+}
+
+func poolEdit(s *command.Session) error {
+	pool, err := poolName(s)
+	if err != nil {
+		return err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	now, err := c.Pool(s.Ctx(), pool)
+	if err != nil {
+		return err
+	}
+	original := append([]byte(editHeader), poolfile.Print(now.Value.Definition)...)
+	file, err := writeDraft(pool, original)
+	if err != nil {
+		return err
+	}
+	err = runEditor(s, file)
+	if err == nil {
+		err = applyDraft(s, c, file, &now.Value)
+	}
+	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
+	if (err != nil || s.Bool("dry-run")) && len(edited) > 0 && !bytes.Equal(edited, original) {
+		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
+	} else {
+		_ = os.Remove(file) // it is a temporary file
+	}
+	return err
+}
+
+func writeDraft(pool string, text []byte) (string, error) {
+	f, err := os.CreateTemp("", "licet-"+pool+"-*.yaml")
+	if err != nil {
+		return "", err
+	}
+	_, err = f.Write(text)
+	return f.Name(), errors.Join(err, f.Close())
+}
+
+func runEditor(s *command.Session, file string) error {
+	editor := cmp.Or(s.Getenv("VISUAL"), s.Getenv("EDITOR"), "vi")
+	// The variable may have arguments, as in "code --wait". Ctrl-C belongs to the editor.
+	//nolint:gosec // G204: the user has chosen this editor.
+	c := exec.CommandContext(context.WithoutCancel(s.Ctx()), "/bin/sh", "-c", editor+` "$1"`, "sh", file)
+	c.Stdin, c.Stdout, c.Stderr, c.Env = s.In, s.Out, s.Err, s.Environ
+	if err := c.Run(); err != nil {
+		return command.Usagef("Set EDITOR to your editor, such as nano.", "%s: the editor %.80q failed (%v), so nothing was changed", s.Name(), editor, err)
+	}
+	return nil
+}
+
+// applyDraft applies the edited file, unless somebody else has changed the pool meanwhile.
+func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1.Pool) error {
+	steps, err := readSteps(s, c, []string{file})
+	if err != nil {
+		return err
+	}
+	if name := opened.Definition.Name; steps[0].wanted.Name != name {
+		return s.Usagef("pool %s can't be renamed, so nothing was changed", name)
+	}
+	steps[0].current = opened
+	return applySteps(s, c, steps)
+}

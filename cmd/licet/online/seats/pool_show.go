@@ -1,0 +1,133 @@
+package seats
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/noun"
+)
+
+// printPoolChange prints the answer to a verb such as create, activate or delete.
+func printPoolChange(s *command.Session, verb string, a *client.Answer[apiv1.PoolChange], err error) error {
+	if err != nil {
+		return err
+	}
+	defer noteNoClient(s, a.Value)
+	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PoolChange) {
+		switch {
+		case !p.Brief:
+			showPoolChange(p, x)
+		case verb == "create":
+			showCreated(p, x)
+		default:
+			p.Done(verb, "pool %s", x.Pool.Definition.Name)
+			showEffects(p, x)
+		}
+	})
+}
+
+func noteNoClient(s *command.Session, x apiv1.PoolChange) {
+	if x.NoClient && s.Brief() {
+		s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
+	}
+}
+
+func showCreated(p *command.Page, x apiv1.PoolChange) {
+	d := x.Pool.Definition
+	what := noun.Count(d.Size, noun.Measure(x.Pool)) + " of " + noun.Some(slices.Sorted(maps.Keys(d.Products))) + " from contract " + noun.Some(noun.ContractsOf(d))
+	if noun.HasOwnSeats(x.Pool) {
+		what = noun.Count(d.Size, "shared resource")
+	}
+	var reserved uint64
+	for _, r := range noun.ReservationsOf(x.Pool) {
+		reserved += r.Seats
+	}
+	if reserved > 0 {
+		what += ", " + noun.Number(reserved) + " of them reserved"
+	}
+	p.Done("create", "pool %s with %s", d.Name, what)
+	showInactive(p, x.Pool)
+	showEffects(p, x)
+}
+
+func showInactive(p *command.Page, x apiv1.Pool) {
+	if x.State == apiv1.PoolStateInactive {
+		p.Line("It is inactive, and grants no seats until you run `licet pool activate %s`.", x.Definition.Name)
+	}
+}
+
+// showPoolChange prints the whole pool, and the effects of its change.
+func showPoolChange(p *command.Page, x apiv1.PoolChange) {
+	if x.Deleted {
+		x.Pool.State = "deleted"
+	}
+	showPool(p, x.Pool)
+	showEffects(p, x)
+}
+
+// showEffects says what a change does to tickets, leases and other pools.
+func showEffects(p *command.Page, x apiv1.PoolChange) {
+	verb := "ended"
+	if p.DryRun && !x.Deleted {
+		verb = "could not be taken again"
+	}
+	showDropped(p, x)
+	if x.LeasesTotal > 0 {
+		p.Paragraph("%s %s: %s", noun.Count(x.LeasesTotal, "lease"), verb, numbers(x.Leases))
+	}
+	if x.UsersTotal > 0 {
+		p.Line("Held by %s: %s", noun.Count(x.UsersTotal, "user"), command.Clean(strings.Join(x.Users, ", ")))
+	}
+	if lines := noun.Losses(x.Losses); len(lines) > 0 {
+		p.Paragraph("%s", strings.Join(lines, "\n"))
+	} else if u := x.Pool.Use.Used; u > x.Pool.Definition.Size && !x.Deleted {
+		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.", noun.Amount(x.Pool, u), x.Pool.Definition.Size)
+	}
+	if x.NoClient && !p.Brief {
+		p.Paragraph("No desktop's or job's token can use this pool yet. `licet token update TOKEN --pools LIST` changes the pools of one.\n" +
+			"`licet token create desktops --role client --pools '*' --connection default.licet` makes one for all pools.")
+	}
+	if x.Deleted && !p.Brief {
+		p.Paragraph("The pool is deleted.")
+	}
+	if x.Deleted && x.LeasesTotal > 0 && noun.HasOwnSeats(x.Pool) {
+		p.Line("Its name is free when their jobs have stopped; `licet lease list --pool %s` shows those that haven't.", x.Pool.Definition.Name)
+	}
+}
+
+func showDropped(p *command.Page, x apiv1.PoolChange) {
+	if x.TicketsTotal > 0 {
+		p.Paragraph("The queue loses %s: %s", noun.Count(x.TicketsTotal, "ticket"), numbers(x.Tickets))
+	}
+}
+
+func numbers(list []uint64) string {
+	texts := make([]string, len(list))
+	for i, n := range list {
+		texts[i] = noun.Number(n)
+	}
+	return strings.Join(texts, ", ")
+}
+
+func showPool(p *command.Page, x apiv1.Pool) {
+	p.Fields(noun.Pools.Details(x)...)
+	p.Line("")
+	command.List(p, noun.PoolProducts, noun.ProductsOf(x))
+	if len(x.Definition.Seats) > 0 {
+		p.Line("")
+		command.List(p, noun.ListedSeats, noun.OwnSeatsOf(x.Definition, nil))
+	}
+	if reserved := noun.ReservationsOf(x); len(reserved) > 0 {
+		p.Line("")
+		command.List(p, noun.Reservations, reserved)
+	}
+	if limits := noun.LimitsOf(x); len(limits) > 0 {
+		p.Line("")
+		command.List(p, noun.SeatLimits, limits)
+	}
+	showSupply(p, x)
+}

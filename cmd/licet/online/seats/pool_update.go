@@ -1,0 +1,196 @@
+package seats
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
+)
+
+func updateVerb() *cli.Command {
+	return command.Verb{
+		Name: "update", Usage: "change a pool's size, products, access rules or other settings", Args: []string{"[POOL]"}, Run: poolUpdate, New: true,
+		Flags: command.ReplaceFlags(append(poolfile.Flags(),
+			&cli.StringSliceFlag{Name: "remove-product", Usage: "stop serving `PRODUCT`"},
+			&cli.BoolFlag{Name: "replace-products", Category: poolfile.Topic, Usage: "remove the products that --product doesn't name"})...),
+		About: "Whatever the flags don't mention stays as it is. licet shows the old and the new values.\n" +
+			"--dry-run also shows who has a seat now, but would not get one again. `licet pool edit` changes the other settings.",
+	}.Command()
+}
+
+// poolToChange is the pool that the argument or --name names.
+func poolToChange(s *command.Session) (string, error) {
+	switch {
+	case len(s.Args) > 0 && s.IsSet("name"):
+		return "", s.Usagef("name the pool once, without --name; a pool can't be renamed")
+	case len(s.Args) > 0:
+		return poolName(s)
+	case signed.CheckName("--name", s.String("name")) != nil:
+		return "", s.Usagef("POOL is missing")
+	}
+	return s.String("name"), nil
+}
+
+func poolUpdate(s *command.Session) error {
+	// The old spelling also took a file.
+	if s.Released && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
+		return replaceFromFile(s)
+	}
+	mentionsNothing := !slices.ContainsFunc(s.LocalFlagNames(), func(flag string) bool { return flag != "dry-run" })
+	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && mentionsNothing {
+		return command.Usagef("To update a pool from a file, use `licet pool apply -f FILE`.", "%s: %.80s is not the name of a pool", s.Name(), s.Args[0])
+	}
+	pool, err := poolToChange(s)
+	if err != nil {
+		return err
+	}
+	if !s.Released && mentionsNothing {
+		return s.Usagef("no flag says what to change; `licet pool edit %s` opens the pool in an editor", pool)
+	}
+	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
+		err := poolfile.FromFlags(s, &x.Definition)
+		if err == nil {
+			noteUnknownGroups(s, c)
+		}
+		return x.Definition, err
+	})
+	return printUpdate(s, u, err, showPoolChange)
+}
+
+// replaceFromFile is `pool change FILE` of the releases. What the file leaves out gets the API's defaults.
+func replaceFromFile(s *command.Session) error {
+	d, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
+	if err != nil {
+		return err
+	}
+	if err := poolfile.FromFlags(s, d); err != nil {
+		return err
+	}
+	var u update
+	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		now, err := c.Pool(s.Ctx(), d.Name)
+		if err != nil {
+			return nil, err
+		}
+		u.before = now.Value.Definition
+		return c.ReplacePool(ctx, *d)
+	})
+	return printUpdate(s, u, err, showPoolChange)
+}
+
+// update is the answer to an update of a pool, with the definition that it has replaced.
+type update struct {
+	*client.Answer[apiv1.PoolChange]
+	before apiv1.PoolDefinition
+}
+
+func (u update) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
+
+// poolChanges compares two definitions. It spells out the fields whose absence has a meaning.
+func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
+	for _, d := range []*apiv1.PoolDefinition{&before, &after} {
+		d.Fixed = new(noun.Fixed(*d))
+		d.TrustCallerGroups = new(noun.TrustsCaller(*d))
+	}
+	return noun.Changes(before, after)
+}
+
+// poolAttempts is how often a pool is read and changed before it is left to who else changes it.
+const poolAttempts = 5
+
+// updatePool reads a pool, and replaces it by what change makes of it (rule E4). If somebody else
+// changes it in between, it tries again, unless the user has named a revision or a request id.
+func updatePool(s *command.Session, pool string, change func(*client.Client, apiv1.Pool) (apiv1.PoolDefinition, error)) (u update, err error) {
+	revision, err := s.Revision()
+	if err != nil {
+		return u, err
+	}
+	u.Answer, err = command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
+		for attempt := 1; ; attempt++ {
+			now, err := c.Pool(ctx, pool)
+			if err != nil {
+				return nil, err
+			}
+			u.before = deepCopy(now.Value.Definition)
+			d, err := change(c, now.Value)
+			if err != nil {
+				return nil, err
+			}
+			expected := cmp.Or(revision, now.Value.Revision)
+			a, err := c.ReplacePool(ctx, d, client.IfRevision(expected))
+			switch {
+			case client.CodeOf(err) == apiv1.CodeOutcomeUnknown && expected != 0:
+				return nil, command.RepeatedWith{Err: err, Flags: "--if-revision " + noun.Number(expected)}
+			case client.CodeOf(err) != apiv1.CodePoolChanged, s.IsSet("if-revision"), s.IsSet("request-id"), attempt == poolAttempts:
+				return a, err
+			}
+		}
+	})
+	return u, err
+}
+
+func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
+	text, _ := json.Marshal(d) // it has just been decoded from JSON
+	_ = json.Unmarshal(text, &copied)
+	return copied
+}
+
+// printUpdate prints the old and the new values. details prints what scripts get instead.
+func printUpdate(s *command.Session, u update, err error, details func(*command.Page, apiv1.PoolChange)) error {
+	if err != nil {
+		return err
+	}
+	s.NoteChanges(u.changes())
+	return command.PrintAnswer(s, u.Answer, func(p *command.Page, x apiv1.PoolChange) {
+		if p.Brief {
+			showUpdate(p, u)
+		} else {
+			details(p, x)
+		}
+	})
+}
+
+func showUpdate(p *command.Page, u update) {
+	after := u.Value.Pool.Definition
+	p.Updated("pool "+after.Name, u.changes())
+	noteAllowList(p, "the pool", u.before.Restriction, after.Restriction)
+	for _, name := range slices.Sorted(maps.Keys(after.Products)) {
+		noteAllowList(p, name, u.before.Products[name].Restriction, after.Products[name].Restriction)
+	}
+	showEffects(p, u.Value)
+}
+
+// noteAllowList points out the first and the last entry of an allow list, which affect everybody.
+func noteAllowList(p *command.Page, what string, before, after *apiv1.Restriction) {
+	had := len(noun.Included(cmp.Or(before, new(apiv1.Restriction)))) > 0
+	has := len(noun.Included(cmp.Or(after, new(apiv1.Restriction)))) > 0
+	switch {
+	case has && !had:
+		p.Line("Warning: with an allow list, %s is closed to everybody who is not on it.", what)
+	case had && !has:
+		p.Line("Warning: without an allow list, %s is open to everybody who is not excluded.", what)
+	}
+}
+
+// noteUnknownGroups is only a note, because tokens and logins can bring groups of their own.
+func noteUnknownGroups(s *command.Session, c *client.Client) {
+	for _, flag := range []string{"reserve-group", "allow-group", "deny-group"} {
+		for _, text := range command.Items(s.StringSlice(flag)) {
+			group, seats, _ := strings.Cut(text, "=")
+			if _, err := c.Group(s.Ctx(), group); client.CodeOf(err) == apiv1.CodeGroupNotFound && seats != "0" {
+				s.Note("there is no group %s yet; create it with `licet group create %[1]s --user USER`", group)
+			}
+		}
+	}
+}

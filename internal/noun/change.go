@@ -1,0 +1,136 @@
+package noun
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Change is a field whose value differs between two versions of an object. Old or New is empty if
+// the field is missing there.
+type Change struct {
+	Field string `json:"field"`
+	Old   string `json:"old,omitempty"`
+	New   string `json:"new,omitempty"`
+}
+
+func (c Change) String() string {
+	orNone := func(value string) string { return either(value == "", "(none)", value) }
+	return c.Field + ": " + orNone(c.Old) + " -> " + orNone(c.New)
+}
+
+// Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in
+// products.cad.cap. The entries of a list are matched by name, if they have one.
+func Changes(before, after any) []Change {
+	return compare("", decoded(before), decoded(after))
+}
+
+func decoded(value any) (tree any) {
+	text, _ := json.Marshal(value) // the API's types can always be encoded
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	_ = d.Decode(&tree)
+	return tree
+}
+
+func compare(path string, before, after any) []Change {
+	oldFields, wasObject := before.(map[string]any)
+	newFields, isObject := after.(map[string]any)
+	oldList, _ := before.([]any)
+	newList, _ := after.([]any)
+	switch {
+	case wasObject && isObject:
+		return compareFields(path, oldFields, newFields)
+	case len(oldList)+len(newList) == 0:
+		return compareTexts(path, valueText(path, before), valueText(path, after))
+	}
+	if _, ofObjects := slices.Concat(oldList, newList)[0].(map[string]any); ofObjects {
+		return compareEntries(path, oldList, newList)
+	}
+	return compareTexts(path, listText(oldList, newList), listText(newList, oldList))
+}
+
+func compareTexts(path, before, after string) []Change {
+	if before == after {
+		return nil
+	}
+	return []Change{{path, before, after}}
+}
+
+func compareFields(path string, before, after map[string]any) (all []Change) {
+	both := maps.Clone(before)
+	maps.Copy(both, after)
+	for _, name := range sorted(both) {
+		all = append(all, compare(Joined(".", path, name), before[name], after[name])...)
+	}
+	return all
+}
+
+// compareEntries also reports a new order, because the first limit of a pool that matches applies.
+func compareEntries(path string, before, after []any) []Change {
+	oldNames, oldEntries := byName(before)
+	newNames, newEntries := byName(after)
+	oldNames = slices.DeleteFunc(oldNames, func(name string) bool { return newEntries[name] == nil })
+	newNames = slices.DeleteFunc(newNames, func(name string) bool { return oldEntries[name] == nil })
+	order := compareTexts("order of "+path, strings.Join(oldNames, ", "), strings.Join(newNames, ", "))
+	return append(compareFields(path, oldEntries, newEntries), order...)
+}
+
+// byName indexes the objects of a list by their name, or else by their number.
+func byName(list []any) (names []string, entries map[string]any) {
+	entries = map[string]any{}
+	for _, entry := range list {
+		fields, _ := entry.(map[string]any)
+		key := either(fields["name"] != nil, "name", "number")
+		name := Text(fields[key])
+		fields = maps.Clone(fields)
+		delete(fields, key)
+		names = append(names, name)
+		entries[name] = fields
+	}
+	return names, entries
+}
+
+// listText writes a list. Of a long one, it writes only the entries that the other version lacks.
+func listText(list, other []any) string {
+	const short = 8
+	inOther := map[string]bool{}
+	for _, entry := range other {
+		inOther[Text(entry)] = true
+	}
+	var shown []string
+	for _, entry := range list {
+		if len(list) <= short || !inOther[Text(entry)] {
+			shown = append(shown, valueText("", entry))
+		}
+	}
+	if kept := len(list) - len(shown); kept > 0 {
+		shown = append(shown, strconv.Itoa(kept)+" unchanged")
+	}
+	return either(len(list) == 0, "", "["+strings.Join(shown, ", ")+"]")
+}
+
+// valueText writes a value on one line, as YAML would.
+func valueText(path string, value any) string {
+	switch x := value.(type) {
+	case map[string]any:
+		var fields []string
+		for _, name := range sorted(x) {
+			fields = append(fields, name+": "+valueText(name, x[name]))
+		}
+		return either(fields == nil, "(defaults)", "{"+strings.Join(fields, ", ")+"}")
+	case []any:
+		return listText(x, nil)
+	case bool:
+		return strconv.FormatBool(x)
+	case json.Number:
+		n, err := strconv.ParseUint(x.String(), 10, 64)
+		if scale, has := Scales[path[strings.LastIndexByte(path, '.')+1:]]; has && err == nil {
+			return scale.Spell(n, MaxExact)
+		}
+	}
+	return Text(value)
+}
