@@ -1,8 +1,9 @@
 # `make help` lists the targets. To run, build and test you need Go and make;
 # for race also a C compiler.
 
-# Raft and memberlist send their metrics to github.com/hashicorp/go-metrics only with this tag.
-TAGS := hashicorpmetrics
+# Raft and memberlist send their metrics to github.com/hashicorp/go-metrics only with the first tag. The second keeps
+# a Markdown renderer out of urfave/cli, which would slow down every start.
+TAGS := hashicorpmetrics,urfave_cli_no_docs
 # With the same flags everywhere, tests, tools and the program share what is compiled. Nothing here reads what they leave
 # out, which is for debuggers; and `lint` vets.
 export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath -gcflags=all=-dwarf=false -ldflags=-w -vet=off)
@@ -48,7 +49,7 @@ TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 BIN := $(CURDIR)/.bin
 
 # The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
-SUITE_TAGS := faults runbook ldap upgrade browser docker languages size
+SUITE_TAGS := faults,runbook,ldap,upgrade,browser,docker,languages,size
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
@@ -83,7 +84,7 @@ faults-all: suites ## random runs of real faults, RUNS of them (200): an hour; S
 # The fault tests build a variant of the program where there is no network, so its modules must be there.
 suites: build
 	@go mod download
-	@$(ROOMY) go test -c -tags '$(TAGS) $(SUITE_TAGS)' -o '$(BIN)/e2e.test' ./e2e
+	@$(ROOMY) go test -c -tags $(TAGS),$(SUITE_TAGS) -o '$(BIN)/e2e.test' ./e2e
 
 sim: ## simulate clusters under faults with 20 seeds under all loads, and with those that once found a bug; SEED=n runs one until it fails, 20 times at most
 	go test -run '^TestSim$$' -count=1 -v -timeout 1h ./e2e/sim $(if $(SEED),-retry $(SEED),-failed -soak -seeds 20) $(SIMFLAGS)
@@ -93,7 +94,7 @@ sim-soak: ## simulate with fresh seeds for HOURS, or SEEDS of them, on all proce
 
 bounds: ## run the model, and SEEDS simulations (10), on a build whose state machine has small bounds
 	go run ./e2e/sim/overlay -small $(BIN)/small
-	go test -overlay $(BIN)/small/overlay.json -tags '$(TAGS) smallbounds' -run '^TestSmallBounds$$' -count=1 -v -timeout 1h ./fsm
+	go test -overlay $(BIN)/small/overlay.json -tags $(TAGS),smallbounds -run '^TestSmallBounds$$' -count=1 -v -timeout 1h ./fsm
 	go test -overlay $(BIN)/small/overlay.json -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak -load busy -seeds $(or $(SEEDS),10)
 
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table

@@ -6,10 +6,11 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"regexp"
 	"runtime/debug"
 	"strconv"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/oklog/ulid/v2"
@@ -221,8 +222,8 @@ func encodeTo(w io.Writer, body any) error {
 }
 
 // personInPath matches an account's name or id in a path.
-var personInPath = regexp.MustCompile(`(/accounts/|/Users/).+`)
+var personInPath = lazy.Regexp(`(/accounts/|/Users/).+`)
 
 // loggedPath returns the request path without personal names, because forgetting a person can't
 // remove them from the logs.
-func loggedPath(r *http.Request) string { return personInPath.ReplaceAllString(r.URL.Path, "$1*") }
+func loggedPath(r *http.Request) string { return personInPath().ReplaceAllString(r.URL.Path, "$1*") }

@@ -4,7 +4,8 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
-	"regexp"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 )
@@ -33,10 +34,10 @@ func (c *call) visibleHandle(handle string) string {
 
 const handleHeader = "Licet-Handle"
 
-var handleForm = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
+var handleForm = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 
 func (c *call) checkHandle() {
-	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handleForm.MatchString(all[0]) {
+	if all := c.Header.Values(handleHeader); len(all) > 1 || len(all) == 1 && !handleForm().MatchString(all[0]) {
 		c.query.fault(handleHeader, fmt.Sprintf("%s: it is not one handle of 1 to %d letters, digits, - and _", handleHeader, maxHandle))
 	}
 }

@@ -3,8 +3,9 @@ package config
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 const exampleHead = `# Configuration of a licet node. Every key stands here with its default; mandatory keys and the two lists of
@@ -97,14 +98,14 @@ func comment(b *strings.Builder, indent, text string) {
 }
 
 // safePlain matches what means the same to every YAML reader without quotes.
-var safePlain = regexp.MustCompile(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
+var safePlain = lazy.Regexp(`^[A-Za-z0-9/][A-Za-z0-9/._-]*(:[0-9]+)?( [KMG]?i?B)?$`)
 
 // yaml writes a value. JSON's strings are YAML's double-quoted ones.
 func (k *key) yaml(texts []string) string {
 	written := make([]string, len(texts))
 	for i, text := range texts {
 		written[i] = text
-		if !safePlain.MatchString(text) || strings.EqualFold(text, "null") {
+		if !safePlain().MatchString(text) || strings.EqualFold(text, "null") {
 			quoted, _ := json.Marshal(text)
 			written[i] = string(quoted)
 		}

@@ -285,7 +285,7 @@ func TestSnapshotForgedAccounts(t *testing.T) {
 	// Leave out the audit rows, so that the forged row comes last.
 	rows := slices.DeleteFunc(slices.Clone(good), func(row []byte) bool {
 		record := new(fsmpb.Record)
-		return decodeKnown(row[8:], record, recordShape) != nil || record.GetWrite() != nil
+		return decodeKnown(row[8:], record, recordShape()) != nil || record.GetWrite() != nil
 	})
 	account := func(a *fsmpb.AccountRecord) *fsmpb.Record {
 		return &fsmpb.Record{Kind: &fsmpb.Record_Account{Account: a}}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -136,14 +137,14 @@ func KindName(kind uint32) string {
 	if kind == kindRestore {
 		return "restore_backup"
 	}
-	if int64(kind) >= int64(len(kindNames)) {
+	if int64(kind) >= int64(len(kindNames())) {
 		return ""
 	}
-	return kindNames[kind]
+	return kindNames()[kind]
 }
 
 // kindNames holds the names of this build's command kinds, indexed by number.
-var kindNames = namesOf((&fsmpb.Body{}).ProtoReflect().Descriptor().Fields())
+var kindNames = sync.OnceValue(func() []string { return namesOf((&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()) })
 
 func namesOf(fields protoreflect.FieldDescriptors) (names []string) {
 	for i := range fields.Len() {
@@ -260,7 +261,7 @@ func (s *State) record(key, actor string, body []byte, o *fsmpb.Outcome, stray b
 		Seq: s.counters.lastWrite, Index: s.index, Position: s.position, WallMs: s.clock.WallMs,
 		Kind: uint32(kind), Fingerprint: sha256.Sum256(body), key: key, actor: uint32(len(actor)), stray: stray, //nolint:gosec // G115: the numbers of an enumeration
 	}
-	if len(body) > maxKeptBody || slices.Contains(documentKinds, kind) || s.holdsAddress(kind, body) {
+	if len(body) > maxKeptBody || slices.Contains(documentKinds(), kind) || s.holdsAddress(kind, body) {
 		body = nil
 	}
 	o = withoutHint(o)
@@ -293,17 +294,19 @@ var (
 	addressKinds = kindsNamed("put_webhook", "note_delivery")
 )
 
-// kindsNamed returns the field numbers of the named Body fields.
-func kindsNamed(names ...protoreflect.Name) (kinds []protowire.Number) {
-	for _, name := range names {
-		kinds = append(kinds, (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields().ByName(name).Number())
-	}
-	return kinds
+// kindsNamed looks up the field numbers of the named Body fields, when they are first needed.
+func kindsNamed(names ...protoreflect.Name) func() []protowire.Number {
+	return sync.OnceValue(func() (kinds []protowire.Number) {
+		for _, name := range names {
+			kinds = append(kinds, (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields().ByName(name).Number())
+		}
+		return kinds
+	})
 }
 
 // holdsAddress reports whether a body contains a webhook's secret URL.
 func (s *State) holdsAddress(kind protowire.Number, body []byte) bool {
-	return slices.Contains(addressKinds, kind) && s.meta.Rules >= RulesOfPrivacy && addresses.Match(body)
+	return slices.Contains(addressKinds(), kind) && s.meta.Rules >= RulesOfPrivacy && addresses.Match(body)
 }
 
 // addWrite stores a row whose Chain is already set. The digest uses Chain as the row's hash.

@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -45,7 +46,7 @@ func NewCommand(actor, requestID string, body *fsmpb.Body) (*fsmpb.Command, erro
 	bytes := appendSized(make([]byte, 0, size), body, size)
 	// The generated encoder accepts invalid UTF-8. If the quick check fails, let proto.Marshal
 	// validate and encode the body.
-	if !bodyShape.fits(bytes, maxNesting) {
+	if !bodyShape().fits(bytes, maxNesting) {
 		var err error
 		if bytes, err = marshal.Marshal(body); err != nil {
 			return nil, fmt.Errorf("encode command: %w", err)
@@ -70,7 +71,7 @@ func EncodeEntry(e *fsmpb.Entry) ([]byte, error) {
 // change data afterwards. The error wraps ErrUnknown if a newer build wrote the entry.
 func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 	e := new(entry)
-	if err := decodeKnown(data, e, entryShape); err != nil {
+	if err := decodeKnown(data, e, entryShape()); err != nil {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
 	if e.Format == 0 || e.Format > EntryFormat {
@@ -82,7 +83,7 @@ func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 // DecodeBody decodes a command body. The error wraps ErrUnknown if a newer build wrote it.
 func DecodeBody(data []byte) (*fsmpb.Body, error) {
 	b := new(fsmpb.Body)
-	if err := decodeKnown(data, b, bodyShape); err != nil {
+	if err := decodeKnown(data, b, bodyShape()); err != nil {
 		return nil, fmt.Errorf("command: %w", err)
 	}
 	if b.Kind == nil {
@@ -101,13 +102,17 @@ type decoded interface {
 	UnmarshalVT(b []byte) error
 }
 
+// The shapes are computed at their first use, because most commands of the program never decode.
 var (
-	known       = shapes{}
-	entryShape  = known.of((&fsmpb.Entry{}).ProtoReflect().Descriptor())
-	bodyShape   = known.of((&fsmpb.Body{}).ProtoReflect().Descriptor())
-	recordShape = known.of((&fsmpb.Record{}).ProtoReflect().Descriptor())
-	headerShape = known.of((&fsmpb.SnapshotHeader{}).ProtoReflect().Descriptor())
+	entryShape  = lazyShape(&fsmpb.Entry{})
+	bodyShape   = lazyShape(&fsmpb.Body{})
+	recordShape = lazyShape(&fsmpb.Record{})
+	headerShape = lazyShape(&fsmpb.SnapshotHeader{})
 )
+
+func lazyShape(m proto.Message) func() *shape {
+	return sync.OnceValue(func() *shape { return shapes{}.of(m.ProtoReflect().Descriptor()) })
+}
 
 // decodeKnown decodes data and rejects unknown fields. It tries the generated decoder first, and
 // falls back to proto.Unmarshal in any doubtful case. That drops unknown fields, so they show up as

@@ -10,7 +10,7 @@ import (
 // of the input. The bodies point into the input, which must not change afterwards.
 type entry struct{ fsmpb.Entry }
 
-// UnmarshalVT decodes data, which must already have passed entryShape.fits.
+// UnmarshalVT decodes data, which must already have passed entryShape().fits.
 func (e *entry) UnmarshalVT(data []byte) error {
 	text := string(data)
 	e.Commands = make([]*fsmpb.Command, 0, countField(data, 5))

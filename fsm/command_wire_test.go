@@ -16,10 +16,10 @@ var shaped = []struct {
 	shape *shape
 	empty func() decoded
 }{
-	{"entry", entryShape, func() decoded { return new(entry) }},
-	{"body", bodyShape, func() decoded { return new(fsmpb.Body) }},
-	{"record", recordShape, func() decoded { return new(fsmpb.Record) }},
-	{"header", headerShape, func() decoded { return new(fsmpb.SnapshotHeader) }},
+	{"entry", entryShape(), func() decoded { return new(entry) }},
+	{"body", bodyShape(), func() decoded { return new(fsmpb.Body) }},
+	{"record", recordShape(), func() decoded { return new(fsmpb.Record) }},
+	{"header", headerShape(), func() decoded { return new(fsmpb.SnapshotHeader) }},
 }
 
 // byReflection is the reference for decodeKnown. It decodes with the protobuf library, and reports
@@ -121,7 +121,7 @@ func TestShapeOfNestedBulks(t *testing.T) {
 		data = protowire.AppendBytes([]byte{0x0a}, data)       // items
 		data = protowire.AppendBytes([]byte{0xa2, 0x03}, data) // bulk
 	}
-	if bodyShape.fits(data, maxNesting) {
+	if bodyShape().fits(data, maxNesting) {
 		t.Error("looked through to the end")
 	}
 	checkDecoded(t, data)

@@ -85,7 +85,7 @@ func (s *State) reload(r row, records *encoder) error {
 		s.countLease(p, x)
 	default:
 		record := new(fsmpb.Record)
-		if err := decodeKnown(records.record(r), record, recordShape); err != nil {
+		if err := decodeKnown(records.record(r), record, recordShape()); err != nil {
 			return err
 		}
 		return s.load(record)

@@ -84,7 +84,7 @@ func Restore(r io.Reader) (*State, error) {
 		return nil, err
 	}
 	header := new(fsmpb.SnapshotHeader)
-	if err := in.frame(header, headerShape); err != nil {
+	if err := in.frame(header, headerShape()); err != nil {
 		return nil, fmt.Errorf("header: %w", err)
 	}
 	s := New()
@@ -92,7 +92,7 @@ func Restore(r io.Reader) (*State, error) {
 	s.clock = Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
 		record := new(fsmpb.Record)
-		err := in.frame(record, recordShape)
+		err := in.frame(record, recordShape())
 		if err == nil {
 			s.digest.loading = in.payload
 			err = s.load(record)

@@ -11,9 +11,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // Authority issues certificates. It is safe for concurrent use.
@@ -40,7 +41,7 @@ var (
 	errNotSigner   = errors.New("key cannot sign")
 	errBeyond      = errors.New("authority is not valid then")
 
-	hostNameGrammar = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
+	hostNameGrammar = lazy.Regexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
 )
 
 const maxHostNameBytes = 253
@@ -222,7 +223,7 @@ func sortHosts(hosts []string) (names []string, addresses []net.IP, err error) {
 		switch address := net.ParseIP(host); {
 		case address != nil:
 			addresses = append(addresses, address)
-		case len(host) <= maxHostNameBytes && hostNameGrammar.MatchString(strings.TrimPrefix(host, "*.")):
+		case len(host) <= maxHostNameBytes && hostNameGrammar().MatchString(strings.TrimPrefix(host, "*.")):
 			names = append(names, host)
 		default:
 			return nil, nil, fmt.Errorf("host %q is neither an IP address nor a host name (without port)", host)

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // Role says what the holder of a certificate is to the cluster.
@@ -38,9 +39,9 @@ var (
 )
 
 // accessGrammar leaves to others what the roles are.
-var accessGrammar = regexp.MustCompile(`^[a-z-]{1,32}(\?[A-Za-z0-9=&%+._~-]+)?$`)
+var accessGrammar = lazy.Regexp(`^[a-z-]{1,32}(\?[A-Za-z0-9=&%+._~-]+)?$`)
 
-var nameGrammar = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var nameGrammar = lazy.Regexp(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 // Identity is what a certificate says of its holder: in its one URI SAN of the
 // form licet:node:<id> or licet:client:<name>, and for nodes in one of the form
@@ -98,7 +99,7 @@ func (i Identity) with(sites []string) (Identity, error) {
 		return i, nil
 	}
 	i.Site = strings.TrimPrefix(sites[0], siteScheme+":")
-	if len(sites) > 1 || i.Role != RoleNode || !nameGrammar.MatchString(i.Site) {
+	if len(sites) > 1 || i.Role != RoleNode || !nameGrammar().MatchString(i.Site) {
 		return Identity{}, ErrSite
 	}
 	return i, nil
@@ -110,7 +111,7 @@ func (i Identity) withAccess(roles []string) (Identity, error) {
 		return i, nil
 	}
 	i.Access = strings.TrimPrefix(roles[0], accessScheme+":")
-	if len(roles) > 1 || i.Role != RoleClient || !accessGrammar.MatchString(i.Access) {
+	if len(roles) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
 		return Identity{}, ErrAccess
 	}
 	return i, nil
@@ -119,7 +120,7 @@ func (i Identity) withAccess(roles []string) (Identity, error) {
 func parseIdentity(uri string) (Identity, error) {
 	kind, name, _ := strings.Cut(strings.TrimPrefix(uri, roleScheme+":"), ":")
 	identity := Identity{Role: Role(kind), Name: name}
-	if identity.Role != RoleNode && identity.Role != RoleClient || !nameGrammar.MatchString(name) {
+	if identity.Role != RoleNode && identity.Role != RoleClient || !nameGrammar().MatchString(name) {
 		return Identity{}, ErrUnknownRole
 	}
 	return identity, nil
@@ -137,12 +138,12 @@ func urisOf(certificate *x509.Certificate, scheme string) []string {
 
 // uris are what a certificate of this identity carries.
 func (i Identity) uris() ([]*url.URL, error) {
-	if !nameGrammar.MatchString(i.Name) {
+	if !nameGrammar().MatchString(i.Name) {
 		return nil, fmt.Errorf("%s name %q: want 1 to 63 of a-z, 0-9 and -, not starting with -", i.Role, i.Name)
 	}
 	uris := []*url.URL{{Scheme: roleScheme, Opaque: string(i.Role) + ":" + i.Name}}
 	if i.Access != "" {
-		if i.Role != RoleClient || !accessGrammar.MatchString(i.Access) {
+		if i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
 			return nil, fmt.Errorf("%s %s can't have the role %.80q at the API", i.Role, i.Name, i.Access)
 		}
 		role, scope, _ := strings.Cut(i.Access, "?")
@@ -153,7 +154,7 @@ func (i Identity) uris() ([]*url.URL, error) {
 		return uris, nil
 	case i.Role != RoleNode:
 		return nil, fmt.Errorf("%s %s has no site; only nodes do", i.Role, i.Name)
-	case !nameGrammar.MatchString(i.Site):
+	case !nameGrammar().MatchString(i.Site):
 		return nil, fmt.Errorf("site %q: want 1 to 63 of a-z, 0-9 and -, not starting with -", i.Site)
 	}
 	return append(uris, &url.URL{Scheme: siteScheme, Opaque: i.Site}), nil

@@ -1,10 +1,11 @@
 package scim
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/names"
@@ -16,10 +17,10 @@ type attributeName struct {
 	schema, name string
 }
 
-var attributeSyntax = regexp.MustCompile(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
+var attributeSyntax = lazy.Regexp(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
 
 func parseAttribute(text string) (attributeName, bool) {
-	m := attributeSyntax.FindStringSubmatch(names.LowerASCII(text))
+	m := attributeSyntax().FindStringSubmatch(names.LowerASCII(text))
 	if m == nil {
 		return attributeName{}, false
 	}

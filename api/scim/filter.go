@@ -4,11 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -291,7 +292,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 }
 
 // bareWord matches an unquoted string. The examples in Entra ID's documentation use these.
-var bareWord = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@+-]*$`)
+var bareWord = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._@+-]*$`)
 
 // parseValue reads a JSON value or a bare word. true and false are case-insensitive.
 func (p *filterParser) parseValue() (any, error) {
@@ -302,7 +303,7 @@ func (p *filterParser) parseValue() (any, error) {
 	var value any
 	switch err := json.Unmarshal([]byte(text), &value); {
 	case err == nil:
-	case bareWord.MatchString(p.peek()):
+	case bareWord().MatchString(p.peek()):
 		value = p.peek()
 	default:
 		return nil, p.unexpected("a value")

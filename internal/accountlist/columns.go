@@ -3,9 +3,10 @@ package accountlist
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // survey decides about columns whose titles alone don't say enough, by their values.
@@ -76,7 +77,7 @@ func (t *table) planName() (s survey, err error) {
 }
 
 // providerID matches a GUID, an id of Okta, and one of Google.
-var providerID = regexp.MustCompile(`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`)
+var providerID = lazy.Regexp(`^(\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?|00u[[:alnum:]]{17}|\d{21})$`)
 
 func (t *table) planID() (s survey, err error) {
 	switch {
@@ -94,7 +95,7 @@ func (t *table) planID() (s survey, err error) {
 	s.see = func(r row) {
 		for i, c := range possible {
 			if value := r.cell(c); value != "" && !other[i] {
-				fitting[i] = providerID.MatchString(value)
+				fitting[i] = providerID().MatchString(value)
 				other[i] = !fitting[i]
 			}
 		}

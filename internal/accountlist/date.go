@@ -1,10 +1,11 @@
 package accountlist
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // calendar reads the dates at which accounts end, as one column has them.
@@ -25,9 +26,9 @@ var (
 
 var (
 	// numbered is a date in numbers with the year last, which countries read differently.
-	numbered = regexp.MustCompile(`^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)$`)
+	numbered = lazy.Regexp(`^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)$`)
 	// timeOfDay is left off where it names no zone: the account then counts for all of that day.
-	timeOfDay = regexp.MustCompile(`(,? +|T)\d\d?[:.]\d\d([:.]\d\d.*| ?[AaPp].*|Z)?$`)
+	timeOfDay = lazy.Regexp(`(,? +|T)\d\d?[:.]\d\d([:.]\d\d.*| ?[AaPp].*|Z)?$`)
 	// moments are the layouts with a zone, and days those without a time.
 	moments = []string{time.RFC3339, "20060102150405Z0700", "200601021504Z0700", "2006-01-02 15:04:05Z07:00"}
 	days    = []string{
@@ -47,13 +48,13 @@ func (c *calendar) ends(cell string) (ends []time.Time) {
 			return []time.Time{at}
 		}
 	}
-	day := timeOfDay.ReplaceAllString(strings.Join(strings.Fields(cell), " "), "")
+	day := timeOfDay().ReplaceAllString(strings.Join(strings.Fields(cell), " "), "")
 	for _, layout := range days {
 		if at, err := time.Parse(layout, day); err == nil {
 			return []time.Time{c.endOf(at)}
 		}
 	}
-	m := numbered.FindStringSubmatch(day)
+	m := numbered().FindStringSubmatch(day)
 	if m == nil {
 		return c.counted(cell)
 	}

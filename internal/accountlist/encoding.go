@@ -3,9 +3,10 @@ package accountlist
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"golang.org/x/text/encoding/charmap"
 
@@ -44,6 +45,6 @@ func decode(file []byte) (decoded string, foreign bool, err error) {
 
 // western tells whether a word from Windows-1252 reads as one. In another code page its bytes were letters, and come out as signs, as
 // capitals within a word, or as one accent after the other.
-func western(word string) bool { return !elsewhere.MatchString(word) }
+func western(word string) bool { return !elsewhere().MatchString(word) }
 
-var elsewhere = regexp.MustCompile(`[^\x00-\x7f\p{L}\x{2019}\x{a0}]|[ªºµƒ]|[^\x00-\x7f\x{2019}\x{a0}]{3}|\p{Ll}[À-ÞŒŠŽŸ]|\p{L}[À-ÞŒŠŽŸ]\p{Ll}`)
+var elsewhere = lazy.Regexp(`[^\x00-\x7f\p{L}\x{2019}\x{a0}]|[ªºµƒ]|[^\x00-\x7f\x{2019}\x{a0}]{3}|\p{Ll}[À-ÞŒŠŽŸ]|\p{L}[À-ÞŒŠŽŸ]\p{Ll}`)

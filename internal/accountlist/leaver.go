@@ -45,7 +45,7 @@ func (t *table) isOneLogin() bool {
 // isEndTitle tells whether a title names the end of an account or of an employment, and nothing else.
 func isEndTitle(title string) bool {
 	words := slices.DeleteFunc(wordsWithin(bare(title)), func(word string) bool { return fillers[word] || employment[word] || dateWords[word] })
-	return endings[strings.Join(words, " ")] || joinedEnding.MatchString(key(title))
+	return endings[strings.Join(words, " ")] || joinedEnding().MatchString(key(title))
 }
 
 // planDates learns from a column's dates whether the day or the month comes first. A column that the user named may turn out to have dates.
@@ -80,7 +80,7 @@ func (t *table) leftAside() (aside []stateColumn) {
 
 func hintsAtLeaving(c column) bool {
 	words := wordsWithin(c.title)
-	hints := anyOf(words, leaving) || anyOf(words, inactive) || leavingStem.MatchString(c.key)
+	hints := anyOf(words, leaving) || anyOf(words, inactive) || leavingStem().MatchString(c.key)
 	return lockOuts[c.key] || hints && !anyOf(words, others) && !strings.Contains(c.key, "passw")
 }
 

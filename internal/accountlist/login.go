@@ -1,10 +1,11 @@
 package accountlist
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // loginRank is a column's place in logins, or -1.
@@ -68,7 +69,7 @@ func (s *nameSurvey) see(r row) {
 		value, sam := address(r.cell(s.name.column)), r.cell(s.sam)
 		commonName := sam != "" && !strings.EqualFold(value, sam) && !strings.Contains(value, "@")
 		s.name.count(value, commonName || strings.ContainsFunc(value, marksFullName))
-		if surname.MatchString(value) {
+		if surname().MatchString(value) {
 			s.name.surnames++
 		}
 	}
@@ -83,7 +84,7 @@ func (c *candidate) count(value string, personal bool) {
 	}
 }
 
-var surname = regexp.MustCompile(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
+var surname = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 
 // marksFullName: full names have spaces, except in the scripts that write them without.
 func marksFullName(r rune) bool {

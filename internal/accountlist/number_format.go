@@ -2,9 +2,10 @@ package accountlist
 
 import (
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // numberFormat shows a cell as its format does (ECMA-376, 18.8.31), as far as logins need it: whole
@@ -46,7 +47,7 @@ func builtInFormat(id int) *numberFormat {
 }
 
 // formatToken matches quoted text, an escape, padding, a part in brackets, General, or a character.
-var formatToken = regexp.MustCompile(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
+var formatToken = lazy.Regexp(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
 
 func parseFormat(code string) *numberFormat {
 	if len(code) > maxFormat {
@@ -54,7 +55,7 @@ func parseFormat(code string) *numberFormat {
 	}
 	var marked strings.Builder
 	forText := false
-	for _, token := range formatToken.FindAllString(code, -1) {
+	for _, token := range formatToken().FindAllString(code, -1) {
 		text, ok := markOf(token)
 		if !ok {
 			return unknown

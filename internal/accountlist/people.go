@@ -3,9 +3,10 @@ package accountlist
 import (
 	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/internal/names"
 )
@@ -52,11 +53,11 @@ func HoldsPeople(field string) bool {
 // isComment tells a comment, or Excel's line sep=;, from a header whose first column is called #.
 func isComment(line string) bool {
 	rest, marked := strings.CutPrefix(trim(line), "#")
-	return strings.HasPrefix(rest, "sep=") || marked && strings.IndexAny(rest, separators) != 0 && !failedFormula.MatchString(rest)
+	return strings.HasPrefix(rest, "sep=") || marked && strings.IndexAny(rest, separators) != 0 && !failedFormula().MatchString(rest)
 }
 
 // failedFormula is what follows the # where a spreadsheet's formula has failed, in English, German and French.
-var failedFormula = regexp.MustCompile(`^(N/A|NV\b|(REF|VALUE|NAME|BEZUG|WERT|VALEUR|NOM)[!?])`)
+var failedFormula = lazy.Regexp(`^(N/A|NV\b|(REF|VALUE|NAME|BEZUG|WERT|VALEUR|NOM)[!?])`)
 
 // bareList reads a file without a header: names and recipients, one or several on each line. Accounts are made of
 // addresses only, so that a wrong file, such as a token's, is neither imported nor quoted.

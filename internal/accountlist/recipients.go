@@ -3,9 +3,10 @@ package accountlist
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/names"
@@ -13,21 +14,21 @@ import (
 
 var (
 	// heading is what a mail has before its recipients, such as "To: ".
-	heading = regexp.MustCompile(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)
+	heading = lazy.Regexp(`^\s*(?i:to|b?cc|from|an|von|à|a|de|para|aan)\s?:\s`)
 	// piece is an entry of a line with its separator. Quotes and brackets hold an entry together.
-	piece = regexp.MustCompile(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
+	piece = lazy.Regexp(`(?:"[^"]*"|\([^()]*\)|[^,;\t])+[,;\t]?`)
 	// bracketed is an address behind a name, as mail programs write it. Outlook may add it once more, as a link.
-	bracketed = regexp.MustCompile(`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`)
+	bracketed = lazy.Regexp(`^([^<>]*)[<(\[]\s*(?:mailto:)?([^<>()\[\]\s]+@[^<>()\[\]\s]+)\s*(?:<mailto:[^<>]*>\s*)?[>)\]]$`)
 	// remarked is an address before a name.
-	remarked = regexp.MustCompile(`^([^<>()\s]+@[^<>()\s]+) \([^()@]*\)$`)
+	remarked = lazy.Regexp(`^([^<>()\s]+@[^<>()\s]+) \([^()@]*\)$`)
 	// surnameFirst is a name such as "Adler, Ann".
-	surnameFirst = regexp.MustCompile(`^\p{Lu}\p{Ll}[^,;@]*, \p{Lu}[^,;@]*$`)
+	surnameFirst = lazy.Regexp(`^\p{Lu}\p{Ll}[^,;@]*, \p{Lu}[^,;@]*$`)
 	// login begins as logins do, and has none of the marks of patterns, JSON, LDAP's names and links.
-	login, noLogin = regexp.MustCompile(`^[_.$+~'/\\]*[\p{L}\p{N}]`), regexp.MustCompile(`[<>"*]|: |://|@$|^(?i:mailto:|smtp:|sip:|x500:|(cn|uid|ou|dc)=)`)
+	login, noLogin = lazy.Regexp(`^[_.$+~'/\\]*[\p{L}\p{N}]`), lazy.Regexp(`[<>"*]|: |://|@$|^(?i:mailto:|smtp:|sip:|x500:|(cn|uid|ou|dc)=)`)
 	// otherRow is a line of getent's passwd or group, or of a table that a database has printed.
-	otherRow = regexp.MustCompile(`^[^:]+:[x!]?:\d+:| \| `)
+	otherRow = lazy.Regexp(`^[^:]+:[x!]?:\d+:| \| `)
 	// commaForDot is an address such as ann@acme,example.
-	commaForDot = regexp.MustCompile(`[^\s,;]+@[^\s.,;@>]{2,},[a-z]+($|[\s,;])`)
+	commaForDot = lazy.Regexp(`[^\s,;]+@[^\s.,;@>]{2,},[a-z]+($|[\s,;])`)
 )
 
 func isAddress(name string) bool { return strings.Contains(name, "@") }
@@ -39,10 +40,10 @@ func address(entry string) string {
 	}
 	whole := names.Person(entry)
 	// Another address before the brackets would be a second person.
-	if m := bracketed.FindStringSubmatch(whole); len(m) > 0 && (!isAddress(m[1]) || strings.Contains(names.Key(m[1]), names.Key(m[2]))) {
+	if m := bracketed().FindStringSubmatch(whole); len(m) > 0 && (!isAddress(m[1]) || strings.Contains(names.Key(m[1]), names.Key(m[2]))) {
 		return m[2]
 	}
-	if m := remarked.FindStringSubmatch(whole); m != nil {
+	if m := remarked().FindStringSubmatch(whole); m != nil {
 		return m[1]
 	}
 	if scheme, rest, _ := strings.Cut(entry, ":"); isAddress(rest) && (scheme == "mailto" || strings.EqualFold(scheme, "smtp")) {
@@ -54,15 +55,15 @@ func address(entry string) string {
 // Recipients splits a line into the people that it names: logins, addresses, or recipients that were pasted from a mail.
 // It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
 func Recipients(line string) (people []string, err error) {
-	line = heading.ReplaceAllString(line, "")
+	line = heading().ReplaceAllString(line, "")
 	if words := strings.Fields(line); !strings.ContainsAny(line, "<,;") && allAddresses(words) {
 		line = strings.Join(words, ",")
 	}
-	if slip := commaForDot.FindString(line); slip != "" {
+	if slip := commaForDot().FindString(line); slip != "" {
 		return nil, fmt.Errorf("%.80q can't be anybody's address: write a dot for the comma, or a space after it", trim(slip))
 	}
 	for part := range strings.SplitSeq(line, ";") {
-		if surnameFirst.MatchString(trim(part)) {
+		if surnameFirst().MatchString(trim(part)) {
 			return nil, noAddress(trim(part))
 		}
 	}
@@ -82,7 +83,7 @@ func Recipients(line string) (people []string, err error) {
 
 func entriesOf(line string) (entries []string) {
 	semicolons := strings.Contains(line, ">;")
-	for _, entry := range piece.FindAllString(line, -1) {
+	for _, entry := range piece().FindAllString(line, -1) {
 		if last := len(entries) - 1; last >= 0 && isSurname(entries[last], entry, semicolons) {
 			entries = entries[:last]
 		}
@@ -124,9 +125,9 @@ func Entry(entry string) ([]string, error) {
 func checkPerson(name string) error {
 	switch {
 	case name == "":
-	case strings.ContainsAny(name, ",;") && !surnameFirst.MatchString(name), strings.Count(name, "@") > 1, otherRow.MatchString(name):
+	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name), strings.Count(name, "@") > 1, otherRow().MatchString(name):
 		return fmt.Errorf("%.80q can't be anybody's name: it looks like a row of a table, or like several people; give each login or address by itself", name)
-	case !login.MatchString(name), noLogin.MatchString(name), isAddress(name) && strings.Contains(name, " "):
+	case !login().MatchString(name), noLogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):
 		return fmt.Errorf("%.80q can't be anybody's name: write one person's login or address, such as ann or ann@acme.example", name)
 	}
 	return cmp.Or(intact("name", name), fsm.CheckLine("name", name))

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -306,14 +307,14 @@ func (t *table) checkName(a Account) error {
 	return cmp.Or(intact("name", a.Name), fsm.CheckAccountName("name", name), CheckPasted(name))
 }
 
-var rounded = regexp.MustCompile(`^\d([.,]\d+)?E\+\d\d$`)
+var rounded = lazy.Regexp(`^\d([.,]\d+)?E\+\d\d$`)
 
 // intact refuses a value that a spreadsheet has turned into something else.
 func intact(field, cell string) error {
 	switch {
 	case isUnshown(cell):
 		return fmt.Errorf("%s: %s", field, whyUnshown(cell))
-	case strings.Contains(cell, "E+") && rounded.MatchString(cell):
+	case strings.Contains(cell, "E+") && rounded().MatchString(cell):
 		return fmt.Errorf("%s: a spreadsheet has rounded a long number to %s: use the file as the directory saved it", field, cell)
 	}
 	return nil

@@ -1,9 +1,10 @@
 package accountlist
 
 import (
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/internal/names"
 )
@@ -63,9 +64,9 @@ var (
 	// leaving are words in the title of a column that could mark leavers in a way that licet does not know.
 	leaving = wordsOf(`end ended ends until leave leaving leaver left exit former retired retirement lock frozen gone preserved archived ende bis fin sortie baja`)
 	// leavingStem and joinedEnding also find such words in a title without spaces or capitals.
-	leavingStem = regexp.MustCompile(`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
+	leavingStem = lazy.Regexp(`expir|terminat|separation|departure|offboard|resign|deactivat|disable|deletion|suspension|` +
 		`deprovision|kickoff|acctflags|austritt|ausgetreten|ablauf|kündigung|deaktivier|désactiv`)
-	joinedEnding = regexp.MustCompile(`^(account|user|employment|contract)?(expires|expiry|expiration|termination|leaving|exit|end)(date|time|at|on)*$`)
+	joinedEnding = lazy.Regexp(`^(account|user|employment|contract)?(expires|expiry|expiration|termination|leaving|exit|end)(date|time|at|on)*$`)
 )
 
 // plainLogin is the place in logins of the titles that say "login" in so many words.

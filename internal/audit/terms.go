@@ -3,6 +3,7 @@ package audit
 import (
 	"slices"
 	"strconv"
+	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -30,9 +31,15 @@ type termField struct {
 }
 
 var (
-	bodyFields    = fieldsOf((&fsmpb.Body{}).ProtoReflect().Descriptor(), map[protoreflect.FullName]*termFields{})
-	outcomeFields = fieldsOf((&fsmpb.Outcome{}).ProtoReflect().Descriptor(), map[protoreflect.FullName]*termFields{})
+	bodyFields    = lazyFields(&fsmpb.Body{})
+	outcomeFields = lazyFields(&fsmpb.Outcome{})
 )
+
+func lazyFields(m protoreflect.ProtoMessage) func() *termFields {
+	return sync.OnceValue(func() *termFields {
+		return fieldsOf(m.ProtoReflect().Descriptor(), map[protoreflect.FullName]*termFields{})
+	})
+}
 
 func fieldsOf(m protoreflect.MessageDescriptor, known map[protoreflect.FullName]*termFields) *termFields {
 	if known[m.FullName()] != nil {
@@ -63,8 +70,8 @@ func eachTerm(w *fsm.Write, visit func([]byte)) {
 	for _, term := range [...]string{w.RequestID(), w.Actor(), kindOf(w), outcomeOf(w)} {
 		visit(append(t.room, term...))
 	}
-	t.message(w.Body(), *bodyFields, maxDepth)
-	t.message(w.Outcome(), *outcomeFields, maxDepth)
+	t.message(w.Body(), *bodyFields(), maxDepth)
+	t.message(w.Outcome(), *outcomeFields(), maxDepth)
 }
 
 type termWalk struct {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/lazy"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/noun"
@@ -44,28 +46,28 @@ var fieldWords = map[string]string{
 
 var (
 	// listField matches the fields whose change has the entries that went and those that came.
-	listField = regexp.MustCompile(`^((in|ex)clude_.*|users|domains|groups|machines|networks|products|reservations|limits|more_contracts|kinds|values)$`)
+	listField = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|products|reservations|limits|more_contracts|kinds|values)$`)
 	// movedField matches a field of one of the pools in a move of seats or an observation.
-	movedField = regexp.MustCompile(`^pools\.(.+?)\.(size|observed|products\..+)$`)
+	movedField = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
 	// secondsField matches the fields that count seconds.
-	secondsField = regexp.MustCompile(`^(ttl.*|.*_ttl|linger|idle_after|pass_for|max_head_start|ride_out)$`)
+	secondsField = lazy.Regexp(`^(ttl.*|.*_ttl|linger|idle_after|pass_for|max_head_start|ride_out)$`)
 )
 
 // fieldPaths take a path apart. The first group is the field, and the words say what it belongs to.
 // Names may have dots, so the longest pattern comes first.
 var fieldPaths = []struct {
-	pattern *regexp.Regexp
+	pattern func() *regexp.Regexp
 	of      string
 }{
-	{regexp.MustCompile(`^products\.(?P<product>.+)\.reservations\.(?P<name>.+)\.(?P<field>\w+)$`), " of the reservation $name for $product"},
-	{regexp.MustCompile(`^products\.(?P<product>.+)\.borrow_restriction\.(?P<field>\w+)$`), " for borrowing $product"},
-	{regexp.MustCompile(`^products\.(?P<product>.+?)(\.restriction)?\.(?P<field>\w+)$`), " of $product"},
-	{regexp.MustCompile(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
-	{regexp.MustCompile(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
-	{regexp.MustCompile(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
-	{regexp.MustCompile(`^restriction\.(?P<field>\w+)$`), ""},
-	{regexp.MustCompile(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},
-	{regexp.MustCompile(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
+	{lazy.Regexp(`^products\.(?P<product>.+)\.reservations\.(?P<name>.+)\.(?P<field>\w+)$`), " of the reservation $name for $product"},
+	{lazy.Regexp(`^products\.(?P<product>.+)\.borrow_restriction\.(?P<field>\w+)$`), " for borrowing $product"},
+	{lazy.Regexp(`^products\.(?P<product>.+?)(\.restriction)?\.(?P<field>\w+)$`), " of $product"},
+	{lazy.Regexp(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
+	{lazy.Regexp(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
+	{lazy.Regexp(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
+	{lazy.Regexp(`^restriction\.(?P<field>\w+)$`), ""},
+	{lazy.Regexp(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},
+	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
 }
 
 // fieldName returns the words for a path, and its field. With amounts, a product in the path has
@@ -78,14 +80,14 @@ func fieldName(path string, amounts bool) (what, field string) {
 		// In a request, it is not the product's setting of that name.
 		return "seat that was asked for", "name"
 	}
-	if found := movedField.FindStringSubmatch(path); found != nil {
+	if found := movedField().FindStringSubmatch(path); found != nil {
 		what, field = fieldName(found[2], false)
 		return what + " in pool " + found[1], field
 	}
 	field, of := path, ""
 	for _, x := range fieldPaths {
-		if at := x.pattern.FindStringSubmatchIndex(path); at != nil {
-			field, of = string(x.pattern.ExpandString(nil, "$field", path, at)), string(x.pattern.ExpandString(nil, x.of, path, at))
+		if at := x.pattern().FindStringSubmatchIndex(path); at != nil {
+			field, of = string(x.pattern().ExpandString(nil, "$field", path, at)), string(x.pattern().ExpandString(nil, x.of, path, at))
 			break
 		}
 	}
@@ -100,7 +102,7 @@ type fieldChange struct {
 
 func (d *decision) change(c apiv1.AuditChange) fieldChange {
 	what, field := fieldName(c.Field, d.row.Kind == "put_contract" || d.row.Kind == "put_share")
-	if listField.MatchString(field) {
+	if listField().MatchString(field) {
 		return fieldChange{what, c.Before, c.After, true}
 	}
 	return fieldChange{what: what, before: d.spell(field, c.Before), after: d.spell(field, c.After)}
@@ -144,7 +146,7 @@ func measureOf(field string) (m noun.Scale, has bool) {
 	switch m, has = noun.Scales[field]; {
 	case has:
 		return m, true
-	case secondsField.MatchString(field):
+	case secondsField().MatchString(field):
 		return noun.InSeconds, true
 	case strings.HasSuffix(field, "days"):
 		return noun.InDays, true

@@ -2,8 +2,9 @@ package console
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -13,19 +14,19 @@ import (
 var (
 	// plainLetters spells the Latin letters that are more than a letter with an accent.
 	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
-	accents      = regexp.MustCompile(`\pM`)
-	nameGaps     = regexp.MustCompile(`[^a-z0-9._]+`)
+	accents      = lazy.Regexp(`\pM`)
+	nameGaps     = lazy.Regexp(`[^a-z0-9._]+`)
 	// otherLetters have no spelling in a name.
-	otherLetters = regexp.MustCompile(`[^\PLa-z]`)
+	otherLetters = lazy.Regexp(`[^\PLa-z]`)
 )
 
 // fittingName is the valid name that is nearest to a text, or empty if there is none.
 func fittingName(typed string) string {
-	name := plainLetters.Replace(strings.ToLower(accents.ReplaceAllString(norm.NFKD.String(typed), "")))
-	if otherLetters.MatchString(name) {
+	name := plainLetters.Replace(strings.ToLower(accents().ReplaceAllString(norm.NFKD.String(typed), "")))
+	if otherLetters().MatchString(name) {
 		return ""
 	}
-	name = strings.TrimLeft(nameGaps.ReplaceAllString(name, "-"), "._-")
+	name = strings.TrimLeft(nameGaps().ReplaceAllString(name, "-"), "._-")
 	return strings.TrimRight(name[:min(len(name), signed.MaxName)], "._-")
 }
 

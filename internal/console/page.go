@@ -7,11 +7,12 @@ import (
 	"html/template"
 	"mime"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/internal/chart"
 	"github.com/licet/licet/internal/noun"
@@ -71,11 +72,11 @@ type link struct {
 }
 
 // destructive matches the names of buttons that take something away from somebody.
-var destructive = regexp.MustCompile(`^(End|Delete|Remove|Revoke|Retire|Block|Forget|Withdraw|Stop|Restore|Declare|Give back|Take .*(out|away|back))\b`)
+var destructive = lazy.Regexp(`^(End|Delete|Remove|Revoke|Retire|Block|Forget|Withdraw|Stop|Restore|Declare|Give back|Take .*(out|away|back))\b`)
 
 // Look is the class of the link's button.
 func (x link) Look() string {
-	return noun.Joined(" ", "button", either(x.Main, "first", ""), either(destructive.MatchString(x.Text), "ends", ""))
+	return noun.Joined(" ", "button", either(x.Main, "first", ""), either(destructive().MatchString(x.Text), "ends", ""))
 }
 
 // section is a table with what belongs to it.
@@ -128,7 +129,7 @@ func (c cell) Look() string {
 		kind = "n"
 	case c.Size > 0:
 		kind = "use"
-	case len(words) <= len("30 Dec 2026, 10:00") && datePattern.MatchString(words):
+	case len(words) <= len("30 Dec 2026, 10:00") && datePattern().MatchString(words):
 		kind = "when"
 	case len(words) > 45 || len(c.Parts) > 3:
 		kind = "long"
@@ -229,7 +230,7 @@ func (p *page) rankActions() {
 	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].To, "/new/"):
 		p.Actions[0].Main = true
 	}
-	rank := func(x link) int { return either(destructive.MatchString(x.Text), 1, 0) }
+	rank := func(x link) int { return either(destructive().MatchString(x.Text), 1, 0) }
 	slices.SortStableFunc(p.Actions, func(a, b link) int { return rank(a) - rank(b) })
 }
 

@@ -1,9 +1,10 @@
 package console
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/names"
@@ -27,16 +28,16 @@ func (p phrase) String() string { return p.cell().words() }
 func (p phrase) then(text string) phrase { return append(p, plainly(text)...) }
 
 var (
-	clausePattern = regexp.MustCompile(`\[[^\]]*\]|[^\[]+`)
-	gapPattern    = regexp.MustCompile(`\{[^}]*\}|[^{]+`)
+	clausePattern = lazy.Regexp(`\[[^\]]*\]|[^\[]+`)
+	gapPattern    = lazy.Regexp(`\{[^}]*\}|[^{]+`)
 )
 
 // compose fills the {gaps} of a template. A [clause] is left out if one of its gaps stays empty.
 func compose(template string, fill func(gap string) phrase) (out phrase) {
-	for _, clause := range clausePattern.FindAllString(template, -1) {
+	for _, clause := range clausePattern().FindAllString(template, -1) {
 		var parts phrase
 		whole := true
-		for _, piece := range gapPattern.FindAllString(strings.Trim(clause, "[]"), -1) {
+		for _, piece := range gapPattern().FindAllString(strings.Trim(clause, "[]"), -1) {
 			filled := plainly(piece)
 			if piece[0] == '{' {
 				filled = fill(strings.Trim(piece, "{}"))

@@ -7,10 +7,11 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -93,11 +94,11 @@ func (x *product) moving() string {
 	return fmt.Sprintf("Move %s to %s", noun.Count(seats, x.measure()), either(len(names) > 2, noun.Count(len(names), "pool"), strings.Join(names, " and ")))
 }
 
-var isoDate = regexp.MustCompile(`\b\d{4}-\d\d-\d\d(T[\d:]+Z)?\b`)
+var isoDate = lazy.Regexp(`\b\d{4}-\d\d-\d\d(T[\d:]+Z)?\b`)
 
 // spokenDates writes the dates in a report's sentences as the console does.
 func spokenDates(text string) string {
-	return isoDate.ReplaceAllStringFunc(text, func(date string) string {
+	return isoDate().ReplaceAllStringFunc(text, func(date string) string {
 		if at, err := time.Parse(time.RFC3339, date); err == nil {
 			return at.Format("2 Jan 2006, 15:04 UTC")
 		}

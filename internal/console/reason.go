@@ -2,9 +2,10 @@ package console
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/noun"
@@ -55,10 +56,10 @@ var barriers = map[string]string{
 }
 
 var (
-	tensePattern = regexp.MustCompile(`<([^|>]*)\|([^>]*)>`)
-	stampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
+	tensePattern = lazy.Regexp(`<([^|>]*)\|([^>]*)>`)
+	stampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 	// codePattern is a code that the API puts in brackets for programs.
-	codePattern = regexp.MustCompile(` \([a-z]+(_[a-z]+)+\)`)
+	codePattern = lazy.Regexp(` \([a-z]+(_[a-z]+)+\)`)
 )
 
 // reason is a refusal as a sentence, in the past or in the present.
@@ -67,7 +68,7 @@ func (v *visit) reason(r refusal, past bool) string {
 	if template == "" || len(r.facts) == 0 {
 		return v.retold(r)
 	}
-	tense := func(text string) string { return tensePattern.ReplaceAllString(text, either(past, "$2", "$1")) }
+	tense := func(text string) string { return tensePattern().ReplaceAllString(text, either(past, "$2", "$1")) }
 	return sentence(compose(tense(template), func(gap string) phrase {
 		fact := r.facts[gap].String()
 		switch _, units := r.facts["cost"]; gap {
@@ -90,7 +91,7 @@ func (v *visit) retold(r refusal) string {
 	if r.detail == "" {
 		return cmp.Or(bareReasons[r.code], sentence(noun.Spoken(r.code)))
 	}
-	return stampPattern.ReplaceAllStringFunc(codePattern.ReplaceAllString(r.detail, ""), func(stamp string) string {
+	return stampPattern().ReplaceAllStringFunc(codePattern().ReplaceAllString(r.detail, ""), func(stamp string) string {
 		t, err := time.Parse(time.RFC3339, stamp)
 		switch {
 		case err != nil:

@@ -8,9 +8,10 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -84,11 +85,11 @@ func (v *visit) begin(s session) error {
 }
 
 // ownPage is an address that no browser takes for another site's.
-var ownPage = regexp.MustCompile(`^/[a-z][\w%+&=?/.~-]*$`)
+var ownPage = lazy.Regexp(`^/[a-z][\w%+&=?/.~-]*$`)
 
 // next is the page that the visitor wanted before signing in.
 func (v *visit) next() string {
-	if next := v.query.Get("next"); len(next) <= 1000 && ownPage.MatchString(next) {
+	if next := v.query.Get("next"); len(next) <= 1000 && ownPage().MatchString(next) {
 		return next
 	}
 	return "/"

@@ -65,7 +65,7 @@ func withContractDays(code apiv1.Code, detail string) string {
 	if code != apiv1.CodeContractEnded && code != apiv1.CodeContractNotStarted {
 		return detail
 	}
-	return stampPattern.ReplaceAllStringFunc(detail, func(stamp string) string {
+	return stampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
 		t, err := time.Parse(time.RFC3339, stamp)
 		if err != nil {
 			return stamp

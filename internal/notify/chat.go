@@ -2,8 +2,9 @@ package notify
 
 import (
 	"encoding/json"
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 )
@@ -24,7 +25,7 @@ func withChatFields(notice []byte, l *fsm.Letter) ([]byte, error) {
 	text := subject + "\n" + detail
 	// Slack has no way to escape markup, but can be told to read none.
 	if !strings.Contains(l.To.URL, slackPath) {
-		text = markdown.ReplaceAllString(text, `\$0`)
+		text = markdown().ReplaceAllString(text, `\$0`)
 	}
 	fields := map[string]any{"text": entities.Replace(text + "\n" + words.Next), "mrkdwn": false}
 	if strings.Contains(l.To.URL, workflowPath) {
@@ -58,18 +59,18 @@ func card(lines ...string) map[string]any {
 var entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // markdown finds the characters of Mattermost's emphasis, code, links, tables and formulas.
-var markdown = regexp.MustCompile("[\\\\`*_~\\[\\]|$]")
+var markdown = lazy.Regexp("[\\\\`*_~\\[\\]|$]")
 
 // active finds what a chat acts on even if it is escaped: the first character of a mention, a
 // channel, a tag, an emoji or a card's function, and the joints of a link. The group has what looks
 // like that but is to stay whole: an e-mail address, a time, a number, or the end of a clause.
-var active = regexp.MustCompile(`(?i)www\.|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+|\d[:.]\d|[:.]"?\.?(?: |$))|[@~#{\]:.]`)
+var active = lazy.Regexp(`(?i)www\.|([a-z\d]+(?:[.+-][a-z\d]+)*@[a-z\d-]+(?:\.[a-z\d-]+)+|\d[:.]\d|[:.]"?\.?(?: |$))|[@~#{\]:.]`)
 
 // inert breaks all that is active with a space of no width. Notices quote names and notes that users chose.
 func inert(text string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range active.FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range active().FindAllStringSubmatchIndex(text, -1) {
 		if stays := at[2] >= 0; !stays {
 			b.WriteString(text[done:at[1]] + "\u200b")
 			done = at[1]

@@ -2,18 +2,19 @@ package serverstatus
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 var (
-	flexHeading = regexp.MustCompile(`^Users of (\S+?):(?: |$)(.*)`)
-	flexTotals  = regexp.MustCompile(`^\(Total of (\d+) licenses? issued[^;]*; ` +
+	flexHeading = lazy.Regexp(`^Users of (\S+?):(?: |$)(.*)`)
+	flexTotals  = lazy.Regexp(`^\(Total of (\d+) licenses? issued[^;]*; ` +
 		`Total of (\d+) (floating non-reserved )?licenses? in use.*\)`)
 	// A display can look like anything, so the first group takes all that it can.
-	flexHolder   = regexp.MustCompile(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
-	flexSeats    = regexp.MustCompile(`, (\d+) licenses?\b`)
-	flexReserved = regexp.MustCompile(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
+	flexHolder   = lazy.Regexp(`^(.+) \([^() ]+ ?([^()]*)\), start ([^,(:]*:\d\d)(.*)`)
+	flexSeats    = lazy.Regexp(`, (\d+) licenses?\b`)
+	flexReserved = lazy.Regexp(`^(?:(\d+) RESERVATIONs? for |\(Total of .* (\d+) licenses? reserved)`)
 )
 
 // flexNet is the feature that is being read.
@@ -27,7 +28,7 @@ type flexNet struct {
 
 // flexNetLine tells whether it has used up the line.
 func (p *parser) flexNetLine(line string, torn bool) bool {
-	if m := flexHeading.FindStringSubmatch(line); m != nil {
+	if m := flexHeading().FindStringSubmatch(line); m != nil {
 		p.beginFeature(m[1], m[2], torn)
 		return true
 	}
@@ -52,7 +53,7 @@ func (p *parser) beginFeature(name, rest string, torn bool) {
 	p.endFeature(false)
 	e := &entry{Feature: Feature{Name: name}}
 	p.entries = append(p.entries, e)
-	switch m := flexTotals.FindStringSubmatch(rest); {
+	switch m := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
 		e.why = "its server says " + quote(p.down)
 	case m != nil:
@@ -70,7 +71,7 @@ func (p *parser) beginFeature(name, rest string, torn bool) {
 
 // claim takes the line of a holder, a reservation or somebody who waits, and gives the seats that it explains.
 func (f *flexNet) claim(line string) (seats int64, ok bool) {
-	if m := flexHolder.FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
+	if m := flexHolder().FindStringSubmatch(line); len(m) > 4 && !strings.Contains(m[4], "queued for") {
 		who, version := m[1], ""
 		if i := strings.LastIndex(who, " (v"); i >= 0 && strings.HasSuffix(who, ")") {
 			who, version = who[:i], who[i+2:len(who)-1]
@@ -78,13 +79,13 @@ func (f *flexNet) claim(line string) (seats int64, ok bool) {
 		user, rest, _ := strings.Cut(who, " ")
 		machine, _, _ := strings.Cut(rest, " ")
 		seats = 1
-		if count := flexSeats.FindStringSubmatch(m[4]); count != nil {
+		if count := flexSeats().FindStringSubmatch(m[4]); count != nil {
 			seats = number(count[1])
 		}
 		f.feature.Lines = append(f.feature.Lines, Line{user, machine, who, version + " " + m[2] + " " + m[3], seats})
 		return seats, true
 	}
-	if m := flexReserved.FindStringSubmatch(line); m != nil {
+	if m := flexReserved().FindStringSubmatch(line); m != nil {
 		seats = number(m[1] + m[2])
 		f.feature.Reserved += seats
 		return seats, true

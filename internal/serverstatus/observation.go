@@ -6,10 +6,11 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -28,7 +29,7 @@ const (
 	maxWords = 100
 )
 
-var notOfAName = regexp.MustCompile(`[^A-Za-z0-9._-]`)
+var notOfAName = lazy.Regexp(`[^A-Za-z0-9._-]`)
 
 // Parts returns the requests that tell a cluster of a status, and all that they leave out. There is at least one
 // request. That of an empty status makes the server's pools stale.
@@ -54,7 +55,7 @@ func (s Status) Parts(server string, validFor uint32) (parts []apiv1.Observation
 
 // named returns the features that can have a pool, under the names of their products and sorted by those.
 func (s Status) named(server string) (list []Feature, skipped []Skipped) {
-	product := func(name string) string { return notOfAName.ReplaceAllString(name, "_") }
+	product := func(name string) string { return notOfAName().ReplaceAllString(name, "_") }
 	times := map[string]int{}
 	for _, f := range s.Features {
 		times[product(f.Name)]++

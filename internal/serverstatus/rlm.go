@@ -1,20 +1,21 @@
 package serverstatus
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 var (
-	rlmHeading = regexp.MustCompile(`^(\S+) license (pool|usage) status on (\S+)`)
-	rlmProduct = regexp.MustCompile(`^(\S+) v\d[^\s:,]*(?:,.*| \(.*| pool.*)?$`)
-	rlmFigures = regexp.MustCompile(`^count: (\d+),.* in ?use: (\d+)`)
-	rlmReserve = regexp.MustCompile(`# ?res\w*: (\d+)`)
-	rlmNoCount = regexp.MustCompile(`(?i)^(count: )?(uncounted|unlimited|single|token|meter|alias)`)
+	rlmHeading = lazy.Regexp(`^(\S+) license (pool|usage) status on (\S+)`)
+	rlmProduct = lazy.Regexp(`^(\S+) v\d[^\s:,]*(?:,.*| \(.*| pool.*)?$`)
+	rlmFigures = lazy.Regexp(`^count: (\d+),.* in ?use: (\d+)`)
+	rlmReserve = lazy.Regexp(`# ?res\w*: (\d+)`)
+	rlmNoCount = lazy.Regexp(`(?i)^(count: )?(uncounted|unlimited|single|token|meter|alias)`)
 	// A user may have an @, a host can't. Old versions print the handle before the seats.
-	rlmHolder = regexp.MustCompile(`^(\S+) (v[^\s:,]*)(?:, pool: \d+)?: (.+)@([^@(]*?) ?(\(.*\))? ` +
+	rlmHolder = lazy.Regexp(`^(\S+) (v[^\s:,]*)(?:, pool: \d+)?: (.+)@([^@(]*?) ?(\(.*\))? ` +
 		`(\d+)/(\d+) at ([^:]*:\d\d)(.*)`)
-	rlmHandle = regexp.MustCompile(`\(handle: \w+\)`)
+	rlmHandle = lazy.Regexp(`\(handle: \w+\)`)
 )
 
 // rlm is the ISV servers so far, by name and host, and the one whose section is being read.
@@ -43,7 +44,7 @@ type product struct {
 
 // rlmLine tells whether it has used up the line.
 func (p *parser) rlmLine(line string, torn bool) bool {
-	if m := rlmHeading.FindStringSubmatch(line); m != nil {
+	if m := rlmHeading().FindStringSubmatch(line); m != nil {
 		p.beginSection(m[1]+" "+m[3], m[2] == "usage")
 		return true
 	}
@@ -78,7 +79,7 @@ func (p *parser) beginSection(key string, usage bool) {
 }
 
 func (p *parser) poolLine(v *vendor, line string) bool {
-	if m := rlmProduct.FindStringSubmatch(line); m != nil {
+	if m := rlmProduct().FindStringSubmatch(line); m != nil {
 		if v.named = v.products[m[1]]; v.named == nil {
 			v.named = &product{entry: entry{Feature: Feature{Name: m[1]}}}
 			v.products[m[1]] = v.named
@@ -97,13 +98,13 @@ func (p *parser) poolLine(v *vendor, line string) bool {
 
 // add takes the figures of a pool, if the line has them.
 func (e *product) add(line string) bool {
-	m := rlmFigures.FindStringSubmatch(line)
+	m := rlmFigures().FindStringSubmatch(line)
 	if m == nil {
-		return rlmNoCount.MatchString(line)
+		return rlmNoCount().MatchString(line)
 	}
 	count, used := number(m[1]), number(m[2])
 	left, reserved := max(0, count-used), int64(0)
-	if r := rlmReserve.FindStringSubmatch(line); r != nil {
+	if r := rlmReserve().FindStringSubmatch(line); r != nil {
 		reserved = min(number(r[1]), left)
 	}
 	e.counted = true
@@ -116,12 +117,12 @@ func (e *product) add(line string) bool {
 }
 
 func (v *vendor) holder(line string, torn bool) bool {
-	m := rlmHolder.FindStringSubmatch(line)
+	m := rlmHolder().FindStringSubmatch(line)
 	if m == nil {
 		v.torn = torn && !v.closed
 		return false
 	}
-	handle := m[5] + rlmHandle.FindString(m[9])
+	handle := m[5] + rlmHandle().FindString(m[9])
 	v.holders, v.closed, v.torn = true, false, torn && handle == ""
 	if e := v.products[m[1]]; e != nil && !strings.Contains(strings.ToLower(m[9]), "queued") {
 		seats := min(number(m[6])+number(m[7]), maxSeats) // unreserved and reserved ones

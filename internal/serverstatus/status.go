@@ -8,11 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"golang.org/x/text/encoding/charmap"
 
@@ -62,11 +63,11 @@ type Line struct {
 }
 
 var (
-	banner  = regexp.MustCompile(`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
-	running = regexp.MustCompile(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
-	failure = regexp.MustCompile(`^(Error (getting|connecting|reading)|Communications? error|lmgrd is not running|` +
+	banner  = lazy.Regexp(`^(Flexible License Manager|License server status|Vendor daemon status|rlm status on)`)
+	running = lazy.Regexp(`^\S+(: (license server )?UP\b| \d+ Yes \d+$)`)
+	failure = lazy.Regexp(`^(Error (getting|connecting|reading)|Communications? error|lmgrd is not running|` +
 		`\S+ \S+ No \d+$|(\S+: )?(Cannot (connect|read|find)|The desired vendor|(license server )?DOWN\b))`)
-	errorCode = regexp.MustCompile(`\(-\d+(,-?\d+.*)?\)$`)
+	errorCode = lazy.Regexp(`\(-\d+(,-?\d+.*)?\)$`)
 )
 
 // entry is a feature while it is read.
@@ -124,12 +125,12 @@ func (p *parser) line(line string, torn bool) {
 	p.first = cmp.Or(p.first, line)
 	switch {
 	case p.flexNetLine(line, torn), p.rlmLine(line, torn):
-	case banner.MatchString(line):
+	case banner().MatchString(line):
 		p.breakOff()
 		p.isStatus, p.up, p.down = true, false, ""
-	case running.MatchString(line):
+	case running().MatchString(line):
 		p.up = true
-	case failure.MatchString(line), errorCode.MatchString(line):
+	case failure().MatchString(line), errorCode().MatchString(line):
 		p.breakOff()
 		p.down = cmp.Or(p.down, line)
 	}

@@ -7,24 +7,25 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 var (
 	// countable is what a spreadsheet may add up: no number of a phone or a document, whose zeros and digits count.
-	countable = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
+	countable = lazy.Regexp(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
 	// formula begins a cell that a spreadsheet would compute, or one that it would take for the next cell after a semicolon.
-	formula = regexp.MustCompile(`(^|;)([=+\-@＝＋－＠])`)
+	formula = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
 )
 
 // Harmless is a cell of a CSV file that no spreadsheet takes for a formula.
 func Harmless(cell string) string {
-	if countable.MatchString(strings.TrimPrefix(cell, "+")) {
+	if countable().MatchString(strings.TrimPrefix(cell, "+")) {
 		return cell
 	}
-	return formula.ReplaceAllString(cell, "$1'$2")
+	return formula().ReplaceAllString(cell, "$1'$2")
 }
 
 // workbookParts are what every workbook of one sheet has beside the sheet.
@@ -58,7 +59,7 @@ func writeTable(sheet *bytes.Buffer, rows [][]string) {
 		for i, cell := range row {
 			if n == 0 {
 				names[i] = slices.Contains(nameHeads, strings.ToLower(cell))
-			} else if !names[i] && countable.MatchString(cell) {
+			} else if !names[i] && countable().MatchString(cell) {
 				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
 				continue
 			}

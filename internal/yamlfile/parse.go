@@ -9,9 +9,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -31,7 +32,7 @@ type Fault struct {
 
 // Parse returns the file's only document, or nil if the file is empty. The caller bounds its size.
 func Parse(saved []byte) (root *Node, fault *Fault) {
-	data := layout.ReplaceAllFunc(text.Decode(saved), func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) })
+	data := layout().ReplaceAllFunc(text.Decode(saved), func(spaces []byte) []byte { return []byte(text.Spaces(string(spaces))) })
 	lines := bytes.Split(data, []byte("\n"))
 	for i, line := range lines {
 		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
@@ -70,7 +71,7 @@ func Parse(saved []byte) (root *Node, fault *Fault) {
 
 // layout finds the places where YAML needs plain spaces, and a web page or a word processor puts
 // others: at the beginning of a line and behind its key.
-var layout = regexp.MustCompile(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
+var layout = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
 
 // syntaxFault takes line and message from the library's error, without the lines around it.
 func syntaxFault(err error, lines [][]byte) *Fault {

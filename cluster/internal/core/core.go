@@ -6,11 +6,13 @@ package core
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/gossip"
@@ -159,11 +161,13 @@ func (c *Core) TellLeader(id string, without time.Duration) {
 }
 
 // kinds describes the oneof that holds a command's kind.
-var kinds = (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
+var kinds = sync.OnceValue(func() protoreflect.OneofDescriptor {
+	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Oneofs().ByName("kind")
+})
 
 // KindOf returns the name of a command's kind, or "".
 func KindOf(body *fsmpb.Body) string {
-	if f := body.ProtoReflect().WhichOneof(kinds); f != nil {
+	if f := body.ProtoReflect().WhichOneof(kinds()); f != nil {
 		return string(f.Name())
 	}
 	return ""

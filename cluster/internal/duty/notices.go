@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -151,7 +152,7 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter)
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}
 	if !done.Delivered {
-		p.leader.Log.Warn("a notice was not delivered", "delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason", mailAddresses.ReplaceAllString(done.Reason, "*@"))
+		p.leader.Log.Warn("a notice was not delivered", "delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason", mailAddresses().ReplaceAllString(done.Reason, "*@"))
 	}
 	fault := p.leader.Propose(done.Note(l.ID))
 	if errors.Is(fault, errors.ErrUnsupported) {
@@ -167,6 +168,8 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter)
 
 // mailAddresses matches the local part of e-mail addresses. They are masked in the log, because
 // forgetting a person can't remove them from there.
-var mailAddresses = regexp.MustCompile(`[^\s<]+@`)
+var mailAddresses = lazy.Regexp(`[^\s<]+@`)
 
-func loggedReceiver(l *fsm.Letter) string { return mailAddresses.ReplaceAllString(l.Receiver(), "*@") }
+func loggedReceiver(l *fsm.Letter) string {
+	return mailAddresses().ReplaceAllString(l.Receiver(), "*@")
+}

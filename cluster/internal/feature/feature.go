@@ -3,6 +3,7 @@ package feature
 import (
 	"fmt"
 	"hash/fnv"
+	"sync"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -20,7 +21,9 @@ type feature struct {
 }
 
 // ownFeatures are the features of this build.
-var ownFeatures = append(fieldFeatures((&fsmpb.Body{}).ProtoReflect().Descriptor()), rulesFeatures()...)
+var ownFeatures = sync.OnceValue(func() []feature {
+	return append(fieldFeatures((&fsmpb.Body{}).ProtoReflect().Descriptor()), rulesFeatures()...)
+})
 
 // rulesFeatures returns a feature for each revision of the rules that this build can apply.
 func rulesFeatures() (features []feature) {

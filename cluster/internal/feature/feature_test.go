@@ -22,7 +22,7 @@ func TestOwnFeatures(t *testing.T) {
 		t.Errorf("this build lacks %v of its own features and reads snapshots up to %d", own.lacks, own.Snapshot)
 	}
 	hashes := map[uint32]string{}
-	for _, f := range ownFeatures {
+	for _, f := range ownFeatures() {
 		if other, twice := hashes[f.hash]; twice {
 			t.Errorf("%s and %s have the same hash", f.name, other)
 		}
@@ -73,7 +73,7 @@ func TestFeaturesAreFields(t *testing.T) {
 // During an upgrade, the gate drops optional fields that some voter doesn't know, and lets the
 // command through.
 func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
-	old := unheard
+	old := unheard()
 	old.lacks = map[string]bool{"licet.fsm.v1.PutContract.waits": true, "licet.fsm.v1.PutContract.replaces_revoked": true, "licet.fsm.v1.PutContract.binding": true}
 	g := Gate{"lyon": old}
 	command := func(put *fsmpb.PutContract) *fsmpb.Command {
@@ -95,7 +95,7 @@ func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
 // A voter that knows the field `rules` still stops at a revision that it lacks.
 func TestGateChecksTheRevision(t *testing.T) {
 	older := Announcement{Version: "1.0.0", Kinds: fsm.Known()}
-	for _, f := range ownFeatures {
+	for _, f := range ownFeatures() {
 		if f.name != rulesName(fsm.Rules) {
 			older.Features = append(older.Features, f.hash)
 		}

@@ -58,19 +58,19 @@ func (a Announcement) equal(b Announcement) bool {
 // Own returns this build's announcement.
 func Own(version string) Announcement {
 	own := Announcement{Version: version, Kinds: fsm.Known(), Snapshot: fsm.SnapshotVersion, Admissions: true}
-	for _, f := range ownFeatures {
+	for _, f := range ownFeatures() {
 		own.Features = append(own.Features, f.hash)
 	}
 	return own
 }
 
 // unheard is the announcement assumed for a member that has never sent one.
-var unheard = Announcement{Version: "unknown", Kinds: foundingKinds, Snapshot: FoundingSnapshot}.compared()
+var unheard = sync.OnceValue(Announcement{Version: "unknown", Kinds: foundingKinds, Snapshot: FoundingSnapshot}.compared)
 
 // compared returns the announcement with lacks filled in.
 func (a Announcement) compared() Announcement {
 	a.lacks = map[string]bool{}
-	for _, f := range ownFeatures {
+	for _, f := range ownFeatures() {
 		known := len(a.Features) == 0 || slices.Contains(a.Features, f.hash)
 		if f.kind != 0 {
 			known = slices.Contains(a.Kinds, f.kind)
@@ -137,7 +137,7 @@ func (m *Members) Of(id string) Announcement {
 	if a, ok := (*m.members.Load())[id]; ok {
 		return a
 	}
-	return unheard
+	return unheard()
 }
 
 // Hear records a member's announcement. If it has changed, Hear forgets former members and saves

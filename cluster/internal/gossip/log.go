@@ -2,10 +2,11 @@ package gossip
 
 import (
 	stdlog "log"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -25,20 +26,20 @@ func newGossipLog(log hclog.Logger) *stdlog.Logger {
 }
 
 var (
-	gossipLine = regexp.MustCompile(`^(?:\[(\w+)\] |(Err): )?(?:memberlist: )?(.*)`)
+	gossipLine = lazy.Regexp(`^(?:\[(\w+)\] |(Err): )?(?:memberlist: )?(.*)`)
 	// gossipPort matches port numbers, which differ between otherwise equal messages.
-	gossipPort = regexp.MustCompile(`:\d+`)
+	gossipPort = lazy.Regexp(`:\d+`)
 )
 
 // Write implements io.Writer. Each call is one log line.
 func (l gossipLog) Write(line []byte) (int, error) {
-	parts := gossipLine.FindStringSubmatch(strings.TrimSpace(string(line)))
+	parts := gossipLine().FindStringSubmatch(strings.TrimSpace(string(line)))
 	text, level := parts[3], hclog.Info
 	switch kind := parts[1] + parts[2]; {
 	case kind == "DEBUG", strings.HasPrefix(text, "Conflicting address for "): // see gossipConflicts
 		level = hclog.Debug
 	case slices.Contains([]string{"ERR", "ERROR", "Err", "WARN"}, kind):
-		level = l.news.Level("", gossipPort.ReplaceAllString(text, ""))
+		level = l.news.Level("", gossipPort().ReplaceAllString(text, ""))
 	}
 	l.log.Log(level, text)
 	return len(line), nil

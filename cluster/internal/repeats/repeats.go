@@ -5,9 +5,10 @@
 package repeats
 
 import (
-	"regexp"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -28,7 +29,7 @@ type Filter struct {
 
 // currentTime matches the timestamp in crypto/x509's error about a certificate's validity, which
 // differs each time.
-var currentTime = regexp.MustCompile(`current time \S+`)
+var currentTime = lazy.Regexp(`current time \S+`)
 
 // NewFilter returns a Filter that uses now as its clock.
 func NewFilter(now func() time.Time) *Filter {
@@ -40,7 +41,7 @@ func NewFilter(now func() time.Time) *Filter {
 func (f *Filter) Level(about, reason string) hclog.Level {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	what := [2]string{about, currentTime.ReplaceAllString(reason, "")}
+	what := [2]string{about, currentTime().ReplaceAllString(reason, "")}
 	last, known := f.told[what]
 	now := f.now()
 	if len(f.told) == Capacity && !known {

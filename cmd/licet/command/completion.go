@@ -67,7 +67,7 @@ func complete(s *Session) error {
 	if len(s.Args) == 1 {
 		return s.Write([]byte(sh.script))
 	}
-	t := typed{s, &arranger{app: s.Program.App(s.Streams), seen: map[string]bool{}}}
+	t := typed{s, &arranger{app: s.App, seen: map[string]bool{}}}
 	found, files := t.complete(s.Args[1:])
 	var p Page
 	if files {

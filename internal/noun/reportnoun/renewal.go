@@ -3,9 +3,10 @@ package reportnoun
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/noun"
@@ -60,11 +61,11 @@ func Aim(t report.Target) string {
 	return fmt.Sprintf("The target: at most %d in 1,000 needs get no seat within ten minutes, and jobs wait %s at most on average.", t.MissedPerThousand, noun.Count(t.JobWaitMinutes, "minute"))
 }
 
-var pricePattern = regexp.MustCompile(`^(\d{1,9})(?:[.,](\d\d?))?$`)
+var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
 
 // Cents reads a price. It refuses 4,200 and 4.200, which mean different things in different countries.
 func Cents(typed string) (uint64, error) {
-	found := pricePattern.FindStringSubmatch(strings.Join(strings.Fields(typed), ""))
+	found := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(typed), ""))
 	if found == nil {
 		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a separator of thousands", typed)
 	}

@@ -8,9 +8,10 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/licet/licet/internal/lazy"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -52,7 +53,7 @@ type found struct {
 }
 
 // attributeName is RFC 4512's, without options.
-var attributeName = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
+var attributeName = lazy.Regexp(`^([A-Za-z][A-Za-z0-9-]*|\d+(\.\d+)+)$`)
 
 // directoryOf reads the flags.
 func directoryOf(s *command.Session) (*ldapDirectory, error) {
@@ -60,7 +61,7 @@ func directoryOf(s *command.Session) (*ldapDirectory, error) {
 	if !s.IsSet("name-attribute") {
 		d.attribute = "mail"
 	}
-	if !attributeName.MatchString(d.attribute) {
+	if !attributeName().MatchString(d.attribute) {
 		return nil, s.Usagef("--name-attribute: %.80q is not the name of an attribute, such as mail or uid", d.attribute)
 	}
 	if err := directoryAddress(s, d); err != nil {
