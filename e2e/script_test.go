@@ -60,6 +60,7 @@ func (s *script) setup(e *testscript.Env) error {
 	for _, n := range s.nodes {
 		e.Setenv(strings.ToUpper(n.id), n.URL())
 	}
+	e.Setenv("PROGRAM", program)
 	e.Setenv("DATA", s.path(""))
 	e.Setenv("NOBODY", "http://127.0.0.1:1")
 	e.Setenv("MONTH", time.Now().UTC().Format("2006-01"))

@@ -87,7 +87,8 @@ func Status(code Code) int { return meanings[code].status }
 // Detail returns the refusal as a sentence, with its facts filled in.
 func Detail(r *fsmpb.Refusal) string {
 	detail := fill(cmp.Or(endedDetail(r), meaningOf(r).detail), r)
-	if fact(r, "pools") != nil {
+	// In these two, the fact counts other pools than those that were tried.
+	if code := Code(r.Code); fact(r, "pools") != nil && code != GroupInUse && code != TooManyWatched {
 		detail += " No other pool can serve you either."
 	}
 	if fact(r, "own_lease") != nil {

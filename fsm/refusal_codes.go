@@ -55,7 +55,7 @@ var (
 	PoolChanged       = newCode("pool_changed", 412, "Pool {pool} is at revision {revision}, not at {expected}: it was changed meanwhile.", "Look at it again with `licet pool show {pool}` and repeat the change; `licet audit show {revision}` says who made the last one.")
 	ChangedMeanwhile  = newCode("changed_meanwhile", 412, "Somebody has {how} {what} meanwhile: the revision is {revision}, not {expected}.", "Read it again, and repeat your change. `licet audit list` says who made the last one.")
 	TermsExceeded     = newCode("terms_exceeded", 409, "The pool would give {product} {asked}, but contract {contract} allows {allowed}.", "A pool may only be stricter than its contract. Change {field}, or ask the vendor for other terms.")
-	PoolInUse         = newCode("pool_in_use", 409, "Pool {pool} has {used} seat{used:s} in use, {offered} of them offered, and {waiting} ticket{waiting:s} waiting.", "Deactivate it and wait until they are back, or delete it with force, which ends them.")
+	PoolInUse         = newCode("pool_in_use", 409, "Pool {pool} has {used} seat{used:s} in use, {offered} of them offered, and {waiting} ticket{waiting:s} waiting.", "Deactivate it and wait until they are back, or delete it with --force, which ends them.")
 	ContractInUse     = newCode("contract_in_use", 409, "Pool {pool} has {used} of {line} in use from contract {contract}, and its other contracts can't take them over.", "Wait until they are returned, or add a contract that covers their releases and borrows and has room for them. If seats cost more units there, the pool's size and limits need room, too.")
 	PoolInactive      = newDenial("pool_inactive", 409, notYet|Bursts, "Pool {pool} is not active.", "An operator activates it with `licet pool activate {pool}`.")
 	PoolEnded         = newDenial("pool_ended", 409, notAnyMore|Bursts, "Pool {pool} was valid until {end}.", "Ask the operator for a later date.")
@@ -184,5 +184,5 @@ var (
 // watchedAdvice replaces the advice of a refusal that names a watched server.
 var watchedAdvice = map[Code]string{
 	BorrowNotAllowed: "licet only watches these seats. Borrow with the tools of server {server}.",
-	PoolInUse:        "Delete it with force, which ends only licet's own jobs. It comes back if server {server} is observed with this feature.",
+	PoolInUse:        "Delete it with --force, which ends only licet's own jobs. It comes back if server {server} is observed with this feature.",
 }

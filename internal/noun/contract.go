@@ -140,7 +140,6 @@ func Waiting(c contract) []apiv1.NextRevision {
 	return append([]apiv1.NextRevision{*c.Next}, c.Later...)
 }
 
-// allocatedOf has the areas as "primary 25/30".
 // Grants says how many seats and named users a contract has.
 func Grants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
@@ -152,6 +151,7 @@ func Grants(c contract) (list []string) {
 	return list
 }
 
+// allocatedOf has the areas as "primary 25/30".
 func allocatedOf(c contract) (areas []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		areas = append(areas, a.Name+" "+Number(a.Allocated)+"/"+Number(a.Max))

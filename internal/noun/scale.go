@@ -85,7 +85,7 @@ func (s Scale) WithUnit(typed string, most uint64) (n uint64, ok bool) {
 	}
 	whole, ok := amountOf(typed, s.units)
 	if d, err := time.ParseDuration(typed); err == nil && !ok && s.units[0] == timeUnits[0] {
-		whole, ok = uint64(max(d, 0)/time.Second), d >= 0 && d%time.Second == 0 //nolint:gosec // G115: it is not negative
+		whole, ok = uint64(max(d, 0)/time.Second), d >= 0 && d%time.Second == 0
 	}
 	return whole / s.each, ok && whole%s.each == 0
 }
@@ -119,7 +119,9 @@ func amountOf(typed string, units []unit) (uint64, bool) {
 		return 0, false
 	}
 	for _, u := range units {
-		if strings.HasPrefix(strings.ToLower(u.name)+"s", word) {
+		// An abbreviation can have a plural, as in "5 mins", but "ms" is another unit.
+		name := strings.ToLower(u.name)
+		if strings.HasPrefix(name+"s", word) || len(word) > 2 && strings.HasPrefix(name, strings.TrimSuffix(word, "s")) {
 			return n * u.size, true
 		}
 	}

@@ -17,6 +17,7 @@ func TestScalesReadUnits(t *testing.T) {
 		{"ride_out", "1h30m", 5400},
 		{"ride_out", "1.5h", 5400},
 		{"ride_out", "10 Min", 600},
+		{"ride_out", "5 mins", 300},
 		{"ride_out", "2d", 172800},
 		{"ride_out", "0", 0},
 		{"usage_hours", "31d", 744},

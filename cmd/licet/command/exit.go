@@ -96,6 +96,7 @@ func exitCode(e *client.Error) int {
 	return ExitInternal
 }
 
+//nolint:gosec // G101: it is advice, not a token.
 const adviceOnToken = "Run `licet login`, or name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
 
 // AsFailure turns any error into a Failure, and into the JSON that reports it.

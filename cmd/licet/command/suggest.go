@@ -53,7 +53,7 @@ func nearest(word string, names []string) string {
 		return ""
 	}
 	for _, name := range names {
-		if d := distance(word, name); d < least && d < len(name) {
+		if d := distance(word, name); d < least && 2*d <= len(name) {
 			best, least = name, d
 		}
 	}

@@ -152,19 +152,12 @@ func (x *saved) findCredentials(s *command.Session) error {
 	if x.Token = token; err != nil || token != "" && !s.Bool("device") {
 		return err
 	}
-	c, err := x.connect(s)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	// Earlier releases don't have the route, and refuse unknown ones without a token.
-	a, err := c.LoginProvider(s.Ctx())
-	if code := client.CodeOf(err); err != nil && code != apiv1.CodeRouteNotFound && code != apiv1.CodeUnauthorized {
-		return err
-	}
+	named, err := x.askForProvider(s)
 	switch {
-	case err == nil && a.Value.Issuer != "":
-		return x.signIn(s, a.Value)
+	case err != nil:
+		return err
+	case named.Issuer != "":
+		return x.signIn(s, named)
 	case s.Bool("device"):
 		return s.Usagef("--device: the cluster names no OpenID Connect provider; log in with a token")
 	case x.ClientCert != "":
@@ -176,6 +169,24 @@ func (x *saved) findCredentials(s *command.Session) error {
 	}
 	x.Token = text.Word([]byte(typed))
 	return err
+}
+
+// askForProvider returns a provider without an issuer if the cluster names none.
+func (x *saved) askForProvider(s *command.Session) (named apiv1.LoginProvider, err error) {
+	c, err := x.connect(s)
+	if err != nil {
+		return named, err
+	}
+	defer c.Close()
+	a, err := c.LoginProvider(s.Ctx())
+	switch code := client.CodeOf(err); {
+	case err == nil:
+		return a.Value, nil
+	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
+		// Earlier releases don't have the route.
+		return named, nil
+	}
+	return named, err
 }
 
 // connect makes a client from the login alone, so that variables can't hide a mistake in it.

@@ -24,7 +24,7 @@ func Flags(more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "customer", Usage: "only what belongs to `CUSTOMER`, as its contracts name it"},
 		&cli.StringFlag{Name: "only", Usage: "cut the role down to a `TASK`: reports for an auditor, help-desk for a site-operator, observe for an operator"},
 		&cli.BoolFlag{Name: "names", Usage: "for a site-operator, or with --only reports: may see names in reports"},
-		&cli.StringFlag{Name: "instance", Usage: "`SERIAL` number of the instance"},
+		&cli.StringFlag{Name: "instance", Usage: "`SERIAL` number of the instance; for a token, its name works too"},
 		&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` of a client's pools; '*' is all, and 'VENDOR:*' all of a vendor, later ones included"},
 		&cli.StringFlag{Name: "vendor", Usage: "`NAME` of the vendor for the role vendor, if the cluster has several"},
 		&cli.StringFlag{Name: "user", Usage: "the only `USER` of a client (default: any)"},

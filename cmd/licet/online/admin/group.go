@@ -29,17 +29,17 @@ func Group() *cli.Command {
 			&cli.StringSliceFlag{Name: "machine", Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag"},
 			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"})
 	}
-	name := []string{"GROUP"}
+	name, withUsers := []string{"GROUP"}, []string{"GROUP", "[USER...]"}
 	return command.Group("group", "manage groups of users and machines, for the rules of pools",
 		command.Verb{
-			Name: "create", Usage: "create a group", Args: name, Run: groupCreate, New: true,
+			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
 			Flags: append(members(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
 			About: "With --replace, members who leave keep the seats that they have. --dry-run shows who would come and go.",
 		}.OfCustomer().Command(),
 		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
 		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.OfCustomer().Command(),
-		command.Verb{Name: "add", Usage: "add members to a group", Args: name, Flags: members(), Run: groupEdit(true)}.OfCustomer().Command(),
-		command.Verb{Name: "remove", Usage: "remove members from a group", Args: name, Flags: members(), Run: groupEdit(false)}.OfCustomer().Command(),
+		command.Verb{Name: "add", Usage: "add members to a group", Args: withUsers, Flags: members(), Run: groupEdit(true)}.OfCustomer().Command(),
+		command.Verb{Name: "remove", Usage: "remove members from a group", Args: withUsers, Flags: members(), Run: groupEdit(false)}.OfCustomer().Command(),
 		command.Verb{
 			Name: "import", Usage: "set all groups of a file", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: groupImport,
 			About: "FILE is YAML, such as `groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}`.\n" +
@@ -86,7 +86,7 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 	}
 	items := func(flag string) []string { return command.Items(s.StringSlice(flag)) }
 	m := &apiv1.GroupMembers{Machines: items("machine"), Networks: items("network")}
-	for _, typed := range s.StringSlice("user") {
+	for _, typed := range slices.Concat(s.Args[1:], s.StringSlice("user")) {
 		// An empty one is mostly a variable that a script has not set, and would empty the group.
 		people, err := accountlist.Recipients(strings.ReplaceAll(typed, "\n", ";"))
 		if err != nil || len(people) == 0 {
@@ -171,7 +171,7 @@ func existsAlready(err error, what, next string) error {
 }
 
 func namesMembers(s *command.Session) bool {
-	return slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet)
+	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet)
 }
 
 func groupEdit(adds bool) func(*command.Session) error {

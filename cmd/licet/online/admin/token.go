@@ -93,6 +93,9 @@ func tokenCreate(s *command.Session) error {
 	if !s.IsSet("role") && fsm.RoleOfTask(s.String("only")) == "" {
 		return s.Usagef("--role is missing")
 	}
+	if err := resolveInstance(s); err != nil {
+		return err
+	}
 	role, scope, err := role.Read(s)
 	if err != nil {
 		return err
@@ -128,6 +131,19 @@ func tokenCreate(s *command.Session) error {
 		return file.print(s, a.Value)
 	}
 	return printToken(s, a, err)
+}
+
+// resolveInstance replaces a name in --instance by its serial number.
+func resolveInstance(s *command.Session) error {
+	name := s.String("instance")
+	if noun.IsDigits(name) || signed.CheckName("", name) != nil {
+		return nil
+	}
+	serial, err := contracts.SerialOf(s, name)
+	if err != nil {
+		return err
+	}
+	return s.Set("instance", noun.Number(serial))
 }
 
 // checkPerson refuses an empty --person, which would make a secret, and flags that need one.

@@ -185,7 +185,7 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 		case file != "":
 			p.Paragraph("The license key is in %s.", command.Clean(file))
 		case p.Brief:
-			p.Line("`licet instance key %d` prints its license key.", x.Serial)
+			p.Line("`licet instance key %s` prints its new license key.", command.Clean(x.Name))
 		default:
 			p.Line("\nlicense key\n%s", command.Clean(x.Key))
 		}

@@ -17,8 +17,10 @@ import (
 const listInstances = "`licet instance list` shows the instances with their names and serial numbers."
 
 // serialOf reads the first argument, which is an instance's serial number or its name.
-func serialOf(s *command.Session) (uint64, error) {
-	typed := s.Args[0]
+func serialOf(s *command.Session) (uint64, error) { return SerialOf(s, s.Args[0]) }
+
+// SerialOf finds the instance that a name or a serial number stands for.
+func SerialOf(s *command.Session, typed string) (uint64, error) {
 	if noun.IsDigits(noun.Ungrouped(typed)) || signed.CheckName("", typed) != nil {
 		n, err := noun.Whole(typed, 1, noun.MaxExact)
 		if err != nil {

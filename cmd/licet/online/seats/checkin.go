@@ -3,6 +3,7 @@ package seats
 import (
 	"context"
 	"os"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,7 +18,7 @@ import (
 func Checkin() *cli.Command {
 	return command.Verb{
 		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"LEASE|TOKEN"},
-		Flags: command.WriteFlags(handleFlag()), Run: checkin,
+		Flags: command.WriteFlags(handleFlag()), Run: checkin, New: true,
 		About: "A lease needs its number, and the handle from `licet checkout`. It is not an error if the lease has already ended.\n" +
 			"A borrowed seat needs its token, or a file with it; - reads standard input.\n" +
 			"To take back somebody else's seat, use `licet lease revoke`.",
@@ -30,7 +31,15 @@ func checkin(s *command.Session) error {
 	if noun.IsDigits(noun.Ungrouped(s.Args[0])) && (hasHandle(s) || missing != nil) {
 		return checkinLease(s)
 	}
-	token, err := s.ReadSigned("TOKEN", s.Args[0], signed.BorrowKind)
+	text, err := s.ReadGiven("TOKEN", s.Args[0])
+	if !s.Released && !strings.Contains(text, "licet-") {
+		return command.Usagef("Give the number from `licet lease list`, and the handle: `licet checkin LEASE --handle-file FILE`.",
+			"%s: %.60q is neither the number of a lease nor a file with a borrow token", s.Name(), s.Args[0])
+	}
+	if err != nil {
+		return err
+	}
+	token, err := s.Received("TOKEN", text, signed.BorrowKind)
 	if err != nil {
 		return err
 	}

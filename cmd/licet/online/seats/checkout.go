@@ -175,6 +175,9 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(s, c, a, patience)
 	})
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool && poolExists(s, ask.Product) {
+		e.Next = "If you mean the pool " + ask.Product + ", name the product after it: `licet checkout " + ask.Product + " PRODUCT`."
+	}
 	if err != nil {
 		return withOlderNodes(err)
 	}
@@ -214,40 +217,56 @@ func secretOf(s *command.Session, x apiv1.CheckoutDone) (secret, what string) {
 // printDone shows what a checkout came to, its secrets going to a file if --out is set.
 func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 	secret, what := secretOf(s, a.Value)
-	// Who claims an offer has the handle already, maybe in a file.
-	file, held := s.String("out"), s.String("handle-file")
+	file := s.String("out")
 	if file != "" && secret != "" {
 		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
-			return command.Failf(command.ExitInternal, "Run the same command again with --request-id "+a.RequestID+": its answer has the "+what+" again.", "%v", err)
+			next := "The checkout itself was made. Correct --out, and run the command again with --request-id " + a.RequestID + " to get the " + what + "."
+			return command.Failf(command.ExitInternal, next, "%v", err)
 		}
 	}
 	err := command.PrintAnswer(s, a, func(p *command.Page, x apiv1.CheckoutDone) {
-		switch {
-		case x.Lease != nil && p.Brief:
-			confirmLease(p, *x.Lease)
-		case x.Lease != nil:
-			showLease(p, *x.Lease)
-		case x.Ticket != nil && p.Brief:
-			p.Done("create", "ticket %d in the queue of pool %s", x.Ticket.ID, x.Ticket.Pool)
-		case x.Ticket != nil:
-			showTicket(p, *x.Ticket)
-		}
-		switch {
-		case secret == "":
-		case file != "":
-			p.Paragraph("The %s is in %s.", what, command.Clean(file))
-		case held != "":
-			p.Paragraph("The %s is in %s, as before.", what, command.Clean(held))
-		case p.Brief && what == "handle" && x.Lease != nil:
-			p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, x.Lease.ID)
-		default:
-			p.Paragraph("%s\n%s", what, secret)
+		showDone(p, x)
+		if secret != "" {
+			showSecret(s, p, x)
 		}
 	})
 	if err != nil {
 		return err
 	}
 	return wantedSeats(s, a, file)
+}
+
+func showDone(p *command.Page, x apiv1.CheckoutDone) {
+	switch {
+	case x.Lease != nil && p.Brief:
+		confirmLease(p, *x.Lease)
+	case x.Lease != nil:
+		showLease(p, *x.Lease)
+	case x.Ticket != nil && p.Brief:
+		p.Done("create", "ticket %d in the queue of pool %s", x.Ticket.ID, x.Ticket.Pool)
+	case x.Ticket != nil:
+		showTicket(p, *x.Ticket)
+	}
+}
+
+// showSecret prints the handle or the token, or says where it is.
+func showSecret(s *command.Session, p *command.Page, x apiv1.CheckoutDone) {
+	secret, what := secretOf(s, x)
+	// Who claims an offer has the handle already, maybe in a file.
+	file, held := command.Clean(s.String("out")), command.Clean(s.String("handle-file"))
+	advises := p.Brief && x.Lease != nil && !x.Lease.Borrow
+	switch {
+	case advises && file+held != "":
+		p.Line("Check it in with: licet checkin %d --handle-file %s", x.Lease.ID, cmp.Or(file, held))
+	case advises:
+		p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, x.Lease.ID)
+	case file != "":
+		p.Paragraph("The %s is in %s.", what, file)
+	case held != "":
+		p.Paragraph("The %s is in %s, as before.", what, held)
+	default:
+		p.Paragraph("%s\n%s", what, secret)
+	}
 }
 
 func confirmLease(p *command.Page, x apiv1.Lease) {

@@ -106,12 +106,12 @@ func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList
 	})
 }
 
-// poolExists is also true if the cluster doesn't say.
+// poolExists is false if the cluster doesn't say.
 func poolExists(s *command.Session, pool string) bool {
 	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
 		return c.Pool(s.Ctx(), pool, o...)
 	})
-	return client.CodeOf(err) != apiv1.CodePoolNotFound
+	return err == nil
 }
 
 func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.LeaseList], error) {
@@ -121,7 +121,7 @@ func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.L
 	}
 	all.Value.Leases = slices.DeleteFunc(all.Value.Leases, func(x apiv1.Lease) bool { return x.Product != product })
 	if len(all.Value.Leases) == 0 {
-		s.Note("there is no pool %s, and nobody has a seat of a product of that name", product)
+		s.Note("nobody has a seat of a pool or product called %s", product)
 	}
 	all.Raw, err = json.Marshal(all.Value)
 	return all, err

@@ -3,7 +3,6 @@ package seats
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 
 	"github.com/urfave/cli/v2"
@@ -41,6 +40,9 @@ func leaseRevoke(s *command.Session) error {
 		return err
 	}
 	a, err := revoke(s, id)
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeLeaseEnded {
+		e.Next = "There is nothing left to revoke. `licet lease list` shows who has seats now."
+	}
 	return printEnded(s, a, err)
 }
 
@@ -66,15 +68,18 @@ func revokeOfUser(s *command.Session) error {
 		return command.Failf(command.ExitNotFound, "`licet lease list` shows who has seats.", "%.254s has no such lease", s.String("user"))
 	}
 	var answers []*client.Answer[apiv1.LeaseEnded]
-	ended := []json.RawMessage{}
+	ended := []apiv1.LeaseEnded{}
 	var failed error
 	for _, x := range held.Value.Leases {
 		a, err := revoke(s, x.ID)
+		if client.CodeOf(err) == apiv1.CodeLeaseEnded {
+			a, err = &client.Answer[apiv1.LeaseEnded]{Value: apiv1.LeaseEnded{Lease: x.ID, Already: true}}, nil
+		}
 		if failed = err; failed != nil {
 			break
 		}
 		answers = append(answers, a)
-		ended = append(ended, a.Raw)
+		ended = append(ended, a.Value)
 	}
 	if e, ok := errors.AsType[*client.Error](failed); ok && e.Code == apiv1.CodeOutcomeUnknown {
 		e.RequestID, e.Next = "", "Run the same command again."

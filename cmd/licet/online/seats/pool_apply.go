@@ -31,8 +31,9 @@ func applyVerb() *cli.Command {
 		},
 		About: "A file describes one whole pool, so deleting a line removes the rule or restores the default. `licet pool show POOL -o yaml`\n" +
 			"prints the file of an existing pool, and `licet pool example` explains every field.\n" +
-			"licet checks all files before it changes anything, and leaves a pool alone if it matches its file. A new pool is active\n" +
-			"at once. Pools that have no file are not deleted.",
+			"A new pool is active at once. A pool that matches its file is left alone, and pools without a file are not deleted.\n" +
+			"licet checks each file by itself before it changes anything. It can't foresee that several pools together need more\n" +
+			"seats than the contract has; it then stops at the first one that doesn't fit.",
 	}.Command()
 }
 
@@ -132,6 +133,7 @@ func applySteps(s *command.Session, c *client.Client, steps []*step) error {
 		if err := x.try(s.Ctx(), c); err != nil {
 			return x.blame(err)
 		}
+		noteUnknownGroups(s, c, cmp.Or(x.current, new(apiv1.Pool)).Definition, x.wanted)
 	}
 	mayFreeSeats := slices.ContainsFunc(steps, func(x *step) bool { return x.result != nil && x.current != nil })
 	if i := slices.IndexFunc(steps, func(x *step) bool { return x.waits != nil }); i >= 0 && !mayFreeSeats {

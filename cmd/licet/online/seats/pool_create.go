@@ -76,7 +76,7 @@ func poolCreate(s *command.Session) error {
 		if err != nil {
 			return nil, err
 		}
-		noteUnknownGroups(s, c)
+		noteUnknownGroups(s, c, wanted, d)
 		return pooldef.Create(ctx, c, d)
 	})
 	return printPoolChange(s, "create", a, err)

@@ -52,10 +52,14 @@ func poolEdit(s *command.Session) error {
 		err = applyDraft(s, c, file, &now.Value)
 	}
 	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
-	if (err != nil || s.Bool("dry-run")) && len(edited) > 0 && !bytes.Equal(edited, original) {
-		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
-	} else {
+	switch {
+	case err == nil && !s.Bool("dry-run"), len(edited) == 0, bytes.Equal(edited, original):
 		_ = os.Remove(file) // it is a temporary file
+	case client.CodeOf(err) == apiv1.CodePoolChanged:
+		// Applying the file would undo the other change.
+		s.Note("your changes are in %s. Run `licet pool edit %s` again, and copy them from there", file, pool)
+	default:
+		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
 	}
 	return err
 }

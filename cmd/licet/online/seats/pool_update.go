@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -59,9 +58,10 @@ func poolUpdate(s *command.Session) error {
 		return s.Usagef("no flag says what to change; `licet pool edit %s` opens the pool in an editor", pool)
 	}
 	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
+		before := deepCopy(x.Definition)
 		err := poolfile.FromFlags(s, &x.Definition)
 		if err == nil {
-			noteUnknownGroups(s, c)
+			noteUnknownGroups(s, c, before, x.Definition)
 		}
 		return x.Definition, err
 	})
@@ -183,14 +183,15 @@ func noteAllowList(p *command.Page, what string, before, after *apiv1.Restrictio
 	}
 }
 
-// noteUnknownGroups is only a note, because tokens and logins can bring groups of their own.
-func noteUnknownGroups(s *command.Session, c *client.Client) {
-	for _, flag := range []string{"reserve-group", "allow-group", "deny-group"} {
-		for _, text := range command.Items(s.StringSlice(flag)) {
-			group, seats, _ := strings.Cut(text, "=")
-			if _, err := c.Group(s.Ctx(), group); client.CodeOf(err) == apiv1.CodeGroupNotFound && seats != "0" {
-				s.Note("there is no group %s yet; create it with `licet group create %[1]s --user USER`", group)
-			}
+// noteUnknownGroups names the groups that a pool's rules gain although they don't exist. That is no
+// error, because tokens and logins can bring groups of their own.
+func noteUnknownGroups(s *command.Session, c *client.Client, before, after apiv1.PoolDefinition) {
+	for _, group := range noun.GroupsOf(after) {
+		if slices.Contains(noun.GroupsOf(before), group) {
+			continue
+		}
+		if _, err := c.Group(s.Ctx(), group); client.CodeOf(err) == apiv1.CodeGroupNotFound {
+			s.Note("pool %s: there is no group %s yet; create it with `licet group create %[2]s --user USER`", after.Name, group)
 		}
 	}
 }
