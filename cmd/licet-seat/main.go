@@ -19,9 +19,27 @@ import (
 // release is the version of a released program. The linker sets it.
 var release string
 
+const examples = `
+licet-seat run cad -- ./solve model.dat
+licet-seat borrow cad --days 7
+# Activate a computer without a network: write a request there, send it from elsewhere, and load the response
+licet-seat borrow cad --days longest --request cad.request
+licet-seat borrow --for cad.request --out cad.response
+licet-seat borrow --load cad.response
+licet-seat return cad
+licet-seat mine
+licet-seat free
+licet-seat verify intranet.key --public-key cluster.pub
+licet-seat check
+licet-seat keep 1
+licet-seat version
+licet-seat help borrow
+`
+
 func program() command.Program {
 	return command.Program{
 		Desktop: true, Name: "licet-seat", Usage: "take, keep and borrow seats of a licet cluster", Version: command.VersionOf(release),
+		Examples: examples,
 		Commands: []func() *cli.Command{
 			seats.Run, seats.DesktopBorrow, seats.DesktopReturn, seats.DesktopMine, seats.DesktopFree, signing.Verify, check, keep, command.Version,
 		},

@@ -8,3 +8,5 @@ import (
 
 // Scripts that were written for an earlier version find each command and flag.
 func TestCommandsStay(t *testing.T) { commandtest.CommandsStay(t, program()) }
+
+func TestEveryVerbHasAnExample(t *testing.T) { commandtest.HasExamples(t, program()) }

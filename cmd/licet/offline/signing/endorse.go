@@ -1,6 +1,7 @@
 package signing
 
 import (
+	"cmp"
 	"encoding/hex"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/noun"
 )
 
 // statementDays is for how long a statement is good if nobody says.
@@ -25,7 +27,7 @@ func endorseVerb() command.Verb {
 			&cli.BoolFlag{Name: "older-programs", Usage: "let programs built with the client of b008f8e follow this statement, too"},
 			&cli.StringFlag{Name: "revokes", Usage: "`ID` of the key to revoke; with --adds, the new key replaces it"},
 			&cli.StringFlag{Name: "cluster", Usage: "`ID` of the only cluster that may accept it (default: any)"},
-			&cli.Uint64Flag{Name: "days", Usage: "`DAYS` for which the statement is valid, 1 to 366", Value: statementDays},
+			&cli.StringFlag{Name: "days", Usage: "`DAYS` for which the statement is valid, 1 to 366"},
 			&cli.StringFlag{Name: "out", Usage: "write the statement to `FILE`"},
 		),
 		About: "A key can revoke itself and the keys after it in `licet vendors key list`. A new key comes last in that list, or takes\n" +
@@ -64,10 +66,11 @@ func vendorEndorse(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	days := s.Uint64("days")
-	if days == 0 || days > signed.MaxStatementDays {
-		return s.Usagef("--days: %d is not between 1 and %d", days, signed.MaxStatementDays)
+	days, err := s.Whole("days", noun.InDays, 1, signed.MaxStatementDays)
+	if err != nil {
+		return err
 	}
+	days = cmp.Or(days, statementDays)
 	now := time.Now().UTC().Truncate(time.Second)
 	statement := &signed.Statement{
 		Cluster: s.String("cluster"), Name: s.String("name"), Revokes: s.String("revokes"), Issued: now, Expiry: now.AddDate(0, 0, int(days)),

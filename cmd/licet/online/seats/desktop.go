@@ -117,7 +117,7 @@ func borrowDays(text string) (uint32, error) {
 	if text == "longest" {
 		return client.Longest, nil
 	}
-	days, err := noun.Whole(text, 1, signed.MaxBorrowDays)
+	days, err := noun.InDays.Parse(text, 1, signed.MaxBorrowDays)
 	return uint32(days), err //nolint:gosec // G115: it was held to its bounds when it was read
 }
 
