@@ -167,6 +167,9 @@ func (x *mixedStep) outlasts(l *laptop) string {
 func (x *mixedStep) moves() string {
 	x.returned = append(x.returned, x.givenUp...)
 	for _, row := range x.givenUp {
+		if IsOwn(row.contract) {
+			continue // it has no terms, and goes with its pool
+		}
 		var n uint64
 		for _, y := range x.returned {
 			if y.contract == row.contract && y.product == row.product {
