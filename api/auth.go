@@ -113,7 +113,7 @@ func (s *service) byLicenseKey(text string) (fsm.Principal, error) {
 	}
 	if err != nil {
 		p := unauthorized(challengeInvalid, "The license key is incomplete, was altered, or is not from this license server.")
-		p.next = "Copy the whole key again, or ask whoever looks after the licenses for a new one."
+		p.next = "Copy the whole key again, or ask your license administrator for a new one."
 		return fsm.Principal{}, p
 	}
 	return fsm.LicenseeOf(key.Serial), nil

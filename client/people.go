@@ -23,8 +23,8 @@ var (
 )
 
 const (
-	ifItGoesOn = " If that doesn't help, tell whoever looks after the licenses."
-	newFile    = "Ask whoever looks after the licenses for a new connection file or token."
+	ifItGoesOn = " If that doesn't help, tell your license administrator."
+	newFile    = "Ask your license administrator for a new connection file or token."
 )
 
 // Advice returns what an end user can do about the error. It is Next without what is meant for
@@ -43,14 +43,14 @@ func (e *Error) Advice() string {
 		}
 		// Whoever adds accounts to an application can send the vendor a request from there.
 		if e.Code != apiv1.CodeSeatLimitReached {
-			s = toVendor.ReplaceAllString(s, "sk whoever looks after the licenses to talk to the vendor")
+			s = toVendor.ReplaceAllString(s, "sk your license administrator to talk to the vendor")
 		}
 		kept = append(kept, strings.TrimSpace(s))
 	}
 	if kept == nil && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
 		return newFile
 	}
-	return cmp.Or(strings.Join(kept, " "), "Tell whoever looks after the licenses.")
+	return cmp.Or(strings.Join(kept, " "), "Tell your license administrator.")
 }
 
 // adviceOnServer is for the errors whose Next speaks of nodes, logs and request ids. It is "" for others.
@@ -66,7 +66,7 @@ func (e *Error) adviceOnServer() string {
 		return "Check your network or VPN connection, and try again." + ifItGoesOn
 	}
 	if causeOf(e) == "license_ended" {
-		return "Save your work, and ask whoever looks after the licenses to renew it."
+		return "Save your work, and ask your license administrator to renew it."
 	}
 	if e.Status != 0 && ended(e) {
 		return "Save your work, and start the program again."

@@ -33,7 +33,7 @@ func (s *Seat) warnOfLicense(now time.Time) {
 		message = "Your trial ends "
 	}
 	if left > warnBefore {
-		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell whoever looks after the licenses."
+		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell your license administrator."
 	} else {
 		message += "at " + timeOfDay(now, left) + ". Save your work."
 	}

@@ -101,6 +101,31 @@ func TestActivationSurvivesLostResponses(t *testing.T) {
 	}
 }
 
+// K11: after a reinstallation, the machine's own borrow is not in the way of a program or a return.
+func TestActivationSurvivesReinstallation(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 1}")
+	s.wants(s.online("first"), 0, "has borrowed", "borrow cad --days 30")
+	s.wants(s.online("bob"), 3, "1 of 1", "run cad --user bob --wait 0 -- true")
+	s.wants(s.online("bob"), 4, "no seat", "return cad --user bob")
+	s.wants(s.online("second"), 0, "", "run cad --wait 0 -- true")
+	s.wants(s.online("third"), 0, "", "run cad --wait 1m -- true")
+	s.wants(s.offline("third"), 0, "", "run cad --wait 0 -- true")
+	s.wants(s.online("fourth"), 0, "You have returned", "return cad")
+	s.wants(s.online("bob"), 0, "", "run cad --user bob --wait 0 -- true")
+}
+
+// K13: both machines of a move are told what has happened.
+func TestActivationMoves(t *testing.T) {
+	s := openShop(t, "{days: 30, moves: 2}")
+	before, after := s.online("before"), s.online("after")
+	s.wants(before, 0, "has borrowed", "borrow cad --days 30")
+	s.wants(after, 3, "add --move to this command", "borrow cad --days 30 --client new")
+	s.wants(after, 0, "It was moved", "borrow cad --days 30 --client new --move")
+	s.wants(before, 3, "was moved or ended", "borrow cad --days 30")
+	s.wants(before, 0, "The request is in", "borrow cad --days 30 --request @request")
+	s.wants(after, 3, "write the request again", "borrow --for @request --out @response")
+}
+
 // K12: a borrowed seat runs one program, and a clock that was ahead doesn't block it for good.
 func TestActivationRunsOneProgram(t *testing.T) {
 	s := openShop(t, "{days: 30}")
@@ -158,9 +183,10 @@ func TestActivationByBadFiles(t *testing.T) {
 	s.wants(office, 2, "--days can't be used", "borrow --for @request --out @third --days 2")
 	s.wants(lab, 1, "nowhere", "return cad --out @nowhere/return")
 	s.wants(lab, 0, "", "run cad --wait 0 -- true")
+	s.wants(lab, 6, "Close another program", "run cad -- SEAT run cad --wait 0 -- true")
 
 	s.wants(lab, 0, "no longer uses", "return cad --out @lost")
-	s.wants(lab, 2, "connection file", "run cad --wait 0 -- true")
+	s.wants(lab, 2, "licet-seat help borrow", "run cad --wait 0 -- true")
 	s.wants(lab, 3, "was returned", "borrow --load @second")
 	s.wants(lab, 3, "was returned", "borrow --load @first")
 	s.wants(lab, 0, "no longer uses", "return cad --out @return")

@@ -133,7 +133,7 @@ func askToken(ctx context.Context, c *client.Client, endpoint string) finding {
 	if err != nil {
 		f := found("token", "", err)
 		if e := (*client.Error)(nil); errors.As(err, &e) && e.Code == apiv1.CodeUnauthorized {
-			f.Next = "Ask whoever looks after the licenses for a new connection file."
+			f.Next = "Ask your license administrator for a new connection file."
 		}
 		return f
 	}

@@ -41,7 +41,7 @@ var plain = map[apiv1.Code]string{
 	apiv1.CodeChangedMeanwhile:    overtaken,
 	apiv1.CodeUnsupported:         "This needs the new version on all servers, so nothing was changed. Try again when the upgrade is finished.",
 	apiv1.CodeLeaseEnded:          "This seat has ended already.",
-	apiv1.CodeBorrowTokenNeeded:   "This seat is borrowed and works without the server. Return it on the machine that has it, or ask whoever looks after the licenses to end it.",
+	apiv1.CodeBorrowTokenNeeded:   "This seat is borrowed and works without the server. Return it on the machine that has it, or ask your license administrator to end it.",
 }
 
 // problemOf gives every error a status and words.

@@ -100,7 +100,7 @@ func signIn(v *visit) (*page, error) {
 		return signInByLink(v)
 	}
 	var token string
-	f := &form{Title: "Sign in", Lead: "Whoever looks after your licenses can give you a token.", Verb: "Sign in", next: v.next(), most: 32 << 10}
+	f := &form{Title: "Sign in", Lead: "Your license administrator can give you a token.", Verb: "Sign in", next: v.next(), most: 32 << 10}
 	f.line("token", "Token", &token).required().about(apiv1.CodeUnauthorized, apiv1.CodeForbidden).Kind = "password"
 	f.do = func(context.Context) (string, error) {
 		err := v.begin(session{Token: text.Word([]byte(token))})
@@ -111,7 +111,7 @@ func signIn(v *visit) (*page, error) {
 	}
 	p, err := v.fill(f)
 	if p != nil && v.Issuer != nil {
-		p.Lead = "Use your company account, or a token from whoever looks after your licenses."
+		p.Lead = "Use your company account, or a token from your license administrator."
 		p.Actions = []link{{Text: "Sign in with your company account", To: "/sign-in/issuer" + asking("next", v.next()), Main: true}}
 	}
 	return p, err

@@ -57,7 +57,7 @@ func (v *visit) serve(x route) (*page, error) {
 	case err != nil:
 		return nil, err
 	case x.right != "" && !v.may(x.right):
-		return nil, refuse(http.StatusForbidden, "Your role does not allow this. Ask whoever looks after the licenses.")
+		return nil, refuse(http.StatusForbidden, "Your role does not allow this. Ask your license administrator.")
 	case v.r.PathValue("id") != "" && v.id() == 0:
 		return nil, errNoPage
 	case x.page != nil:

@@ -68,6 +68,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		if !inDoubt(err) {
 			// Their seats may have moved to another machine. After a lost response, they may be all that the user has.
 			removeAll(ended)
+			reportRemoved(err, ended)
 		}
 		return apiv1.Lease{}, err
 	}
@@ -96,6 +97,15 @@ func (r Request) survey(ctx context.Context, c *client.Client, earlier []Entry) 
 		}
 	}
 	return nil, ended
+}
+
+// reportRemoved adds to a denial that a borrow which still worked is gone.
+func reportRemoved(err error, removed []Entry) {
+	var e *client.Error
+	if len(removed) == 0 || removed[0].hasExpired() || !errors.As(err, &e) {
+		return
+	}
+	e.Detail += fmt.Sprintf(" Your borrow here (lease %d) was moved or ended, and no longer works.", removed[0].Lease.ID)
 }
 
 func removeAll(entries []Entry) {
@@ -333,7 +343,7 @@ func explainTooOld(err error) error {
 	}
 	return &client.Error{
 		Code: apiv1.CodeUnsupported, Status: e.Status,
-		Next:   "Ask whoever looks after the licenses to finish its upgrade.",
+		Next:   "Ask your license administrator to finish its upgrade.",
 		Detail: "The license server is too old to lock a borrow to a machine, or to move one. Nothing was borrowed.",
 	}
 }

@@ -75,7 +75,7 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	// A checkout that is cancelled gives its seats back, and with them those that it has replaced.
 	lease, err := checkoutAsIs(context.WithoutCancel(ctx), c, x.Checkout)
 	if err != nil {
-		return apiv1.Lease{}, nil, adviseByFile(explainTooOld(err))
+		return apiv1.Lease{}, nil, explainTooOld(err)
 	}
 	r := Request{Ask: x.Checkout, UserUnsaid: x.Own}
 	answer := response{Entry: r.entryOf(*lease, Entry{}, c.Endpoints(), keys.Value.SigningKeys)}
@@ -85,15 +85,6 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 	}
 	file, err = pack(responseFormat, answer)
 	return *lease, file, err
-}
-
-// adviseByFile corrects the advice to move a borrow, which would move it to the connected machine.
-func adviseByFile(err error) error {
-	var e *client.Error
-	if errors.As(err, &e) && e.Facts["movable"] != (apiv1.Fact{}) {
-		e.Next = "To move that borrow, write the request again with `licet-seat borrow --request FILE --move`."
-	}
-	return err
 }
 
 // Load verifies the borrow in a response file, and stores it. endpoints are this machine's addresses for the cluster,

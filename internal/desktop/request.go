@@ -23,6 +23,8 @@ type Request struct {
 	Child bool
 	// UserUnsaid says that a person asks for herself, and that Ask has her login for want of a name.
 	UserUnsaid bool
+	// Offline says that there is no connection file, so that only a borrow can serve.
+	Offline bool
 	// Waits is called when a job waits for a borrowed seat that another job has. Without it, the job asks the cluster.
 	Waits func()
 }

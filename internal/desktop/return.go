@@ -16,14 +16,21 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	if err != nil {
 		return nil, err
 	}
+	// Only the newest token frees the seat.
+	var recovered bool
+	if len(found) == 0 {
+		recovered, err = s.recoverBorrow(ctx, c, r, 0)
+	} else {
+		recovered, err = s.recoverSuccessor(ctx, c, r, found[0])
+	}
+	if err != nil {
+		return nil, err
+	}
+	if recovered {
+		found = s.borrows(r)
+	}
 	if len(found) == 0 {
 		return nil, r.notBorrowed()
-	}
-	if again, lost := r.lostSuccessor(ctx, c, found[0]); lost {
-		if _, err := s.Borrow(ctx, c, again); err != nil {
-			return nil, err
-		}
-		found = s.borrows(r)
 	}
 	for _, e := range found {
 		if failed := giveBack(ctx, c, e); failed != nil {
@@ -40,17 +47,6 @@ func (r Request) notBorrowed() error {
 		Code: CodeNotBorrowed, Next: "There is nothing to give back.",
 		Detail: fmt.Sprintf("%s has borrowed no seat of %s on this machine.", r.Ask.User, r.Ask.Product),
 	}
-}
-
-// lostSuccessor reports whether a borrow was prolonged, and the response lost. Only the newer token frees the seat, so
-// it also returns the request that gets one.
-func (r Request) lostSuccessor(ctx context.Context, c *client.Client, e Entry) (Request, bool) {
-	if !e.isLockedHere() || !e.hasEnded(ctx, c) {
-		return r, false
-	}
-	r.Ask.Pool, r.Ask.BorrowDays, r.Ask.Fingerprint = e.Lease.Pool, 1, e.signed.Lock.Fingerprint
-	next, err := checkout(client.WithDryRun(ctx), c, namedAs(r.Ask, e))
-	return r, err == nil && next.Replaced > e.Lease.ID
 }
 
 func giveBack(ctx context.Context, c *client.Client, e Entry) error {

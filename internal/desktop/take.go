@@ -21,6 +21,7 @@ const askEvery = 30 * time.Second
 
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*Seat, error) {
+	recovered := false
 	for asked := (time.Time{}); ; {
 		borrowed, unusable := s.borrowed(ctx, c, r)
 		if s.resetMarks(ctx, c, r, unusable) {
@@ -32,7 +33,15 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...fu
 		// In the cluster's queue, the job might wait for the end of its own borrow.
 		waits, now := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy), r
 		if now.Ask.Queue = r.Ask.Queue && !waits; !waits || time.Since(asked) > askEvery {
-			seat, err := s.checkout(ctx, c, now, tell...)
+			checkout := s.checkout
+			if unusable == nil && !recovered {
+				checkout = s.checkoutOrRecover
+			}
+			seat, err := checkout(ctx, c, now, tell...)
+			if seat == nil && err == nil {
+				recovered = true
+				continue
+			}
 			if err == nil {
 				return &Seat{Seat: seat}, nil
 			}
@@ -161,9 +170,9 @@ func AfterLicense(err error) string {
 	var e *client.Error
 	switch {
 	case errors.Is(err, client.ErrLicenseEnded):
-		return "Ask whoever looks after the licenses to renew it, and then borrow again."
+		return "Ask your license administrator to renew it, and then borrow again."
 	case errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("license_ended"):
-		return "Ask whoever looks after the licenses to renew it."
+		return "Ask your license administrator to renew it."
 	}
 	return ""
 }
@@ -189,6 +198,9 @@ func isGone(err error) bool {
 // checkout asks the cluster for a seat. If a process of the user's has died here with such a seat,
 // the new lease takes its place. It is not just renewed, because the user can change the store.
 func (s Store) checkout(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*client.Seat, error) {
+	if r.Offline {
+		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
+	}
 	dead, err := r.ofVendor(ctx, c, s.abandoned(r))
 	if err != nil {
 		return nil, err

@@ -148,7 +148,7 @@ func problem(word string, err error) line {
 		message = "The license server can't be reached. " + message
 	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeProjectNotAllowed, apiv1.CodeTTLOutOfBounds, apiv1.CodeProductAmbiguous:
 		// The user has no say in the request.
-		advice = "Tell whoever looks after the licenses, or the application's vendor."
+		advice = "Tell your license administrator, or the application's vendor."
 	}
 	return line{word, "code", string(e.Code), "message", message, "advice", advice}
 }

@@ -140,7 +140,7 @@ func (r *request) connect() (*client.Client, error) {
 	if err != nil {
 		return nil, &client.Error{
 			Code: CodeNoConnection, Detail: "The license server is not known: " + strings.ReplaceAll(err.Error(), "\n", "; ") + ".",
-			Next: "Ask whoever looks after the licenses for a connection file.",
+			Next: "Ask your license administrator for a connection file.",
 		}
 	}
 	r.Endpoints = c.Endpoints()

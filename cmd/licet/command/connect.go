@@ -59,7 +59,11 @@ func (s *Session) Connection() (connection.File, error) {
 	if err == nil || errors.Is(err, connection.ErrNone) && !s.Program.Desktop {
 		return file, nil
 	}
-	return file, Usagef("Ask whoever looks after the licenses for a connection file. `licet token create --connection FILE` writes one.", "%v", err)
+	next := "Ask your license administrator for a connection file. `licet token create --connection FILE` writes one."
+	if errors.Is(err, connection.ErrNone) {
+		next += " For a computer without a network, see `licet-seat help borrow`."
+	}
+	return file, Usagef(next, "%v", err)
 }
 
 // ClientOptions are what the global flags, the environment, the saved login and the connection file

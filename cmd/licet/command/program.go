@@ -86,7 +86,7 @@ func (p Program) renamed(app *cli.App, text string) string {
 	var pairs []string
 	if p.Desktop {
 		pairs = []string{
-			adviceOnToken, "Ask whoever looks after the licenses for a new connection file.", ", or else " + defaultEndpoints, "",
+			adviceOnToken, "Ask your license administrator for a new connection file.", ", or else " + defaultEndpoints, "",
 			"your login or ", "the ", "licet lease mine", p.Name + " mine",
 		}
 	}

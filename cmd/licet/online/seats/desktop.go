@@ -2,6 +2,7 @@ package seats
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -166,17 +167,26 @@ func desktopBorrow(s *command.Session) error {
 	r.Endpoints = c.Endpoints()
 	lease, err := desktop.Open(s.Getenv).Borrow(s.Ctx(), c, r)
 	if err != nil {
-		return forPeople(err)
+		return adviseMove(forPeople(err), "add --move to this command.")
 	}
 	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
 		s.Note("this borrow is shorter than the %s that you asked for, because its pool, contract or extra seats end. "+
-			"If you need it for longer, ask whoever looks after the licenses", noun.Count(days, "day"))
+			"If you need it for longer, ask your license administrator", noun.Count(days, "day"))
 	}
 	if lease.Locked && !r.IsForHere() {
 		s.Note("this borrow is locked to the machine that you are on, as its contract may demand. " +
 			"To activate another machine, borrow there, or write a request file there with --request")
 	}
 	return printBorrow(s, lease, "")
+}
+
+// adviseMove replaces the cluster's advice to move a borrow, whose command lacks the flags that the user gave.
+func adviseMove(err error, how string) error {
+	var e *client.Error
+	if errors.As(err, &e) && e.Facts["movable"] != (apiv1.Fact{}) {
+		e.Next = "If you no longer need it there, " + how
+	}
+	return err
 }
 
 // printBorrow describes a new borrow. next says what to do with it, or is empty.

@@ -79,7 +79,7 @@ func respond(s *command.Session) error {
 	defer out.Discard()
 	lease, response, err := desktop.Respond(s.Ctx(), c, request)
 	if err != nil {
-		return aboutFile(err)
+		return adviseMove(aboutFile(err), "write the request again, with --move added to that command.")
 	}
 	if err := out.All(name, response); err != nil {
 		return err
@@ -133,8 +133,9 @@ func sendReturn(s *command.Session) error {
 		return aboutFile(err)
 	}
 	if len(returned) == 0 && len(ended) > 0 {
-		s.Note("lease %s had already ended. If there is a newer response file for that computer, load it there and "+
-			"return the seat again", noun.Number(ended[0].ID))
+		s.Note("lease %s had already ended, so this file has freed no seat. If that computer has not loaded its "+
+			"newest response file, the seat is still taken: load that file, and return the seat again",
+			noun.Number(ended[0].ID))
 	}
 	return printReturned(s, returned)
 }
@@ -142,13 +143,21 @@ func sendReturn(s *command.Session) error {
 // jobClient returns the client for a job. A desktop that was activated by file has no connection file, and needs none
 // while its borrow lasts. Its client gets the addresses that came with the borrow.
 func jobClient(s *command.Session, ask apiv1.Checkout) (*client.Client, error) {
-	if s.Program.Desktop && !s.IsSet("endpoints") && s.Getenv("LICET_ENDPOINTS") == "" {
-		_, err := connection.Find(s.Getenv, s.Vendor, false)
-		endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Ask: ask})
-		if errors.Is(err, connection.ErrNone) && endpoints != nil {
-			// Without a token it can get no other seat, so it doesn't try for long.
-			return client.New(client.Options{Endpoints: endpoints, Timeout: glance})
-		}
+	if !isOffline(s) {
+		return s.Client()
 	}
-	return s.Client()
+	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Ask: ask})
+	if endpoints == nil {
+		return s.Client() // its error asks for a connection file
+	}
+	return client.New(client.Options{Endpoints: endpoints, Timeout: glance})
+}
+
+// isOffline reports whether this is a desktop that knows no cluster.
+func isOffline(s *command.Session) bool {
+	if !s.Program.Desktop || s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "" {
+		return false
+	}
+	_, err := connection.Find(s.Getenv, s.Vendor, false)
+	return errors.Is(err, connection.ErrNone)
 }

@@ -28,7 +28,7 @@ func TestEachPlaceInTheQueueIsSaidOnce(t *testing.T) {
 func TestRunNamesNoCommands(t *testing.T) {
 	err := forPeople(&client.Error{Detail: "There is no pool desk.", Next: "`licet pool list` shows the pools."})
 	var e *client.Error
-	if !errors.As(err, &e) || e.Next != "Tell whoever looks after the licenses." {
+	if !errors.As(err, &e) || e.Next != "Tell your license administrator." {
 		t.Errorf("%+v", e)
 	}
 }

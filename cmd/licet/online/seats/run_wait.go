@@ -156,7 +156,7 @@ func holdSeat(ctx context.Context, s *command.Session, c *client.Client, ask api
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	r := desktop.Request{Ask: ask, Endpoints: c.Endpoints()}
+	r := desktop.Request{Ask: ask, Endpoints: c.Endpoints(), Offline: isOffline(s)}
 	// A job around this one would never leave the borrow.
 	if !slices.ContainsFunc(namedOuter(s), func(o outerSeat) bool { return o.product == ask.Product && processExists(o.pid) }) {
 		r.Waits = waits

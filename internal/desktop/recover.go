@@ -1,0 +1,83 @@
+package desktop
+
+import (
+	"context"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
+// directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
+
+// recoverBorrow gets such a borrow back if its lease number is above known. It reports whether it has.
+func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, known uint64) (bool, error) {
+	r.Ask = apiv1.Checkout{
+		Pool: r.Ask.Pool, Product: r.Ask.Product, Vendor: r.Ask.Vendor,
+		User: r.Ask.User, Client: r.Ask.Client, Groups: r.Ask.Groups, CostCentre: r.Ask.CostCentre,
+		BorrowDays: 1, // the borrow keeps its end if that is later
+	}
+	if s.id() == "" {
+		return false, nil // a machine without an id has no locked borrow
+	}
+	if err := s.identify(&r); err != nil {
+		return false, notStored(err)
+	}
+	brief, cancel := context.WithTimeout(ctx, glance)
+	defer cancel()
+	next, _ := checkoutAsIs(client.WithDryRun(brief), c, r.Ask) // a denial means that there is none
+	if next == nil || next.Replaced <= known {
+		return false, nil
+	}
+	r.Ask.Pool = next.Pool
+	_, err := s.Borrow(ctx, c, r)
+	return err == nil, err
+}
+
+// recoverSuccessor is like recoverBorrow, for the borrow that has prolonged an entry's.
+func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
+	if !e.isLockedHere() || !e.hasEnded(ctx, c) {
+		return false, nil
+	}
+	r.Ask = namedAs(r.Ask, e)
+	r.Ask.Pool = e.Lease.Pool
+	return s.recoverBorrow(ctx, c, r, e.Lease.ID)
+}
+
+// checkoutOrRecover is like checkout. If no seat is free, the user's own lost borrow may be in the way. It then gets
+// that back instead, and returns neither a seat nor an error.
+func (s Store) checkoutOrRecover(
+	ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket),
+) (*client.Seat, error) {
+	waiting, leaveQueue := context.WithCancel(ctx)
+	var tried, recovered bool
+	try := func() {
+		if !tried {
+			tried = true
+			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // else the request waits or is denied like any other
+		}
+	}
+	seat, err := s.checkout(waiting, c, r, func(t apiv1.Ticket) {
+		if t.State == apiv1.TicketStateWaiting {
+			try()
+		}
+		if recovered {
+			leaveQueue()
+			return
+		}
+		for _, f := range tell {
+			f(t)
+		}
+	})
+	if err == nil && !recovered {
+		return seat, nil // it is held for as long as its context lasts
+	}
+	leaveQueue()
+	if isScarce(err) {
+		try()
+	}
+	if recovered {
+		return nil, nil
+	}
+	return nil, err
+}
