@@ -70,7 +70,7 @@ func TestNodeFaults(t *testing.T) {
 // A panic gives one response with status 500, and is logged with its stack.
 func TestPanics(t *testing.T) {
 	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
-		if slices.Contains([]string{"getHealth", "getDocument", "getProfile"}, op.OperationID) {
+		if slices.Contains([]string{"getHealth", "getDocument", "getProfile", "getLoginProvider"}, op.OperationID) {
 			t.Skip("it does not ask the node")
 		}
 		f.node.panics = true

@@ -127,6 +127,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.MemberEndpoints(ctx)),
 		second(c.RemoveMember(ctx, "lyon")), second(c.ReplaceMember(ctx, "lyon")), second(c.TransferLeadership(ctx, "")), second(c.TransferLeadership(ctx, "lyon")), second(c.Leave(ctx)),
 		second(c.Tokens(ctx, client.NumberPage{After: 3, Limit: 7}, read...)), second(c.Token(ctx, 7, read...)), second(c.Principal(ctx, read...)), second(c.RevokeToken(ctx, 7)),
+		second(c.LoginProvider(ctx)),
 		second(c.RevokedTokens(ctx, client.NumberPage{})), second(c.LimitToken(ctx, 7, apiv1.TokenLimits{MaxLeases: &n})), second(c.Lease(ctx, 7, client.WithHandle("h"))),
 		second(c.Groups(ctx, client.GroupPage{After: "a", Limit: 1}, read...)), second(c.Group(ctx, "g", read...)), second(c.PutGroup(ctx, "g", apiv1.GroupMembers{})),
 		second(c.EditGroup(ctx, "g", apiv1.GroupEdit{})), second(c.DeleteGroup(ctx, "g")), second(c.Explain(ctx, ask, client.FromAddress("10.0.0.1"))),

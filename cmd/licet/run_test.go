@@ -183,7 +183,7 @@ var misuse = []struct {
 	{"token create farm --role site-operator --site=", "--site is empty"},
 	{"token create farm --role site-operator --site a/b", `--site: "a/b" is not a valid name`},
 	{"token create farm --role instance", "--instance: the role instance needs one"},
-	{"token create farm --role instance --instance x", `--instance: "x" is not a whole number`},
+	{"token create farm --role instance --instance a/b", `--instance: "a/b" is not a whole number`},
 	{"token create farm --role auditor --expires soon", `--expires: "soon" is neither a date`},
 	{"token bootstrap now", `"now" is one argument too many`},
 	{"token bootstrap --name a/b", `--name: "a/b" is not a valid name`},

@@ -379,7 +379,7 @@ auth: {operator_token_file: token}
 	s.start()
 	s.followsLeader()
 	before := run(t, []string{"LICET_TOKEN=" + s.token()}, "doctor", "--endpoints", s.url(), "--ca", filepath.Join(s.dir, "ca.pem")).Out
-	if !regexp.MustCompile(`(?s)warn +backups.*warn +recovery.*licet convert`).MatchString(before) {
+	if !regexp.MustCompile(`(?s)warn +backups.*warn +recovery.*licet cluster convert`).MatchString(before) {
 		t.Errorf("doctor says\n%s", before)
 	}
 	s.want(command.ExitUsage, "is not the private key of the authority", "convert", filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)

@@ -38,7 +38,7 @@ func (s *site) follow(part, dir string, change *strings.Replacer) (said string) 
 		if last := &args[len(args)-1]; strings.Contains(*last, ".") {
 			*last = filepath.Join(dir, *last)
 		}
-		if args[0] == "shut-out" || args[0] == "recovery-file" {
+		if slices.Contains(args, "revoke-node") || slices.Contains(args, "recovery-file") {
 			args = append(args, "--config", s.config())
 		}
 		said += s.want(0, "", args...)
