@@ -33,6 +33,7 @@ var routes = []route{
 	{"GET", "/healthz", "", true},
 	{"GET", "/readyz", "", true},
 	{"GET", "/v1/openapi.yaml", "", true},
+	{"GET", "/v1/login", "", true},
 	{"GET", "/metrics", "", false},
 	{"GET", "/debug/pprof/heap", "", false},
 	{"GET", "/v1/status", "", false},

@@ -210,7 +210,7 @@ func (f farm) testNames() {
 	const show = `echo "$LICET_SEAT $LICET_SEAT_NAME $LICET_SEAT_VALUE_ADDRESS"`
 	f.run("named --seat rig-b", show).ends(0).says(`got seat rig-b of named at once.*\n2 rig-b 192.0.2.2\n$`)
 	f.run("named --count 2", show).ends(0).says(`\n1,2 rig-a,rig-b 192.0.2.1\n192.0.2.2\n$`)
-	f.run("named --seat rig-z", show).ends(4).says(`rig-z.*licet pool seats named`)
+	f.run("named --seat rig-z", show).ends(4).says(`rig-z.*licet pool seat list named`)
 	f.run("named --seat rig-a", `$LICET run named --seat rig-a -- true`).ends(3).says(`within a job that already has`)
 	release := f.occupy(apiv1.Checkout{Product: "named", Seat: "rig-b"})
 	j := f.run("named --seat rig-a", `$LICET run named --seat rig-b -- sh -c '`+show+`'`).says(`waiting for seat rig-b of named.*ann on ws-1 has had seat rig-b`)
