@@ -237,12 +237,13 @@ linters:
         path: _test\.go$
 
 formatters:
-  enable: [gofumpt, goimports]
+  # goimports would start the go command for each file, which times out on a busy machine.
+  enable: [gofumpt, gci]
   settings:
     gofumpt:
       module-path: github.com/licet/licet
-    goimports:
-      local-prefixes: [github.com/licet/licet]
+    gci:
+      sections: [standard, default, localmodule]
   exclusions:
     generated: strict
 

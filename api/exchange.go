@@ -10,14 +10,13 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/hashicorp/go-hclog"
 	"github.com/oklog/ulid/v2"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/scim"
+	"github.com/licet/licet/internal/lazy"
 )
 
 // exchange records one request and its response for the log, the metrics and the trace.

@@ -5,9 +5,8 @@ import (
 	"crypto/subtle"
 	"fmt"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/lazy"
 )
 
 // maxHandle is the maximum length of a handle in a request, in bytes. Real handles are shorter.

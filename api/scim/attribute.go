@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/names"
 )
 

@@ -9,10 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/names"
 )
 

@@ -6,10 +6,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"golang.org/x/text/encoding/charmap"
 
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/text"
 )
 

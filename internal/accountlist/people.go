@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/internal/names"
 )
 

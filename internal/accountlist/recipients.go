@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/names"
 )
 

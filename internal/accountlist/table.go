@@ -9,10 +9,9 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/names"
 )
 

@@ -5,7 +5,6 @@ import (
 	"unicode"
 
 	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/internal/names"
 )
 

@@ -7,10 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/noun"
 )
 

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/lazy"
 )
 
 var (

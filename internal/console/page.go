@@ -12,9 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/internal/chart"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/sheet"
 )

@@ -11,12 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/chart"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/noun/reportnoun"
 	"github.com/licet/licet/internal/report"

@@ -11,12 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/text"
 )

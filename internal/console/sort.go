@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/internal/noun"
 )
 

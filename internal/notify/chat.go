@@ -4,9 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/lazy"
 )
 
 // workflowPath is in the address of every Workflows webhook of Teams, whichever cloud hosts it.

@@ -10,12 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/names"
 )
 

@@ -8,10 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/pace"
 )
 

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster/internal/repeats"
+	"github.com/licet/licet/internal/lazy"
 )
 
 // gossipLog adapts memberlist's log. Memberlist logs an error for every message that it can't send

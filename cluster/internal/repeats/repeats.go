@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/internal/lazy"
 )
 
 // Window is how long a failure must stay away before it is a warning again.

@@ -6,9 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/noun"
 	"github.com/licet/licet/internal/report"
 )

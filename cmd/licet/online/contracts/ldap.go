@@ -11,13 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/internal/lazy"
-
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/lazy"
 	"github.com/licet/licet/internal/text"
 )
 
