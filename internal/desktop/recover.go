@@ -44,11 +44,11 @@ func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request
 	return s.recoverBorrow(ctx, c, r, e.Lease.ID)
 }
 
-// checkoutOrRecover is like checkout. If no seat is free, the user's own lost borrow may be in the way. It then gets
-// that back instead, and returns neither a seat nor an error.
-func (s Store) checkoutOrRecover(
+// takeOrRecover is like take. If no seat is free, the user's own lost borrow may be in the way. It then gets that
+// back, and uses it.
+func (s Store) takeOrRecover(
 	ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket),
-) (*client.Seat, error) {
+) (*Seat, error) {
 	waiting, leaveQueue := context.WithCancel(ctx)
 	var tried, recovered bool
 	try := func() {
@@ -57,7 +57,7 @@ func (s Store) checkoutOrRecover(
 			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // else the request waits or is denied like any other
 		}
 	}
-	seat, err := s.checkout(waiting, c, r, func(t apiv1.Ticket) {
+	seat, err := s.take(waiting, c, r, func(t apiv1.Ticket) {
 		if t.State == apiv1.TicketStateWaiting {
 			try()
 		}
@@ -77,7 +77,7 @@ func (s Store) checkoutOrRecover(
 		try()
 	}
 	if recovered {
-		return nil, nil
+		return s.take(ctx, c, r, tell...)
 	}
 	return nil, err
 }

@@ -21,7 +21,13 @@ const askEvery = 30 * time.Second
 
 // Take gives a job or an application a borrowed seat if there is one, and otherwise asks the cluster.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*Seat, error) {
-	recovered := false
+	if len(s.borrows(r)) == 0 {
+		return s.takeOrRecover(ctx, c, r, tell...)
+	}
+	return s.take(ctx, c, r, tell...)
+}
+
+func (s Store) take(ctx context.Context, c *client.Client, r Request, tell ...func(apiv1.Ticket)) (*Seat, error) {
 	for asked := (time.Time{}); ; {
 		borrowed, unusable := s.borrowed(ctx, c, r)
 		if s.resetMarks(ctx, c, r, unusable) {
@@ -33,15 +39,7 @@ func (s Store) Take(ctx context.Context, c *client.Client, r Request, tell ...fu
 		// In the cluster's queue, the job might wait for the end of its own borrow.
 		waits, now := r.Waits != nil && r.Ask.Queue && errors.Is(unusable, errBusy), r
 		if now.Ask.Queue = r.Ask.Queue && !waits; !waits || time.Since(asked) > askEvery {
-			checkout := s.checkout
-			if unusable == nil && !recovered {
-				checkout = s.checkoutOrRecover
-			}
-			seat, err := checkout(ctx, c, now, tell...)
-			if seat == nil && err == nil {
-				recovered = true
-				continue
-			}
+			seat, err := s.checkout(ctx, c, now, tell...)
 			if err == nil {
 				return &Seat{Seat: seat}, nil
 			}

@@ -87,28 +87,8 @@ func tokenBootstrap(s *command.Session) error {
 }
 
 func tokenCreate(s *command.Session) error {
-	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
-		return s.Usagef("%v", err)
-	}
-	if !s.IsSet("role") && fsm.RoleOfTask(s.String("only")) == "" {
-		return s.Usagef("--role is missing")
-	}
-	if err := resolveInstance(s); err != nil {
-		return err
-	}
-	role, scope, err := role.Read(s)
+	wanted, err := wantedToken(s)
 	if err != nil {
-		return err
-	}
-	wanted := apiv1.TokenCreation{
-		Name: s.Args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User, ReadOnly: s.Bool("read-only"),
-		Customer: scope.Customer, Only: scope.Only, Names: scope.Names, Vendor: scope.Vendor, Groups: command.Items(s.StringSlice("group")),
-		Person: s.String("person"),
-	}
-	if err := checkPerson(s); err != nil {
-		return err
-	}
-	if err := readTokenLimits(s, &wanted); err != nil {
 		return err
 	}
 	var file *connectionFile
@@ -124,8 +104,8 @@ func tokenCreate(s *command.Session) error {
 	if err == nil {
 		noteEarlierEnd(s, wanted.Expires, a.Value.Expires)
 	}
-	if err == nil && scope.Customer != "" {
-		noteUnknownCustomer(s, scope.Customer)
+	if err == nil && wanted.Customer != "" {
+		noteUnknownCustomer(s, wanted.Customer)
 	}
 	if err == nil && file != nil && a.Value.Token != "" {
 		return file.print(s, a.Value)
@@ -133,10 +113,38 @@ func tokenCreate(s *command.Session) error {
 	return printToken(s, a, err)
 }
 
+// wantedToken reads the token to create from the command line.
+func wantedToken(s *command.Session) (wanted apiv1.TokenCreation, err error) {
+	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
+		return wanted, s.Usagef("%v", err)
+	}
+	if !s.IsSet("role") && fsm.RoleOfTask(s.String("only")) == "" {
+		return wanted, s.Usagef("--role is missing")
+	}
+	if err := resolveInstance(s); err != nil {
+		return wanted, err
+	}
+	role, scope, err := role.Read(s)
+	if err != nil {
+		return wanted, err
+	}
+	wanted = apiv1.TokenCreation{
+		Name: s.Args[0], Role: apiv1.AccessRole(role), Site: scope.Site, Instance: scope.Instance, Pools: scope.Pools, User: scope.User, ReadOnly: s.Bool("read-only"),
+		Customer: scope.Customer, Only: scope.Only, Names: scope.Names, Vendor: scope.Vendor, Groups: command.Items(s.StringSlice("group")),
+		Person: s.String("person"),
+	}
+	if err := checkPerson(s); err != nil {
+		return wanted, err
+	}
+	err = readTokenLimits(s, &wanted)
+	return wanted, err
+}
+
 // resolveInstance replaces a name in --instance by its serial number.
 func resolveInstance(s *command.Session) error {
 	name := s.String("instance")
-	if noun.IsDigits(name) || signed.CheckName("", name) != nil {
+	isName := signed.CheckName("", name) == nil && !noun.IsDigits(name)
+	if !isName {
 		return nil
 	}
 	serial, err := contracts.SerialOf(s, name)
