@@ -28,11 +28,6 @@ func (b *browser) createInstance(name, users string) *browser {
 	return b.click("Instances", "Create an instance").fill("Name", name, "Users in primary", users).click("Create the instance")
 }
 
-func (b *browser) startPool() *browser {
-	b.t.Helper()
-	return b.click("Create the pool", "Start giving out seats", "Confirm: Start giving out seats")
-}
-
 // Without JavaScript, and the leader dies in the middle.
 func TestBrowserThemis(t *testing.T) {
 	c := startCluster(t, setup{})
@@ -90,10 +85,11 @@ func TestBrowserNitroLM(t *testing.T) {
 	id := startOpenID(t)
 	c := startCluster(t, id.setup())
 	b := manager(t, c, c.Follower(), contractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
-	b.click("Create a pool").fill("Name", "ab", "Seats", "11").click("Create the pool").complains("Lend a", "at least one product")
+	b.click("Create a pool").fill("Name", "ab", "Seats", "11").sees("keep working for 4 hours", "stay taken that long")
+	b.click("Create the pool").complains("Lend a", "at least one product")
 	b.fill("Lend a", "on", "Lend b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").click("Create the pool").complains("Days for which a may be borrowed", "3650")
 	b.fill("Days for which a may be borrowed", "7").click("Create the pool").complains("Seats", "10")
-	b.fill("Seats", "10", "Requests that may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").startPool().sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
+	b.fill("Seats", "10", "Requests that may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
 	b.click("Who may use it", "Change: the whole pool").fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
 	b.fill("Allowed domains", "acme.example", "Allowed addresses", "guest@other.example").click("Save")
 	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {
@@ -133,7 +129,7 @@ func TestBrowserREVEN(t *testing.T) {
 	c := startCluster(t, setup{nodes: sites[:1]})
 	n := c.Leader()
 	b := manager(t, c, n, contractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
-	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Lend team", "on", "Most seats of team", "1", "Lend mono", "on", "Most seats of mono", "2").startPool()
+	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Lend team", "on", "Most seats of team", "1", "Lend mono", "on", "Most seats of mono", "2").click("Create the pool")
 	for _, x := range [][3]string{{"ann", "team", "A"}, {"bob", "team", "A"}, {"eve", "mono", "B"}, {"fay", "mono", "C"}} {
 		c.takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
 	}
@@ -148,6 +144,8 @@ func TestBrowserREVEN(t *testing.T) {
 	b.click("Cancel", "End: bob on ws", "Confirm: End the seat", "Convert: A", "Convert").sees("A mono 1")
 	c.takes(apiv1.Checkout{Pool: "reven", User: "hal", Product: "team", Project: "D"}, "")
 	b.sees("D team 1").click("Change").fill("Note", "For analysts.").click("Save").sees("Pool reven is changed", "For analysts.")
+	b.click("Stop giving out seats", "Confirm: Stop giving out seats")
+	b.click("Start giving out seats", "Confirm: Start giving out seats")
 	b.click("Stop giving out seats", "Confirm: Stop giving out seats", "Delete").sees("3 seats in use").click("Confirm: Delete").sees("No pool is found")
 	b.click("Instances", "Create an instance").fill("Name of the contract", "reven").click("Continue")
 	b.fill("Name", "lab", "Area", "primary", "Users in that area", "2").click("Create the instance").sees("0 of 2")
@@ -164,7 +162,7 @@ func furtherPurchases(t *testing.T, w *week) {
 		text := c.write(id+".yaml", contractYAML(id, 1, 1)+"products:\n  router: {model: floating, quantity: 2}\n")
 		b.must(c.http.PutContract(t.Context(), mustRun(t, "vendor", "sign", text, "--key", c.path("north/vendor.key"))))
 	}
-	b.click("Contracts", "north:spring", "Create a pool").fill("Name", "router", "Seats", "2").startPool()
+	b.click("Contracts", "north:spring", "Create a pool").fill("Name", "router", "Seats", "2").click("Create the pool")
 	b.click("Add a purchase").fill("Contract", "autumn").click("Save").sees("0 of 4 seats in use, from contract north:spring and north:autumn")
 	b.click("Pools", "Which pool serves a product?").fill("Product", "router").click("Show the pools").sees("from pool router")
 
