@@ -143,6 +143,8 @@ var trials = []trial{
 		both := []int{a.cmd.Process.Pid, a.child()}
 		a.send(syscall.SIGSTOP, both...)
 		a.leases(0, 0)
+		// A slow machine may have missed a renewal before the sleep.
+		a.forget("lost unconfirmed", "lost unreachable", "regained")
 		a.send(syscall.SIGCONT, both...)
 		a.leases(1, 1)
 		a.do("check", "held")
@@ -154,6 +156,8 @@ var trials = []trial{
 		both := []int{a.cmd.Process.Pid, a.child()}
 		a.send(syscall.SIGSTOP, both...)
 		a.leases(0, 0)
+		// A slow machine may have missed a renewal before the sleep.
+		a.forget("lost unconfirmed", "lost unreachable", "regained")
 		leave := a.rival()
 		a.do("check")
 		a.send(syscall.SIGCONT, both...)
