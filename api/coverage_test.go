@@ -73,9 +73,10 @@ func documented() []string {
 
 // neverProduced lists documented answers that no test can produce, with the reason.
 var neverProduced = map[string]string{
-	"getHealth 500 internal":   "it calls nothing that could fail",
-	"getDocument 500 internal": "it calls nothing that could fail",
-	"getProfile 500 internal":  "it writes into memory",
+	"getHealth 500 internal":        "it calls nothing that could fail",
+	"getDocument 500 internal":      "it calls nothing that could fail",
+	"getLoginProvider 500 internal": "it calls nothing that could fail",
+	"getProfile 500 internal":       "it writes into memory",
 }
 
 // TestMain checks after a full run that the tests produced every documented response. A missing one

@@ -43,6 +43,8 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var idle apiv1.Renewal
 	_ = json.NewDecoder(r.Body).Decode(&idle)
 	switch code := n.refusal.Load(); {
+	case r.URL.Query().Has("dry_run"):
+		fmt.Fprint(w, `{"lease":{"pool":"p","product":"cad","count":1}}`)
 	case r.URL.Path == "/v1/checkouts" && (code == nil || *code != "unauthorized"):
 		n.refusal.Store(nil)
 		fmt.Fprintf(w, `{"lease":{"id":%d,"pool":"p","product":"cad","count":1,"ttl":3,"idle_after":1,"handle":"h","values":{"tier":"a\tb"}}}`, n.leases.Add(1))
