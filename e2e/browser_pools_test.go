@@ -20,7 +20,7 @@ func renewal(t *testing.T, w *week) {
 	term := lastDay.Format("2 Jan 2006") + ", with grace until " + lastDay.AddDate(0, 0, 14).Format("2 Jan 2006")
 	w.dana().must(w.http.PutContract(t.Context(), revision(1, 21, 2)))
 
-	b := w.dana().sees("on "+term).click("Contracts", "delta").sees("from 1 Jan 2026 until "+term).click("Create a pool")
+	b := w.dana().sees("on "+term).click("Contracts", "delta").sees("from 1 Jan 2026 until " + term).click("Create a pool")
 	b.fill("Name", "cad-lyon", "Seats", "22", "Requests that may wait", "many", "Site", "Le Havre").click("Create the pool")
 	b.complains("Name", "cad-lyon").complains("Seats", "21").complains("Requests that may wait", "whole number").complains("Site", "Le Havre")
 	b.fill("Name", "flow-lyon", "Seats", "10", "Requests that may wait", "9", "Site", "lyon", "Requests of one person that may wait", "2", "Seats of flow that nobody may borrow", "3")
