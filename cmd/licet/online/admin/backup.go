@@ -20,10 +20,12 @@ func Backup() *cli.Command {
 	return command.Verb{
 		Name: "backup", Usage: "write a backup of the cluster to a file", Args: []string{"FILE"}, Run: backUp,
 		Flags: command.ReadFlags(&cli.BoolFlag{Name: "with-signing-key", Usage: "include the cluster's private signing key; only operators may do this, and the audit trail records it"}),
-		About: "The cluster goes on meanwhile. licet checks the backup before it replaces an older FILE, and only you can read it.\n" +
-			"It never replaces the backup of another cluster. If FILE is a directory, it keeps generations there, as nodes do.\n" +
-			"The backup has no private key, unless you use --with-signing-key: also keep the file of `licet cluster recovery-file`.\n" +
-			"`licet cluster debug backup FILE` shows what the backup has.",
+		About: "The cluster keeps running during the backup. licet verifies the backup before it replaces an\n" +
+			"older FILE, and never replaces a backup of another cluster. Only you can read the file.\n" +
+			"If FILE is a directory, licet keeps several generations of backups there, as nodes do.\n" +
+			"The backup contains no private key unless you use --with-signing-key, so also keep the file from\n" +
+			"`licet cluster recovery-file`.\n" +
+			"`licet cluster debug backup FILE` shows what a backup contains.",
 	}.Command()
 }
 
@@ -67,7 +69,9 @@ func backUp(s *command.Session) error {
 	}
 	defer file.Discard()
 	notWritten := func(err error) error {
-		return command.Failf(command.ExitInternal, file.Left()+" Check whether the disk is full, or choose another place.", "%.200s could not be written: %v", name, command.PathError(err))
+		return command.Failf(command.ExitInternal,
+			file.Left()+" Check whether the disk is full, or choose another location.",
+			"%.200s could not be written: %v", name, command.PathError(err))
 	}
 	sink, check := &command.Disk{Writer: file}, checkBackup()
 	shown := s.ProgressOn("backup", 0)
@@ -110,14 +114,15 @@ func addGeneration(dir, fresh string, b *backup.Backup) (string, error) {
 
 func printBackup(s *command.Session, name string, b *backup.Backup) error {
 	if slices.ContainsFunc(b.State.View().Webhooks(), (*fsm.Webhook).Withheld) {
-		s.Note("this backup lacks the addresses of webhooks, which only operators get; add the webhooks again after a restore")
+		s.Note("this backup doesn't include webhook URLs, which only operators may read; " +
+			"add the webhooks again after a restore")
 	}
 	return s.PrintOwn(datadir.Describe(name, b), func(p *command.Page) {
 		p.Line("%s is a backup of cluster %s at index %d, %s.", command.Clean(name), b.Cluster, b.Index, command.Mebibytes(int64(b.Bytes))) //nolint:gosec // G115: sizes of files and disks are below 2^63
 		p.Line("digest %s", b.Digest)
 		p.Line("sha256 %s", b.SHA256)
 		if b.SigningKey != nil {
-			p.Line("It holds the cluster's private signing key: keep it secret.")
+			p.Line("The backup contains the cluster's private signing key. Keep it secret.")
 		}
 	})
 }
@@ -125,8 +130,10 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 // keepOtherCluster refuses to replace the backup of another cluster, which may be its only one.
 func keepOtherCluster(name string, b *backup.Backup) error {
 	if old, err := backup.Describe(name); err == nil && name != "-" && old.Cluster != b.Cluster {
-		return command.Failf(command.ExitRefused, "If the cluster has lost its data, restore that backup. Otherwise name another file, or a directory.",
-			"%.200s is a backup of cluster %s, and this is cluster %s. It was not replaced.", name, old.Cluster, b.Cluster)
+		return command.Failf(command.ExitRefused,
+			"If the cluster has lost its data, restore that backup. Otherwise choose another file, or a directory.",
+			"%.200s is a backup of cluster %s, but this is cluster %s. The file was not replaced.", name, old.Cluster,
+			b.Cluster)
 	}
 	return nil
 }

@@ -15,10 +15,15 @@ import (
 func setClockVerb() command.Verb {
 	return command.Verb{
 		Name: "set-clock", Usage: "set the cluster's time back to the clocks of its nodes", Run: setClock,
-		Flags: command.WriteFlags(&cli.BoolFlag{Name: "forward", Usage: "follow clocks that have jumped ahead, although that ends contracts"}),
-		About: "Correct the nodes' clocks first. Contracts and pools that only the wrong time ended serve again.\n" +
-			"A setback leaves a row in the audit trail, and shows on the vendor's page of usage.\n" +
-			"Use --forward if the cluster really was switched off while a contract ended.",
+		Flags: command.WriteFlags(&cli.BoolFlag{
+			Name:  "forward",
+			Usage: "accept node clocks that have jumped ahead, even though contracts expire as a result",
+		}),
+		About: "Correct the nodes' clocks first. Contracts and pools that expired only because of the wrong time\n" +
+			"become active again.\n" +
+			"Setting the time back is recorded in the audit trail, and appears in the vendor's signed usage\n" +
+			"report.\n" +
+			"Use --forward if a contract really did expire while the cluster was switched off.",
 	}
 }
 
@@ -30,20 +35,23 @@ func setClock(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.ClockSet) {
-		way, unchanged, contracts := "back", "is not ahead of its nodes' clocks", "serve again"
+		way, unchanged, contracts := "back", "is not ahead of its nodes' clocks", "are active again"
 		if s.Bool("forward") {
-			way, unchanged, contracts = "forward", "is not behind its nodes' clocks", "end, or go on with their next revision"
+			way, unchanged, contracts = "forward", "is not behind its nodes' clocks",
+				"expire, or move to their next revision"
 		}
 		if x.From.Equal(x.To) {
-			p.Line("The cluster's time %s, so it stays as it is. `licet status` says whether it is right.", unchanged)
+			p.Line("The cluster's time %s, so it was not changed. `licet status` shows whether it is correct.",
+				unchanged)
 			return
 		}
-		p.Line("The cluster's time goes %s from %s to %s.", way, noun.When(x.From), noun.When(x.To))
+		p.Line("The cluster's time moves %s from %s to %s.", way, noun.When(x.From), noun.When(x.To))
 		if len(x.Contracts) > 0 {
 			p.Line("These contracts %s: %s.", contracts, command.Clean(strings.Join(x.Contracts, ", ")))
 		}
 		if x.Borrows > 0 {
-			p.Line("The wrong date stays on %s. Have each one returned and borrowed again: `licet lease list` shows them.", noun.Count(x.Borrows, "borrow"))
+			p.Line("The wrong date remains on %s. Have each one returned and borrowed again; "+
+				"`licet lease list` shows them.", noun.Count(x.Borrows, "borrowed seat"))
 		}
 	})
 }

@@ -18,22 +18,37 @@ import (
 func Customer() *cli.Command {
 	return command.Group("customer", "host the licenses of your customers",
 		command.Verb{
-			Name: "add", Usage: "give a customer its contract, a pool, a sign-in and a connection file", Args: []string{"FILE"}, Run: customerAdd,
+			Name: "add", Usage: "set up a customer with a contract, a pool, a sign-in and a connection file",
+			Args: []string{"FILE"}, Run: customerAdd,
 			Flags: command.WriteFlags(
-				&cli.BoolFlag{Name: "existing", Usage: "this is a further purchase of the customer who already has this name"},
+				&cli.BoolFlag{
+					Name:  "existing",
+					Usage: "add the contract as another purchase of the existing customer with this name",
+				},
 				&cli.StringFlag{Name: "pool", Usage: "`NAME` of the pool (default: the contract's id)"},
-				&cli.StringFlag{Name: "size", Usage: "`N` seats at a time (default: all that the contract grants)"},
-				&cli.StringFlag{Name: "valid-until", Usage: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"},
-				&cli.BoolFlag{Name: "fixed", Usage: "only operators may change the pool's size and end"},
-				&cli.StringFlag{Name: "person", Usage: "the administrator signs in with the company account `NAME`, and gets no token"},
-				&cli.StringFlag{Name: "connection", Usage: "write the connection file to `FILE` (default: the contract's id and .licet)"},
+				&cli.StringFlag{Name: "size", Usage: "`N` concurrent seats (default: all seats of the contract)"},
+				&cli.StringFlag{
+					Name:  "valid-until",
+					Usage: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day",
+				},
+				&cli.BoolFlag{Name: "fixed", Usage: "allow only operators to change the pool's size and expiry"},
+				&cli.StringFlag{
+					Name:  "person",
+					Usage: "let the administrator sign in with the company account `NAME` instead of a token",
+				},
+				&cli.StringFlag{
+					Name:  "connection",
+					Usage: "write the connection file to `FILE` (default: the contract's id followed by .licet)",
+				},
 				&cli.StringFlag{Name: "out", Usage: "write the administrator's token to `FILE`, which only you can read"}),
-			About: "FILE is the output of `licet vendor sign`; - reads standard input. It can also be a renewal.\n" +
-				"You can repeat the command at any time. It completes what was interrupted, and gives you the same secrets again.",
+			About: "FILE is a contract or a renewal from `licet vendor sign`; - reads standard input.\n" +
+				"It is safe to run the command again. It completes an interrupted setup, and returns the same\n" +
+				"secrets.",
 		}.Command(),
 		command.Verb{
-			Name: "list", Usage: "list the customers by when they are due for renewal", Flags: command.ViewFlags(), Run: customerList,
-			About: "DUE is the next end of a contract or a pool. REFUSALS are those of the last 30 days.",
+			Name: "list", Usage: "list the customers by renewal date", Flags: command.ViewFlags(), Run: customerList,
+			About: "DUE is when the customer's next contract or pool expires. " +
+				"REFUSALS counts the denials of the last 30 days.",
 		}.Command(),
 	)
 }
@@ -58,7 +73,7 @@ func readOrder(s *command.Session) (x apiv1.CustomerOrder, err error) {
 		}
 	}
 	if x.Person != "" && s.IsSet("out") {
-		return x, s.Usagef("--person makes no secret, so --out has nothing to write")
+		return x, s.Usagef("--person creates no secret, so it can't be combined with --out")
 	}
 	if s.IsSet("size") {
 		if x.Size, err = noun.Whole(s.String("size"), 1, signed.MaxQuantity); err != nil {
@@ -130,12 +145,14 @@ func saveSetup(s *command.Session, x apiv1.CustomerSetup, name string, file *con
 		a.Token = ""
 	}
 	if err != nil {
-		return command.Failf(command.ExitInternal, "The customer is added. Run the command again to get its files.", "%v", err)
+		return command.Failf(command.ExitInternal, "The customer was added. Run the command again to get the files.",
+			"%v", err)
 	}
 	return s.PrintOwn(shown, func(p *command.Page) {
 		showSetup(p, x)
 		if shown.Connection != "" {
-			p.Line("\nThe connection file is %s. It leads to %s.", command.Clean(name), strings.Join(file.Endpoints, ", "))
+			p.Line("\nThe connection file is %s. It points to %s.", command.Clean(name),
+				strings.Join(file.Endpoints, ", "))
 		}
 		if a := x.Administrator; shown.File != "" {
 			p.Line("The administrator's token is in %s.", command.Clean(shown.File))

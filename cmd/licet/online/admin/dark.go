@@ -17,11 +17,18 @@ import (
 func declareDarkVerb() command.Verb {
 	return command.Verb{
 		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats", Args: []string{"SITE"},
-		Flags: command.WriteFlags(&cli.BoolFlag{Name: "force", Usage: "do it although a node of the site is cut off and still runs"}), Run: declareDark,
-		About: "A pool with ride_out keeps the seats of a site that doesn't answer; `licet status` shows them.\n" +
-			"Make sure that no program runs there. If only the line is down, the seats are then in use twice.\n" +
-			"The command refuses if a node of the site answers the other nodes, or at one of the endpoints (site_answers).\n" +
-			"It leaves a row in the audit trail, and shows on the vendor's page of usage.",
+		Flags: command.WriteFlags(&cli.BoolFlag{
+			Name: "force", Usage: "continue even if a node at the site is isolated but still running",
+		}),
+		Run: declareDark,
+		About: "A pool with a partition grace period (ride_out) keeps the seats of an unreachable site in use;\n" +
+			"`licet status` shows them.\n" +
+			"Make sure that no program is running at the site. If the site is only isolated by a network\n" +
+			"partition, its seats could be used twice.\n" +
+			"The command fails if a node at the site responds to the other nodes, or at one of the endpoints\n" +
+			"(site_answers).\n" +
+			"Marking a site as down is recorded in the audit trail, and appears in the vendor's signed usage\n" +
+			"report.",
 	}
 }
 
@@ -39,9 +46,9 @@ func declareDark(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.DarkSite) {
-		words := "Site %s is declared dark. That frees %s of %s, each when its lease time is over."
+		words := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."
 		if a.DryRun {
-			words = "Declaring site %s dark would free %s of %s."
+			words = "Marking site %s as down would free %s held by %s."
 		}
 		p.Line(words, command.Clean(x.Site), noun.Count(x.Seats, "seat"), noun.Count(x.Leases, "lease"))
 	})
@@ -58,8 +65,10 @@ func refuseLivingSite(s *command.Session, c *client.Client, site string) error {
 		if v := x.Value; v != nil && (v.Site == site || v.ID == site) && !v.LostData && (!v.Ready || v.Riding != nil && slices.ContainsFunc(*v.Riding, here)) {
 			return &command.Failure{
 				Exit: command.ExitRefused, Code: string(apiv1.CodeSiteAnswers),
-				Detail: "Site " + site + " is not dark: its node " + v.ID + " answers at " + x.Endpoint + ", and programs may be running there.",
-				Next:   "Repair the line. If you know that no program runs there, stop that node, or add --force.",
+				Detail: "Site " + site + " is not down: its node " + v.ID + " responds at " + x.Endpoint +
+					", and programs may be running there.",
+				Next: "Restore the network connection. " +
+					"If you are sure that no program is running there, stop that node or add --force.",
 			}
 		}
 	}

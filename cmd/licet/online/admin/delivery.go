@@ -56,12 +56,12 @@ func noticeResend(s *command.Session) error {
 		}
 		id, err := noun.Whole(text, 1, noun.MaxExact)
 		if err != nil {
-			return s.Usagef("DELIVERY: %v; to resend all that were given up, write dead and nothing else", err)
+			return s.Usagef("DELIVERY: %v; to resend all dead deliveries, use the word dead as the only argument", err)
 		}
 		ids = append(ids, id)
 	}
 	if (dead || len(ids) > 1) && s.IsSet("request-id") {
-		return s.Usagef("--request-id is for one DELIVERY")
+		return s.Usagef("--request-id can only be used with a single DELIVERY")
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
 		if dead {
@@ -103,7 +103,7 @@ func noticeTest(s *command.Session) error {
 	return testReceiver(s, apiv1.NoticeTest{Address: s.Args[0]})
 }
 
-// testReceiver sends a notice and waits for what comes of its first attempt.
+// testReceiver sends a notification and waits for the result of its first attempt.
 func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DeliveryList], error) {
 		sent, err := c.TestNotice(ctx, test)
@@ -122,12 +122,15 @@ func testReceiver(s *command.Session, test apiv1.NoticeTest) error {
 		return err
 	}
 	if list := a.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
-		return command.Failf(command.ExitInternal, "Solve the problem that the reason names. licet tries again by itself; `licet settings notification deliveries` shows the result.", "the notice did not arrive: %s", list[0].Reason)
+		return command.Failf(command.ExitInternal,
+			"Fix the cause of this error. licet retries automatically; "+
+				"`licet settings notification deliveries` shows the result.",
+			"the notification was not delivered: %s", list[0].Reason)
 	}
 	return nil
 }
 
-// arrival waits until a notice with one receiver has arrived, or an attempt has failed.
+// arrival waits until a notification with one recipient is delivered, or an attempt has failed.
 func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
 	ctx, cancel := context.WithTimeout(ctx, testTime)
 	defer cancel()
@@ -141,7 +144,10 @@ func arrival(ctx context.Context, c *client.Client, notice uint64) (*client.Answ
 		}
 		select {
 		case <-ctx.Done():
-			return nil, command.Failf(command.ExitUnknown, "`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows what comes of it.", "notice %d was not sent within %s: others to the same receiver may be before it", notice, testTime)
+			return nil, command.Failf(command.ExitUnknown,
+				"`licet settings notification deliveries --notice "+noun.Number(notice)+"` shows the result.",
+				"notification %d was not sent within %s: other notifications to the same recipient may be ahead of it",
+				notice, testTime)
 		case <-time.After(testPause):
 		}
 	}

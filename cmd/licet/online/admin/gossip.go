@@ -19,17 +19,18 @@ func Gossip() *cli.Command {
 	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
 		command.Verb{
 			Name: "create", Usage: "create the first key, for gossip.key_file of every node", Args: []string{"FILE"}, Run: gossipKeyMake,
-			About: "`licet cluster tls init` also creates one. The command overwrites no file.",
+			About: "`licet cluster tls init` also creates a gossip key. This command never overwrites a file.",
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show which key each member has", Run: gossipKeyShow,
-			About: "The command shows the beginning of each key's hash, and what to do if they differ.",
+			About: "The command shows the start of each key's hash, and what to do if the keys differ.",
 		}.Command(),
 		command.Verb{
 			Name: "rotate", Usage: "give all members a new key, and remove the old one", Run: gossipKeyRotate,
-			About: "No node restarts. Members that are down get the key when they are back. Do this after you removed a node that somebody\n" +
-				"else could use.\n" +
-				"Exit code 3: a member could not take the key (rotation_incomplete). Gossip goes on; run the command again to finish.",
+			About: "No node needs a restart. Members that are down get the key when they come back. Rotate the key\n" +
+				"after you remove a node that somebody else could get access to.\n" +
+				"Exit code 3: a member could not install the key (rotation_incomplete). Gossip keeps working; run\n" +
+				"the command again to finish the rotation.",
 		}.Command(),
 	)
 }
@@ -80,15 +81,19 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	}
 	switch {
 	case keys[""] && len(keys) == 1:
-		return "Gossip is not encrypted.\nnext: Make a key with `licet cluster gossip-key create`, name it as gossip.key_file on every node, and restart them one after the other."
+		return "Gossip is not encrypted.\n" +
+			"next: Create a key with `licet cluster gossip-key create`, set gossip.key_file to it on every node, " +
+			"and restart the nodes one at a time."
 	case keys[""]:
-		return "Some nodes do not encrypt gossip.\nnext: Name gossip.key_file on those, and restart them one after the other."
+		return "Some nodes do not encrypt gossip.\n" +
+			"next: Set gossip.key_file on those nodes, and restart them one at a time."
 	case under:
-		return "A rotation has not finished.\nnext: `licet cluster gossip-key rotate` continues it."
+		return "A key rotation has not finished.\nnext: Run `licet cluster gossip-key rotate` to finish it."
 	case len(keys) > 1:
-		return "The keys differ. The leader corrects this within seconds.\nnext: Run the command again. If nothing changes, look at the leader's log."
+		return "The keys differ. The leader corrects this within seconds.\n" +
+			"next: Run the command again. If nothing changes, check the leader's log."
 	}
-	return "All members that answer have the same key."
+	return "All reachable members have the same key."
 }
 
 func gossipKeyRotate(s *command.Session) error {
@@ -99,9 +104,10 @@ func gossipKeyRotate(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.GossipKeyRotation) {
-		p.Line("Gossip is encrypted with key %s now: %s.", r.Key, strings.Join(r.Reached, ", "))
+		p.Line("Gossip is now encrypted with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
 		for _, m := range r.Missed {
-			p.Line("%s was not reached (%s). It gets the key when it answers.", m.ID, command.Clean(m.Reason))
+			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
+				command.Clean(m.Reason))
 		}
 	})
 }

@@ -22,30 +22,47 @@ import (
 func Group() *cli.Command {
 	members := func() []cli.Flag {
 		return command.ReplaceFlags(
-			&cli.StringSliceFlag{Name: "user", Usage: "`USER`, by login or address, or a mail's recipients; you can repeat the flag"},
-			&cli.StringFlag{Name: "users-from", Usage: "`FILE` with users: a directory's export, a workbook, or one on each line; - reads standard input"},
-			&cli.StringFlag{Name: "name-column", Usage: "`COLUMN` of that file with the users: its title, or its number from 1"},
-			&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of a workbook that has the users"},
+			&cli.StringSliceFlag{
+				Name: "user",
+				Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
+					"you can repeat the flag",
+			},
+			&cli.StringFlag{
+				Name:  "users-from",
+				Usage: "`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input",
+			},
+			&cli.StringFlag{
+				Name:  "name-column",
+				Usage: "`COLUMN` of that file that contains the users: its title, or its number starting at 1",
+			},
+			&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
 			&cli.StringSliceFlag{Name: "machine", Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag"},
 			&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"})
 	}
 	name, withUsers := []string{"GROUP"}, []string{"GROUP", "[USER...]"}
-	return command.Group("group", "manage groups of users and machines, for the rules of pools",
+	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
 		command.Verb{
 			Name: "create", Usage: "create a group", Args: withUsers, Run: groupCreate, New: true,
 			Flags: append(members(), &cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"}),
-			About: "With --replace, members who leave keep the seats that they have. --dry-run shows who would come and go.",
+			About: "With --replace, removed members keep their current seats. " +
+				"--dry-run shows who would be added and removed.",
 		}.OfCustomer().Command(),
 		command.Verb{Name: "list", Usage: "list the groups", Flags: command.ViewFlags(), Run: groupList}.OfCustomer().Command(),
 		command.Verb{Name: "show", Usage: "show a group and its members", Args: name, Flags: command.ViewFlags(), Run: groupShow}.OfCustomer().Command(),
 		command.Verb{Name: "add", Usage: "add members to a group", Args: withUsers, Flags: members(), Run: groupEdit(true)}.OfCustomer().Command(),
 		command.Verb{Name: "remove", Usage: "remove members from a group", Args: withUsers, Flags: members(), Run: groupEdit(false)}.OfCustomer().Command(),
 		command.Verb{
-			Name: "import", Usage: "set all groups of a file", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: groupImport,
-			About: "FILE is YAML, such as `groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}`.\n" +
-				"The groups are set one after the other; others stay. You can repeat the command.",
+			Name: "import", Usage: "create or replace groups from a file", Args: []string{"FILE"},
+			Flags: command.WriteFlags(), Run: groupImport,
+			About: "FILE is YAML, such as\n" +
+				"  groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}\n" +
+				"The groups are imported one at a time, and groups that are not in the file stay unchanged. It is\n" +
+				"safe to run the command again.",
 		}.OfCustomer().Command(),
-		command.Verb{Name: "delete", Usage: "delete a group that no pool names", Args: name, Flags: command.ReplaceFlags(), Run: groupDelete}.OfCustomer().Command(),
+		command.Verb{
+			Name: "delete", Usage: "delete a group that no pool uses", Args: name, Flags: command.ReplaceFlags(),
+			Run: groupDelete,
+		}.OfCustomer().Command(),
 	)
 }
 
@@ -93,13 +110,13 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 			return nil, s.Usagef("--user: %v", cmp.Or(err, errors.New("the value is missing")))
 		}
 		if odd := accountlist.Unlikely(people); odd != "" {
-			s.Note("--user: %.80q is taken as a login, but people hardly sign in with such a name", odd)
+			s.Note("--user: %.80q is treated as a login, but doesn't look like one", odd)
 		}
 		m.Users = append(m.Users, people...)
 	}
 	if !s.IsSet("users-from") {
 		if s.IsSet("name-column") || s.IsSet("sheet") {
-			return nil, s.Usagef("--name-column and --sheet go with --users-from, which is missing")
+			return nil, s.Usagef("--name-column and --sheet require --users-from")
 		}
 		return m, nil
 	}
@@ -110,10 +127,11 @@ func membersOf(s *command.Session) (*apiv1.GroupMembers, error) {
 	}
 	people, notes, err := accountlist.People(file, accountlist.Options{Name: s.String("name-column"), Sheet: s.String("sheet"), Spell: accountlist.Option.Flag})
 	if err != nil {
-		return nil, command.Usagef("docs/directories.md has what lists may look like.", "--users-from %s: %v", name, err)
+		return nil, command.Usagef("docs/directories.md describes the supported list formats.",
+			"--users-from %s: %v", name, err)
 	}
 	if len(people) == 0 {
-		notes = append(notes, "it lists nobody") // a failed export leaves an empty file
+		notes = append(notes, "the file lists no users") // a failed export leaves an empty file
 	}
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)
@@ -192,7 +210,8 @@ func groupEdit(adds bool) func(*command.Session) error {
 
 func groupImport(s *command.Session) error {
 	if s.IsSet("request-id") {
-		return s.Usagef("--request-id: each group is a request of its own, and you can repeat the command without one")
+		return s.Usagef("--request-id can't be used here, because each group is a separate request; " +
+			"it is safe to run the command again without it")
 	}
 	text, err := s.ReadFile("FILE", s.Args[0], command.MaxYAML)
 	if err != nil {
@@ -216,7 +235,7 @@ func groupImport(s *command.Session) error {
 			return c.PutGroup(ctx, name, file.Groups[name])
 		})
 		if err != nil {
-			s.Note("group %s and those after it in the alphabet are not set", name)
+			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
 		}
 		all.Meta, all.Value = a.Meta, append(all.Value, a.Value)
@@ -236,6 +255,6 @@ func groupDelete(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.GroupChange) {
-		p.Line("Group %s is deleted; it had %s.", command.Clean(x.Name), noun.Count(x.RemovedTotal, "member"))
+		p.Line("Group %s was deleted; it had %s.", command.Clean(x.Name), noun.Count(x.RemovedTotal, "member"))
 	})
 }

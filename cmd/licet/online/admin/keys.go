@@ -15,7 +15,10 @@ import (
 func Keys() *cli.Command {
 	return command.Verb{
 		Name: "keys", Usage: "show the public keys of the vendors and the cluster", Run: showKeys,
-		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write the cluster's keys to `FILE` (PEM), for `licet verify`; - writes only them to the output"}),
+		Flags: command.ReadFlags(&cli.StringFlag{
+			Name:  "out",
+			Usage: "write the cluster's keys to `FILE` (PEM), for `licet verify`; with -, print only the keys",
+		}),
 	}.Command()
 }
 
@@ -49,10 +52,11 @@ func showKeys(s *command.Session) error {
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
 		if len(k.SigningKeys) > 0 {
-			p.Line("\nTo sign contracts for this cluster alone, the vendor writes into them:\n  cluster_key: %s", command.Clean(command.PemLine(k.SigningKeys[0].Pem)))
+			p.Line("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
+				command.Clean(command.PemLine(k.SigningKeys[0].Pem)))
 		}
 		if file != "" {
-			p.Line("\nThe keys that sign license keys are in %s.", command.Clean(file))
+			p.Line("\nThe public keys for verifying license keys are in %s.", command.Clean(file))
 		}
 	})
 }

@@ -1,4 +1,4 @@
-// Package admin has the commands that administer a cluster: members, keys, tokens, settings, notices and backups.
+// Package admin has the commands that administer a cluster: members, keys, tokens, settings, notifications and backups.
 package admin
 
 import (
@@ -21,30 +21,36 @@ func Cluster() *cli.Command {
 		health.Members(),
 		command.Verb{
 			Name: "transfer", Usage: "move leadership to another voter", Run: clusterTransfer,
-			Flags: []cli.Flag{&cli.StringFlag{Name: "to", Usage: "`ID` of the new leader (default: at the most preferred site, the node that is most up to date)"}},
+			Flags: []cli.Flag{&cli.StringFlag{
+				Name:  "to",
+				Usage: "`ID` of the new leader (default: the most up-to-date node at the most preferred site)",
+			}},
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "remove a member that is gone for good", Args: []string{"ID"}, Run: clusterRemove,
-			About: "The cluster refuses this if too few healthy voters would remain. If the node still runs, it stops with exit code 8;\n" +
-				"better let it leave with `licet cluster leave`.\n" +
-				"To bring the machine back later, empty its data directory, start it and run `licet cluster replace`.",
+			Name: "remove", Usage: "remove a member that is permanently gone", Args: []string{"ID"}, Run: clusterRemove,
+			About: "The cluster rejects the removal if too few healthy voters would remain. If the node is still\n" +
+				"running, it exits with status 8; for a running node, prefer `licet cluster leave`.\n" +
+				"To bring the machine back later, empty its data directory, start the node and run\n" +
+				"`licet cluster replace`.",
 		}.Command(),
 		replaceVerb().Command(),
 		declareDarkVerb().Command(),
 		setClockVerb().Command(),
 		command.Verb{
-			Name: "join-token", Usage: "create a token with which a node can join", Args: []string{"ID"}, Run: clusterJoinToken,
+			Name: "join-token", Usage: "create a token that lets a node join", Args: []string{"ID"},
+			Run: clusterJoinToken,
 			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which the token is valid, 1m to 24h (default 1h)"},
 				&cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"},
 			},
-			About: "A node needs the token if cluster.require_join_token is set. Put it into the file that cluster.join_token_file names.\n" +
-				"It works only for the node with this id and its certificate.\n" +
-				"With a token, a node that lost its data comes back by itself, whether tokens are required or not.",
+			About: "A node needs the token if cluster.require_join_token is set. Save it in the file that\n" +
+				"cluster.join_token_file points to. The token works only for the node with this id and its\n" +
+				"certificate.\n" +
+				"With a token, a node that lost its data rejoins automatically, even if tokens are not required.",
 		}.Command(),
 		command.Verb{
 			Name: "leave", Usage: "make a node leave the cluster and stop", Run: clusterLeave,
-			About: "Name only this node in --endpoints.",
+			About: "Set --endpoints to the address of that node only.",
 		}.Command(),
 		signingKeyCommand(),
 		datadir.Recover(),
@@ -63,7 +69,8 @@ func changeMembers(s *command.Session, done string, send func(*client.Client) (*
 func clusterTransfer(s *command.Session) error {
 	to := s.String("to")
 	if s.IsSet("to") && !command.IsNodeID(to) {
-		return s.Usagef("--to: %.80q is not a node id: use a-z, 0-9 and, inside, -", to)
+		return s.Usagef("--to: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
+			to)
 	}
 	done := "Leadership was moved."
 	if to != "" {
@@ -77,10 +84,12 @@ func clusterTransfer(s *command.Session) error {
 func clusterRemove(s *command.Session) error {
 	id := s.Args[0]
 	if !command.IsNodeID(id) {
-		return s.Usagef("ID: %.80q is not a node id: use a-z, 0-9 and, inside, -", id)
+		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
-	return changeMembers(s, "Member "+id+" was removed. Its disk still has the operator's token, the signing key and, after `licet init`, the authority's key.\n"+
-		"next: Wipe that disk. If you can't, run `licet cluster revoke-node "+id+"` as root on a node.", func(c *client.Client) (*client.Answer[struct{}], error) {
+	done := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
+		"if the cluster was created with `licet init`, the CA key.\n" +
+		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
+	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.RemoveMember(s.Ctx(), id)
 	})
 }
@@ -88,7 +97,7 @@ func clusterRemove(s *command.Session) error {
 func clusterJoinToken(s *command.Session) error {
 	id := s.Args[0]
 	if !command.IsNodeID(id) {
-		return s.Usagef("ID: %.80q is not a node id: use a-z, 0-9 and, inside, -", id)
+		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
 	}
 	seconds, err := s.Whole("ttl", noun.InSeconds, 60, 24*3600)
 	if err != nil {
@@ -109,7 +118,7 @@ func clusterJoinToken(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]any{"node": id, "expires": a.Value.Expires, "file": file}, func(p *command.Page) {
-		p.Line("%s lets %s join until %s.", file, id, noun.When(a.Value.Expires))
+		p.Line("The token in %s lets %s join until %s.", file, id, noun.When(a.Value.Expires))
 	})
 }
 
@@ -119,10 +128,11 @@ func clusterLeave(s *command.Session) error {
 		return err
 	}
 	if n := len(o.Endpoints); n != 1 {
-		return command.Usagef("Name the node's address alone: `licet cluster leave --endpoints http://HOST:PORT`.",
-			"%s: there are %d endpoints, so it is not clear which node is to leave", s.Name(), n)
+		return command.Usagef("Specify only that node's address: `licet cluster leave --endpoints http://HOST:PORT`.",
+			"%s: there are %d endpoints, so it is unclear which node should leave", s.Name(), n)
 	}
-	return changeMembers(s, "The node at "+o.Endpoints[0]+" left the cluster and stops.", func(c *client.Client) (*client.Answer[struct{}], error) {
+	done := "The node at " + o.Endpoints[0] + " left the cluster and is stopping."
+	return changeMembers(s, done, func(c *client.Client) (*client.Answer[struct{}], error) {
 		return c.Leave(s.Ctx())
 	})
 }

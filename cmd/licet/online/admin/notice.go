@@ -12,18 +12,27 @@ import (
 // Notice is `licet settings notification`.
 func Notice() *cli.Command {
 	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
-		command.Verb{Name: "list", Usage: "list the notifications, the oldest first", Flags: command.ViewFlags(), Run: noticeList}.Command(),
 		command.Verb{
-			Name: "deliveries", Usage: "show whether notifications have arrived, and why not", Run: noticeDeliveries,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "state", Usage: "only those in `STATE`: waiting, delivered or dead"}, &cli.StringFlag{Name: "notice", Usage: "only those of `NOTICE`"}),
-			About: "If a delivery fails, licet tries again for a day, at growing intervals. Then the delivery is dead.\n" +
-				"`licet settings notification resend` sends it again.",
+			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(), Run: noticeList,
 		}.Command(),
 		command.Verb{
-			Name: "resend", Usage: "send deliveries again at once", Args: []string{"DELIVERY..."}, Flags: command.WriteFlags(), Run: noticeResend,
+			Name: "deliveries", Usage: "show whether notifications were delivered, and why any failed",
+			Run: noticeDeliveries,
+			Flags: command.ViewFlags(
+				&cli.StringFlag{Name: "state", Usage: "show only deliveries in `STATE`: waiting, delivered or dead"},
+				&cli.StringFlag{Name: "notice", Usage: "show only deliveries of notification number `NOTICE`"}),
+			About: "If a delivery fails, licet retries for a day, at increasing intervals. After that, its state is\n" +
+				"dead. `licet settings notification resend` sends it again.",
+		}.Command(),
+		command.Verb{
+			Name: "resend", Usage: "retry deliveries now", Args: []string{"DELIVERY..."}, Flags: command.WriteFlags(),
+			Run:   noticeResend,
 			About: "DELIVERY is a number, or the word dead for all dead deliveries.",
 		}.Command(),
-		command.Verb{Name: "test", Usage: "send a test mail, and wait until it has arrived", Args: []string{"ADDRESS"}, Flags: command.WriteFlags(), Run: noticeTest}.Command(),
+		command.Verb{
+			Name: "test", Usage: "send a test email, and wait until it is delivered", Args: []string{"ADDRESS"},
+			Flags: command.WriteFlags(), Run: noticeTest,
+		}.Command(),
 	)
 }
 

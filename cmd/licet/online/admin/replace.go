@@ -27,26 +27,30 @@ const (
 
 func replaceVerb() command.Verb {
 	return command.Verb{
-		Name: "replace", Usage: "bring back a node that lost its data, or replace it by a new node", Args: []string{"ID", "[NEW]"}, Run: clusterReplace,
+		Name: "replace", Usage: "bring back a node that lost its data, or replace it with a new node",
+		Args: []string{"ID", "[NEW]"}, Run: clusterReplace,
 		Flags: []cli.Flag{&cli.StringFlag{Name: "wait", Usage: "wait up to `DURATION` until the node has caught up (default 10m)"}},
-		About: "With ID alone: the node has lost its data, has left or was removed. Start it with its configuration, its certificate\n" +
-			"and an empty data directory. It joins again under the same name.\n" +
-			"With NEW: start the new node. When it has caught up, licet removes ID, which stops if it still runs. The number of\n" +
-			"voters never drops meanwhile.\n" +
-			"You can start the node before this command, or while it waits. You can repeat the command at any time.",
+		About: "Use ID alone if the node has lost its data, has left or was removed. Start the node with its\n" +
+			"configuration, its certificate and an empty data directory. It rejoins under the same name.\n" +
+			"With NEW, start the new node. When it has caught up, licet removes ID, which stops if it is\n" +
+			"still running. The number of voters never drops during the replacement.\n" +
+			"You can start the node before you run this command, or while the command waits. It is safe to\n" +
+			"run the command again at any time.",
 	}
 }
 
 func clusterReplace(s *command.Session) error {
 	for i, id := range s.Args {
 		if !command.IsNodeID(id) {
-			return s.Usagef("%s: %.80q is not a node id: use a-z, 0-9 and, inside, -", []string{"ID", "NEW"}[i], id)
+			return s.Usagef("%s: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
+				[]string{"ID", "NEW"}[i], id)
 		}
 	}
 	before := s.Args[0]
 	after := s.Args[len(s.Args)-1]
 	if len(s.Args) == 2 && before == after {
-		return s.Usagef("ID and NEW are both %s; name it once to bring it back with an empty data directory", before)
+		return s.Usagef("ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW",
+			before)
 	}
 	wait, err := s.Duration("wait", replaceWait, 1, command.LongestDuration)
 	if err != nil {
@@ -65,7 +69,7 @@ func clusterReplace(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"old": before, "new": after}, func(p *command.Page) {
-		p.Line("%s is in the place of %s.", after, before)
+		p.Line("%s has replaced %s.", after, before)
 	})
 }
 
@@ -119,7 +123,8 @@ func (r *replacement) caughtUp(ctx context.Context) (*apiv1.Member, error) {
 		if state == "" && errors.As(err, &problem) {
 			return nil, err
 		}
-		return nil, command.Failf(command.ExitUnreachable, "Look at the log of "+r.after+", then run the same command again.", "%s was not removed: %s", r.before, state)
+		return nil, command.Failf(command.ExitUnreachable,
+			"Check the log of "+r.after+", then run the same command again.", "%s was not removed: %s", r.before, state)
 	}
 }
 
@@ -130,9 +135,10 @@ func standing(old, fresh *apiv1.Member, id string) (string, error) {
 	case fresh == nil:
 		return "waiting for " + id + " to join", nil
 	case votes && fresh.Replica && !fresh.Voter && old != nil:
-		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.", "%s is a replica and never votes, but %s does", id, old.ID)
+		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.",
+			"%s is a replica and never votes, but %s is a voter", id, old.ID)
 	case !fresh.Healthy:
-		return fmt.Sprintf("waiting for %s to keep up", id), nil
+		return fmt.Sprintf("waiting for %s to catch up", id), nil
 	case votes && !fresh.Voter && !fresh.Replica:
 		return fmt.Sprintf("waiting for %s to become a voter", id), nil
 	}
@@ -160,7 +166,7 @@ func (r *replacement) say(state string) {
 func (r *replacement) comeBack(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
-	id, done := r.after, r.after+" has its data: there is nothing to replace."
+	id, done := r.after, r.after+" still has its data, so there is nothing to replace."
 	state := ""
 	for looks := 1; ; looks++ {
 		a, err := r.client.Members(ctx)
@@ -170,7 +176,7 @@ func (r *replacement) comeBack(wait time.Duration) error {
 				return r.PrintOwn(map[string]string{"old": id, "new": id}, func(p *command.Page) { p.Line("%s", done) })
 			}
 			r.say(state)
-			done = id + " is back."
+			done = id + " has rejoined the cluster."
 			// The leader refuses a node that runs with other data than the cluster, and says what to do.
 			if m == nil || m.Index == nil || health.LostData(*m) || !m.Healthy {
 				_, err = r.client.ReplaceMember(ctx, id)
@@ -185,7 +191,8 @@ func (r *replacement) comeBack(wait time.Duration) error {
 			return err
 		}
 		if !pace.Sleep(ctx, replaceLook) {
-			return command.Failf(command.ExitUnreachable, "Look at the log of "+id+", then run the same command again.", "%s is not back: %s", id, cmp.Or(state, "no node says who the members are"))
+			return command.Failf(command.ExitUnreachable, "Check the log of "+id+", then run the same command again.",
+				"%s has not rejoined: %s", id, cmp.Or(state, "no node returned the list of members"))
 		}
 	}
 }
@@ -196,9 +203,9 @@ func returning(m *apiv1.Member, id string) string {
 	case m == nil || m.Index == nil:
 		return "waiting for " + id + " to start with an empty data directory"
 	case health.LostData(*m):
-		return "waiting for " + id + " to be taken in"
+		return "waiting for " + id + " to be added to the cluster"
 	case !m.Healthy:
-		return "waiting for " + id + " to keep up"
+		return "waiting for " + id + " to catch up"
 	case !m.Voter && !m.Replica:
 		return "waiting for " + id + " to become a voter"
 	}

@@ -31,10 +31,10 @@ func TestReplace(t *testing.T) {
 	}{
 		"it joins, catches up and is promoted": {
 			views: []string{"paris:v", "paris:v nice:", "paris:v nice:h", "paris:v nice:vh"},
-			calls: "DELETE paris", says: "note: waiting for nice to join\nnote: waiting for nice to keep up\nnote: waiting for nice to become a voter\nnote: removing paris\nnice is in the place of paris.\n",
+			calls: "DELETE paris", says: "note: waiting for nice to join\nnote: waiting for nice to catch up\nnote: waiting for nice to become a voter\nnote: removing paris\nnice has replaced paris.\n",
 		},
 		"the old one leads":       {views: []string{"paris:vlh nice:vh"}, calls: "POST transfer, DELETE paris", says: "moving leadership away from paris"},
-		"it was done before":      {views: []string{"nice:vh"}, says: "nice is in the place of paris."},
+		"it was done before":      {views: []string{"nice:vh"}, says: "nice has replaced paris."},
 		"it was done half":        {views: []string{"nice:h", "nice:vh"}, says: "become a voter"},
 		"a replica for a replica": {views: []string{"paris:r nice:hr"}, calls: "DELETE paris"},
 		"a replica for a voter":   {views: []string{"paris:v nice:hr"}, code: command.ExitRefused, says: "next: Set node.voter to true on nice"},
@@ -85,15 +85,15 @@ func TestReplaceInPlace(t *testing.T) {
 	}{
 		"it is taken in": {
 			views: []string{"v0", "v0", "0", "5", "h5", "vh5"}, asked: 4,
-			says: "note: waiting for paris to be taken in\nnote: waiting for paris to keep up\nnote: waiting for paris to become a voter\nparis is back.\n",
+			says: "note: waiting for paris to be added to the cluster\nnote: waiting for paris to catch up\nnote: waiting for paris to become a voter\nparis has rejoined the cluster.\n",
 		},
 		"it is off":          {views: []string{"v", "v0", "vh9"}, asked: 2, says: "waiting for paris to start with an empty data directory"},
-		"it was forgotten":   {views: []string{"-", "h9", "vh9"}, refusal: "member_not_found", asked: 1, says: "paris is back."},
-		"it was removed":     {views: []string{"-", "0", "vh9"}, asked: 2, says: "paris is back."},
-		"it is a replica":    {views: []string{"r0", "rh9"}, asked: 1, says: "paris is back."},
-		"it has its data":    {views: []string{"vh9"}, says: "paris has its data: there is nothing to replace."},
+		"it was forgotten":   {views: []string{"-", "h9", "vh9"}, refusal: "member_not_found", asked: 1, says: "paris has rejoined the cluster."},
+		"it was removed":     {views: []string{"-", "0", "vh9"}, asked: 2, says: "paris has rejoined the cluster."},
+		"it is a replica":    {views: []string{"r0", "rh9"}, asked: 1, says: "paris has rejoined the cluster."},
+		"it has its data":    {views: []string{"vh9"}, says: "paris still has its data, so there is nothing to replace."},
 		"it has other data":  {views: []string{"v9"}, refusal: "member_refused", code: command.ExitRefused, asked: 1, says: "why"},
-		"it never starts":    {views: []string{"v"}, wait: "1200ms", code: command.ExitUnreachable, asked: 3, says: "paris is not back: waiting for paris to start"},
+		"it never starts":    {views: []string{"v"}, wait: "1200ms", code: command.ExitUnreachable, asked: 3, says: "paris has not rejoined: waiting for paris to start"},
 		"nobody knows it":    {views: []string{"-"}, refusal: "member_not_found", code: command.ExitNotFound, asked: strangerLooks, says: "why"},
 		"an upgrade goes on": {views: []string{"v0"}, refusal: "member_refused", code: command.ExitRefused, asked: 1, says: "why"},
 	} {

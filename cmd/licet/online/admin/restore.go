@@ -26,15 +26,25 @@ func Restore() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
 			&cli.StringFlag{Name: "from", Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one"},
-			&cli.StringFlag{Name: "public-key", Usage: "refuse the backup unless a key in `FILE` sealed it (`licet cluster keys --out FILE`)"},
-			&cli.StringFlag{Name: "recovery-file", Usage: "`FILE` from licet cluster recovery-file: restore a backup of that cluster, and sign with its key again"},
+			&cli.StringFlag{
+				Name:  "public-key",
+				Usage: "accept the backup only if a key in `FILE` signed it (`licet cluster keys --out FILE`)",
+			},
+			&cli.StringFlag{
+				Name: "recovery-file",
+				Usage: "`FILE` from licet cluster recovery-file: " +
+					"restore a backup of that cluster, and use its signing key again",
+			},
 			command.RequestIDFlag(),
 		},
-		About: "Contracts, instances, accounts, pools, leases, tickets and settings return to the state of the backup. Everything\n" +
-			"decided since then is lost. The cluster keeps its id, keys, clock and audit trail. No node needs a restart.\n" +
-			"FILE can be - for standard input, or a directory: then licet takes the cluster's newest backup that is whole, or\n" +
-			"with --recovery-file the newest that its keys have sealed. It names newer ones that it has left out.\n" +
-			"Exit code 3: this is the wrong cluster, or the backup is damaged, too new or from somebody else. Nothing was changed.",
+		About: "Contracts, instances, named users, pools, leases, tickets and settings return to their state in\n" +
+			"the backup. All later changes are lost. The cluster keeps its id, keys, clock and audit trail.\n" +
+			"No node needs a restart.\n" +
+			"FILE can be - for standard input, or a directory. From a directory, licet restores the cluster's\n" +
+			"newest intact backup; with --recovery-file, the newest one signed by a key in that file. It\n" +
+			"reports any newer backups that it skipped.\n" +
+			"Exit code 3: this is the wrong cluster, or the backup is damaged, too new or signed by somebody\n" +
+			"else. Nothing was changed.",
 	}.Command()
 }
 
@@ -56,9 +66,11 @@ func restore(s *command.Session) error {
 	}
 	switch {
 	case b.Cluster != into && from == "":
-		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".", "the backup is of cluster %s, not of %s", b.Cluster, into)
+		return command.Failf(command.ExitRefused, "If this is what you want, add --from "+b.Cluster+".",
+			"the backup is from cluster %s, not from %s", b.Cluster, into)
 	case from != "" && b.Cluster != from:
-		return command.Failf(command.ExitRefused, "Choose the right backup.", "the backup is of cluster %s, not of %s", b.Cluster, from)
+		return command.Failf(command.ExitRefused, "Choose the right backup.",
+			"the backup is from cluster %s, not from %s", b.Cluster, from)
 	}
 	if lost != nil {
 		if text, err = withSigningKey(s, b, text, lost.SigningKey(b.State.View().SigningKeys()[0])); err != nil {
@@ -70,8 +82,9 @@ func restore(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.Restored) {
-		p.Line("Cluster %s has the contents of the backup that node %s wrote at %s.", command.Clean(into), command.Clean(r.Node), noun.When(r.Created))
-		p.Line("It goes on at index %d with digest %s.", r.NowIndex, r.NowDigest)
+		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Clean(into),
+			command.Clean(r.Node), noun.When(r.Created))
+		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
 }
 
@@ -95,7 +108,8 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 // withSigningKey writes a backup anew with its private key, so that the cluster signs with it again.
 func withSigningKey(s *command.Session, b *backup.Backup, text []byte, key ed25519.PrivateKey) ([]byte, error) {
 	if key == nil {
-		s.Note("the recovery file does not have signing key %s, with which the backup was sealed. Afterwards, `licet doctor` names the contracts that vendors must sign anew",
+		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
+			"After the restore, `licet doctor` lists the contracts that vendors must sign again",
 			signed.KeyID(b.State.View().SigningKeys()[0]))
 		return text, nil
 	}
@@ -146,5 +160,6 @@ func leaderOf(ctx context.Context, s *command.Session, c *client.Client) (*clien
 	if last != nil {
 		return nil, last
 	}
-	return nil, command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.", "no node knows a leader")
+	return nil, command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
+		"no node knows of a leader")
 }

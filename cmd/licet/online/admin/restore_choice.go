@@ -48,15 +48,18 @@ func (w wanted) find(s *command.Session, name string) (*backup.Backup, []byte, e
 	}
 	best, reasons := w.choose(s, list)
 	if best < 0 {
-		next := "Name the directory with the backups."
+		next := "Specify the directory that contains the backups."
 		if i := slices.IndexFunc(list, func(x backup.Stored) bool { return x.Cluster != w.cluster() && x.Cluster != w.into }); i >= 0 {
-			next = "It has backups of cluster " + list[i].Cluster + ". If you want those, add --from " + list[i].Cluster + "."
+			next = "The directory has backups of cluster " + list[i].Cluster +
+				". To restore one of them, add --from " + list[i].Cluster + "."
 		}
-		return nil, nil, command.Failf(command.ExitRefused, next, "%.200s has no whole backup of cluster %s", name, w.cluster())
+		return nil, nil, command.Failf(command.ExitRefused, next,
+			"%.200s has no intact backup of cluster %s", name, w.cluster())
 	}
 	for i, why := range reasons[:best] {
 		if why != "" && slices.Index(reasons, why) == i {
-			s.Note("%s is newer, but %s. If you want it, restore that file with --from %s", command.Clean(list[i].Path), why, list[i].Cluster)
+			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
+				command.Clean(list[i].Path), why, list[i].Cluster)
 		}
 	}
 	return readBackup(s, list[best].Path)
@@ -67,16 +70,16 @@ func (w wanted) choose(s *command.Session, list []backup.Stored) (best int, reas
 	best, reasons = -1, make([]string, len(list))
 	for i, x := range list {
 		if !w.mayBe(x) {
-			if reasons[i] = "it is of cluster " + x.Cluster; x.Cluster == w.into {
-				reasons[i] = "it is of the cluster that you overwrite"
+			if reasons[i] = "it is from cluster " + x.Cluster; x.Cluster == w.into {
+				reasons[i] = "it is from the cluster that you are overwriting"
 			}
 			continue
 		}
 		switch b, _, err := readBackup(s, x.Path); {
 		case err != nil:
-			s.Note("left out: %v", err)
+			s.Note("skipped a backup: %v", err)
 		case x.Cluster != w.cluster() && isEmpty(b.State.View()):
-			reasons[i] = "it has no contract and no pool"
+			reasons[i] = "it contains no contracts or pools"
 		case w.lost == nil || w.opens(b):
 			return i, reasons
 		default:

@@ -47,7 +47,7 @@ func settingsShow(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Settings) {
 		if showSettings(p, x); a.Revision != 0 {
-			p.Line("\nThey have revision %d.", a.Revision)
+			p.Line("\nThe settings are at revision %d.", a.Revision)
 		}
 	})
 }

@@ -20,16 +20,19 @@ func signingKeyCommand() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "rotate", Usage: "make the cluster sign with a new key", Run: signingKeyRotate,
-			About: "Everything that was signed stays valid. Members that are down get the key when they are back. Programs that verify\n" +
-				"offline need the new public key: `licet cluster keys --out FILE`.\n" +
-				"If a whole node got into other hands, use `licet cluster revoke-node` instead.\n" +
-				"Exit code 3: a member could not store the key (rotation_incomplete), or there are 16 keys (signing_key_limit_reached).",
+			About: "Everything that was already signed stays valid. Members that are down get the key when they\n" +
+				"come back. Programs that verify offline need the new public key: `licet cluster keys --out FILE`.\n" +
+				"If a node was stolen or compromised, use `licet cluster revoke-node` instead.\n" +
+				"Exit code 3: a member could not store the key (rotation_incomplete), or the cluster already has\n" +
+				"16 keys (signing_key_limit_reached).",
 		}.Command(),
 		command.Verb{
-			Name: "retire", Usage: "make everything invalid that an old key signed", Args: []string{"KEY"}, Flags: command.WriteFlags(), Run: signingKeyRetire,
-			About: "The cluster then refuses license keys, borrow tokens, join tokens and backups with this signature. Before that, hand\n" +
-				"out new license keys (`licet instance key`) and take a new backup. You can't undo this.\n" +
-				"--dry-run names the contracts that their vendors must first sign for the current key.",
+			Name: "retire", Usage: "invalidate everything that an old key signed", Args: []string{"KEY"},
+			Flags: command.WriteFlags(), Run: signingKeyRetire,
+			About: "The cluster then rejects license keys, borrow tokens, join tokens and backups signed with this\n" +
+				"key. First distribute new license keys (`licet instance key`) and take a new backup. You can't\n" +
+				"undo this.\n" +
+				"--dry-run lists the contracts that their vendors must first sign again for the current key.",
 		}.Command(),
 	)
 }
@@ -59,7 +62,8 @@ func signingKeyShow(s *command.Session) error {
 		p.Line("")
 		p.Table([]string{"NODE", "SIGNS WITH THE CURRENT KEY"}, members)
 		if missing {
-			p.Line("\nA member does not have the current key yet. The leader sends it within seconds.\nnext: Run the command again. If nothing changes, look at the leader's log.")
+			p.Line("\nA member does not have the current key yet. The leader sends it within seconds.\n" +
+				"next: Run the command again. If nothing changes, check the leader's log.")
 		}
 	})
 }
@@ -72,9 +76,10 @@ func signingKeyRotate(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.SigningKeyRotation) {
-		p.Line("The cluster signs with key %s now: %s.", r.Key, strings.Join(r.Reached, ", "))
+		p.Line("The cluster now signs with key %s on these members: %s.", r.Key, strings.Join(r.Reached, ", "))
 		for _, m := range r.Missed {
-			p.Line("%s was not reached (%s). It gets the key when it answers.", m.ID, command.Clean(m.Reason))
+			p.Line("%s could not be reached (%s). It gets the key when it is reachable again.", m.ID,
+				command.Clean(m.Reason))
 		}
 	})
 }
@@ -87,15 +92,18 @@ func signingKeyRetire(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, k apiv1.SigningKey) {
-		is, refuse := "is", "refuse"
+		is, reject := "is", "reject"
 		if a.DryRun {
-			is, refuse = "would be", "would refuse"
+			is, reject = "would be", "would reject"
 		}
-		p.Line("Everything that key %s signed %s refused.", k.ID, is)
+		p.Line("Everything signed with key %s %s rejected.", k.ID, is)
 		if k.Stops != nil {
-			p.Line("The vendors' programs %s the seats of these contracts, also those in use: %s.", refuse, command.Clean(strings.Join(*k.Stops, ", ")))
-			p.Line("next: Send the vendors the line cluster_key of `licet cluster keys`, and load the contracts that they sign with it.")
+			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", reject,
+				command.Clean(strings.Join(*k.Stops, ", ")))
+			p.Line("next: Send the vendors the cluster_key line from `licet cluster keys`, and load the contracts " +
+				"that they sign with it.")
 		}
-		p.Line("next: Take a new backup and a new recovery file. An older pair would bring the key back.")
+		p.Line("next: Take a new backup and write a new recovery file. " +
+			"Restoring from older ones would bring the key back.")
 	})
 }

@@ -30,46 +30,85 @@ func Token() *cli.Command {
 			Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
 			Flags: command.WriteFlags(role.Flags(
 				&cli.StringFlag{Name: "expires", Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day (default: never)"},
-				&cli.Uint64Flag{Name: "max-leases", Usage: "with the role client: at most `N` leases at a time; 0 is no limit (default 250,000)", DefaultText: ""},
-				&cli.Uint64Flag{Name: "max-tickets", Usage: "with the role client: at most `N` tickets at a time; 0 is no limit (default 25,000)", DefaultText: ""},
-				&cli.StringFlag{Name: "max-head-start", Usage: "with the role client: its urgent requests may stand in a queue as if they had come up to `DURATION` earlier"},
-				&cli.StringSliceFlag{Name: "group", Usage: "with the role client: its requests are in `GROUP`; you can repeat the flag"},
-				&cli.BoolFlag{Name: "read-only", Usage: "with the role instance: read accounts and ask about logins, but change nothing"},
-				&cli.StringFlag{Name: "person", Usage: "make no secret, but give the role to the company account `NAME`"},
-				&cli.StringFlag{Name: "connection", Usage: "write addresses, authority and token to the connection `FILE`, which only you can read"},
+				&cli.Uint64Flag{
+					Name: "max-leases", DefaultText: "",
+					Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
+				},
+				&cli.Uint64Flag{
+					Name: "max-tickets", DefaultText: "",
+					Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
+				},
+				&cli.StringFlag{
+					Name: "max-head-start",
+					Usage: "with the role client: let urgent requests claim a priority of up to `DURATION`, as if " +
+						"they had been queued that much earlier",
+				},
+				&cli.StringSliceFlag{
+					Name: "group",
+					Usage: "with the role client: treat the token's requests as members of `GROUP`; " +
+						"you can repeat the flag",
+				},
+				&cli.BoolFlag{
+					Name:  "read-only",
+					Usage: "with the role instance: allow reading named users and checking logins, but no changes",
+				},
+				&cli.StringFlag{
+					Name: "person", Usage: "give the role to the company account `NAME` instead of creating a secret",
+				},
+				&cli.StringFlag{
+					Name: "connection",
+					Usage: "write the addresses, CA certificate and token to the connection " +
+						"`FILE`, which only you can read",
+				},
 				out())...),
 			About: role.Help + "\nlicet shows the token only once. To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
 			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
-			About: "The last use of a token is exact to the hour.",
+			About: "The time of a token's last use is accurate to the hour.",
 		}.OfCustomer().Command(),
 		command.Verb{
 			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"}, Flags: command.ViewFlags(), Run: tokenShow,
 		}.Command(),
-		command.Verb{Name: "self", Usage: "show who you are for the cluster, and your role", Flags: command.ReadFlags(), Run: tokenSelf}.Command(),
 		command.Verb{
-			Name: "update", New: true, Usage: "change the pools or limits of a client's token, which keeps its secret", Args: []string{"TOKEN"}, Run: tokenUpdate,
+			Name: "self", Usage: "show your identity and role in the cluster", Flags: command.ReadFlags(),
+			Run: tokenSelf,
+		}.Command(),
+		command.Verb{
+			Name: "update", New: true,
+			Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
+			Run: tokenUpdate,
 			Flags: command.ReplaceFlags(
-				&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` in place of its pools; '*' is all, and 'VENDOR:*' all of a vendor"},
-				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 is no limit"},
-				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 is no limit"},
-				&cli.StringFlag{Name: "max-head-start", Usage: "its urgent requests may claim a head start of up to `DURATION`; 0 leaves that to the pools"}),
-			About: "What the token holds stays. What it took while it had no limit at all does not count.\n" +
-				"In a pool that you take away, programs can't renew their seats and lose them within one TTL. Borrows last until\n" +
-				"their end, and only an operator can end them sooner, with `licet lease revoke`.",
+				&cli.StringFlag{
+					Name: "pools",
+					Usage: "comma-separated `LIST` that replaces the token's pools; " +
+						"'*' means all pools, and 'VENDOR:*' all pools of a vendor",
+				},
+				&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 means no limit"},
+				&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 means no limit"},
+				&cli.StringFlag{
+					Name:  "max-head-start",
+					Usage: "let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides",
+				}),
+			About: "The token keeps its current leases and tickets. Those that it got while it had no limit at all\n" +
+				"don't count towards a new limit.\n" +
+				"If you remove a pool from the token, programs can't renew their seats in that pool and lose them\n" +
+				"within one TTL. Borrowed seats last until they expire; only an operator can end them sooner,\n" +
+				"with `licet lease revoke`.",
 		}.Command(),
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(), Run: tokenRevoke,
-			About: "TOKEN is a name or a number from `licet token list`. Nodes refuse the token at once. You can't revoke the last operator's token\n" +
-				"that never expires. The command lists what the token made, which stays.",
+			About: "TOKEN is a name or a number from `licet token list`. Nodes reject the token immediately. You\n" +
+				"can't revoke the last operator token that never expires.\n" +
+				"Anything that was created with the token remains, and the command lists it.",
 		}.Command(),
 		command.Verb{
-			Name: "bootstrap", Usage: "create the first operator's token", Run: tokenBootstrap,
+			Name: "bootstrap", Usage: "create the first operator token", Run: tokenBootstrap,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"}, out()),
-			About: "You need the token in a node's configuration (auth.operator_token_file), or an operator's certificate.\n" +
-				"This works only once. Afterwards it ends with exit code 3 (already_bootstrapped).",
+			About: "You need the token from a node's configuration (auth.operator_token_file), or an operator\n" +
+				"certificate.\n" +
+				"The command works only once. After that, it exits with status 3 (already_bootstrapped).",
 		}.Command(),
 	)
 }
@@ -154,23 +193,24 @@ func resolveInstance(s *command.Session) error {
 	return s.Set("instance", noun.Number(serial))
 }
 
-// checkPerson refuses an empty --person, which would make a secret, and flags that need one.
+// checkPerson rejects an empty --person, which would create a secret, and flags that need one.
 func checkPerson(s *command.Session) error {
 	switch {
 	case !s.IsSet("person"):
 	case s.String("person") == "":
 		return s.Usagef("--person: the value is missing")
 	case s.IsSet("out") || s.IsSet("connection"):
-		return s.Usagef("--person makes no secret, so --out and --connection have nothing to write")
+		return s.Usagef("--person creates no secret, so it can't be combined with --out or --connection")
 	}
 	return nil
 }
 
-// noteUnknownCustomer refuses nothing: the contract may be loaded later.
+// noteUnknownCustomer only warns, because the contract may be loaded later.
 func noteUnknownCustomer(s *command.Session, name string) {
 	all, err := contracts.AllContracts(s)
 	if err == nil && !slices.ContainsFunc(all.Value.Contracts, func(c apiv1.Contract) bool { return c.Customer == name }) {
-		s.Note("no contract is for %q, so its tokens reach nothing yet; `licet contract list` shows the customers", name)
+		s.Note("customer %q has no contract, so its tokens can't access anything yet; "+
+			"`licet contract list` shows the customers", name)
 	}
 }
 
@@ -194,13 +234,15 @@ func printToken(s *command.Session, a *client.Answer[apiv1.Token], err error) er
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Token) {
 		showNewToken(p, x)
 		if x.Token != "" {
-			p.Paragraph("token (shown this once)\n%s", command.Clean(x.Token))
+			p.Paragraph("token (shown only once)\n%s", command.Clean(x.Token))
 		}
 	})
 }
 
 func notStored(x apiv1.Token, err error) error {
-	return command.Failf(command.ExitInternal, fmt.Sprintf("The token exists, but was not stored. Revoke it with `licet token revoke %d`, and create another one.", x.ID), "%v", err)
+	next := fmt.Sprintf("The token was created, but could not be saved. "+
+		"Revoke it with `licet token revoke %d`, and create another one.", x.ID)
+	return command.Failf(command.ExitInternal, next, "%v", err)
 }
 
 func tokenList(s *command.Session) error {
@@ -281,7 +323,8 @@ func tokenRevoke(s *command.Session) error {
 // tokenNumber reads the number or the name of a token. The token itself does not belong there, and is not repeated.
 func tokenNumber(s *command.Session) (uint64, error) {
 	if strings.HasPrefix(s.Args[0], "licet_") {
-		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. Other users of this machine can see it now: revoke it")
+		return 0, s.Usagef("TOKEN must be the name or number of a token, not the token itself. " +
+			"Other users of this machine may have seen the token now, so revoke it")
 	}
 	if !noun.IsDigits(s.Args[0]) && signed.CheckName("", s.Args[0]) == nil {
 		return tokenNamed(s, s.Args[0])
@@ -314,7 +357,8 @@ func tokenNamed(s *command.Session, name string) (uint64, error) {
 	case 1:
 		return id, nil
 	}
-	return 0, command.Usagef(next, "%s: the tokens %s are all called %s; give one of the numbers", s.Name(), noun.Some(numbers), name)
+	return 0, command.Usagef(next,
+		"%s: the tokens %s are all named %s; use one of these numbers instead", s.Name(), noun.Some(numbers), name)
 }
 
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.Tokens.Details(x)...) }
@@ -374,7 +418,8 @@ func tokenUpdate(s *command.Session) error {
 // showMade lists what stays of a revoked token: the state knows its tokens, and the audit trail the rest.
 func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 	for _, made := range x.Made {
-		p.Line("It made token %d (%s, %s), which still works: `licet token revoke %[1]d`", made.ID, command.Clean(made.Name), command.Clean(made.Role))
+		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
+			made.ID, command.Clean(made.Name), command.Clean(made.Role))
 	}
 	var all apiv1.AuditList
 	actor := "token-" + noun.Number(x.ID)
@@ -384,14 +429,15 @@ func showMade(s *command.Session, p *command.Page, x apiv1.Token) {
 		})
 		if err != nil {
 			if x.Customer == "" {
-				s.Note("`licet audit list --actor %s` shows what it made", actor)
+				s.Note("`licet audit list --actor %s` shows what was created with the token", actor)
 			}
 			return
 		}
 		all.Rows = append(all.Rows, a.Value.Rows...)
 	}
 	if len(all.Rows) > 0 {
-		p.Line("\nWhat it made or took, up to 100 of each kind (`licet audit list --actor %s` shows all that it did):", actor)
+		p.Line("\nCreated or accessed with this token, up to 100 of each kind "+
+			"(`licet audit list --actor %s` shows everything):", actor)
 		history.ShowAuditList(p, all)
 	}
 }
@@ -432,6 +478,6 @@ func readTokenLimits(s *command.Session, wanted *apiv1.TokenCreation) error {
 
 func noteEarlierEnd(s *command.Session, wanted, given *time.Time) {
 	if given != nil && (wanted == nil || wanted.Sub(*given) > time.Second) {
-		s.Note("the token expires at %s, together with the one that made it", noun.When(*given))
+		s.Note("the token expires at %s, because it can't outlive the token that created it", noun.When(*given))
 	}
 }

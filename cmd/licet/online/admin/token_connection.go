@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
-const connectionHelp = `Or copy its connection file to each desktop, as default.licet or VENDOR.licet: into C:\ProgramData\licet on Windows,
-/Library/Application Support/licet on macOS, /etc/licet on Linux. Let its users read it.`
+const connectionHelp = `For desktops, copy the connection file to each one as default.licet or VENDOR.licet, and let its
+users read it. The directory is C:\ProgramData\licet on Windows, /Library/Application Support/licet
+on macOS, and /etc/licet on Linux.`
 
 // connectionFile is the file of --connection before the token exists.
 type connectionFile struct {
@@ -21,7 +22,7 @@ type connectionFile struct {
 // beginConnection does all that can fail before the token is made, so that no token is left over.
 func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	if name == "" || name == s.String("out") {
-		return nil, s.Usagef("--connection needs a file of its own, such as %s", connection.DefaultName)
+		return nil, s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
 	}
 	o, err := s.ClientOptions()
 	if err != nil {
@@ -53,11 +54,14 @@ func beginConnection(s *command.Session, name string) (*connectionFile, error) {
 	}
 	for _, m := range members {
 		if m.HTTP == "" {
-			s.Note("member %s does not answer, so the file may not lead to it. Add its address, or its site's desktops can't ride out a cut", command.Clean(m.ID))
+			s.Note("member %s is unreachable, so its address may be missing from the file. "+
+				"Add the address, or the desktops at its site can't keep working through a network partition",
+				command.Clean(m.ID))
 		}
 	}
 	if o.Certificate != nil {
-		s.Note("a connection file has no client certificate. If the nodes want one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
+		s.Note("a connection file contains no client certificate. " +
+			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
 	return &connectionFile{connection.New(known, members, o.CA, ""), saving}, nil
 }
@@ -83,7 +87,7 @@ func (f *connectionFile) print(s *command.Session, x apiv1.Token) error {
 	}
 	return s.PrintOwn(map[string]any{"token": x, "connection": name, "endpoints": f.Endpoints}, func(p *command.Page) {
 		showNewToken(p, x)
-		p.Paragraph("The connection file is %s. It leads to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
+		p.Paragraph("The connection file is %s. It points to %s.", command.Clean(name), strings.Join(f.Endpoints, ", "))
 		p.Line("`licet help token create` says where desktops look for it.")
 	})
 }

@@ -20,7 +20,7 @@ func Webhook() *cli.Command {
 		return &cli.StringFlag{Name: "kinds", Usage: "send only these notifications: `KIND,...`, or all (default: " + usual + ")"}
 	}
 	args := []string{"NAME", "URL"}
-	return command.Group("webhook", "send notifications to a chat or a program",
+	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
 			Name: "create", Usage: "create a webhook", Args: args, Run: webhookPut, New: true,
 			Flags: command.ReplaceFlags(kinds("all"), &cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"}),
@@ -30,11 +30,15 @@ func Webhook() *cli.Command {
 		command.Verb{
 			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args, Run: webhookPut, New: true,
 			Flags: command.ReplaceFlags(kinds("as before")),
-			About: "The URL is a secret that the cluster never shows, so you have to give it even if it stays the same.",
+			About: "The URL is a secret that the cluster never shows, so you must " +
+				"specify it even if it doesn't change.",
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the webhooks", Flags: command.ViewFlags(), Run: webhookList}.Command(),
 		command.Verb{Name: "delete", New: true, Usage: "delete a webhook", Args: []string{"NAME"}, Flags: command.ReplaceFlags(), Run: webhookDelete}.Command(),
-		command.Verb{Name: "test", Usage: "send a test notification to a webhook, and wait until it has arrived", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest}.Command(),
+		command.Verb{
+			Name: "test", Usage: "send a test notification to a webhook, and wait until it is delivered",
+			Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest,
+		}.Command(),
 	)
 }
 
