@@ -39,7 +39,7 @@ func openScreen(s command.Streams, file *os.File, stop context.CancelFunc) *scre
 			go x.listen(stop)
 		}
 	}
-	fmt.Fprint(x.file, screenOpen+screenHome+"Asking the cluster ...")
+	fmt.Fprint(x.file, screenOpen+screenHome+"Connecting to the cluster ...")
 	return x
 }
 
@@ -68,7 +68,7 @@ func (x *screen) draw(view, notes string, _ bool) error {
 	lines := strings.Split(strings.TrimRight(notes+view, "\n"), "\n")
 	rows := x.Height()
 	if more := len(lines) - rows; more > 0 {
-		lines = append(lines[:rows-1:rows-1], fmt.Sprintf("... and %d lines more: the window is too small", more+1))
+		lines = append(lines[:rows-1:rows-1], fmt.Sprintf("... and %d more lines: the window is too small", more+1))
 	}
 	_, err := x.file.WriteString(screenHome + strings.Join(lines, lineRest+"\r\n") + lineRest + screenRest)
 	return err

@@ -27,10 +27,10 @@ const (
 func Top() *cli.Command {
 	return command.Verb{
 		Name: "top", Usage: "watch pools, queues and nodes on one screen", Run: top,
-		About: "The fullest pools come first. PEAK and DENIED are those of the last 24 hours. The screen changes every 2 seconds,\n" +
-			"until you press q or Ctrl-C. It leaves out what does not fit.\n" +
-			"Without a terminal, or with -o json, the command shows everything once. It works without a leader, and then says how\n" +
-			"old the data is.",
+		About: "The fullest pools come first. PEAK and DENIED cover the last 24 hours. The screen refreshes\n" +
+			"every 2 seconds, until you press q or Ctrl-C. Rows that don't fit are left out.\n" +
+			"Without a terminal, or with -o json, the command prints everything once. It also works while the\n" +
+			"cluster has no leader, and then shows how old the data is.",
 	}.Command()
 }
 
@@ -174,7 +174,7 @@ func (o *overview) show(p *command.Page) {
 		p.Table([]string{"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE", "WHY NONE"}, rows)
 	}
 	if kept != nil {
-		p.Line("PEAK and DENIED begin at %s: the cluster has dropped earlier hours.", noun.When(*kept))
+		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.", noun.When(*kept))
 	}
 	if len(o.Tickets) > 0 {
 		p.Line("")
@@ -183,22 +183,22 @@ func (o *overview) show(p *command.Page) {
 }
 
 func (o *overview) headline() string {
-	leader, well := "no leader is known", 0
+	leader, healthy := "no leader is known", 0
 	for _, m := range o.Members {
 		if m.Leader {
-			leader = m.ID + " leads"
+			leader = m.ID + " is the leader"
 		}
 		if m.Healthy {
-			well++
+			healthy++
 		}
 	}
 	text := fmt.Sprintf("%s, %d waiting; ", noun.Count(o.all, "pool"), o.waiting)
 	if len(o.Members) > 0 {
-		text += fmt.Sprintf("%d of %d nodes are well, %s; ", well, len(o.Members), leader)
+		text += fmt.Sprintf("%d of %d nodes are healthy, %s; ", healthy, len(o.Members), leader)
 	}
 	text += fmt.Sprintf("index %d", o.meta.Index)
 	if o.meta.Age.Milliseconds() > health.ContactLate {
-		text += fmt.Sprintf(", as node %s had it %s ago", o.meta.Node, noun.Span(o.meta.Age))
+		text += fmt.Sprintf(", as seen by node %s %s ago", o.meta.Node, noun.Span(o.meta.Age))
 	}
 	return command.Clean(text)
 }

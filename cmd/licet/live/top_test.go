@@ -21,7 +21,7 @@ func TestTop(t *testing.T) {
 	}
 	f.Config.Handler = commandtest.PagesOf(pages)
 	got := run(t, commandtest.At(f.Server), "top")
-	want := `3 pools, 2 waiting; 3 of 4 nodes are well, lyon leads; index 0
+	want := `3 pools, 2 waiting; 3 of 4 nodes are healthy, lyon is the leader; index 0
 
 NODE      ROLE       HEALTHY  BEHIND  LAST CONTACT
 bordeaux  voter      yes      0       12 ms

@@ -21,7 +21,7 @@ const (
 // pauseOf is how long to wait until the next look.
 func pauseOf(s *command.Session) (time.Duration, error) {
 	if s.IsSet("every") && !s.Bool("watch") {
-		return 0, s.Usagef("--every goes with --watch")
+		return 0, s.Usagef("--every requires --watch")
 	}
 	return s.Duration("every", usualPause, shortestPause, longestPause)
 }

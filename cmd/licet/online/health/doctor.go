@@ -21,39 +21,46 @@ import (
 // Doctor is `licet doctor`.
 func Doctor() *cli.Command {
 	return command.Verb{
-		Name: "doctor", Usage: "find problems of the cluster or of this node, and say how to fix them",
-		About: "Each check prints ok, warn or fail, and then what to do. Exit code 1: at least one check failed.\n" +
+		Name: "doctor", Usage: "find problems with the cluster or this node, and show how to fix them",
+		About: "Each check prints ok, warn or fail, and what to do next. Exit code 1: at least one check failed.\n" +
 			"Without --config, the command checks the cluster at --endpoints:\n" +
-			"  cluster     fails if no node answers, there is no leader, or nodes contradict each other\n" +
-			"  node        fails if an endpoint does not answer; warns if a node is not ready or has a problem\n" +
+			"  cluster     fails if no node responds, there is no leader, or nodes are inconsistent with each other\n" +
+			"  node        fails if an endpoint does not respond; warns if a node is not ready or has a problem\n" +
 			"  replicas    fails if two nodes have different states at the same index; warns if a node is behind\n" +
 			"  members     warns if a member is missing\n" +
 			"  quorum      warns if one more failure would stop writes\n" +
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +
-			"  backups     warns if a node fails to write or copy one, none is copied, or the newest is older than twice backup.every\n" +
-			"  recovery    warns if the recovery file is outdated, or there is none\n" +
+			"  backups     warns if a node fails to write or copy a backup, if no node copies its backups, or if\n" +
+			"              the newest backup is older than twice backup.every\n" +
+			"  recovery    warns if the recovery file is outdated or missing\n" +
 			"  keys        warns if `licet cluster revoke-node` was interrupted, or is not finished\n" +
-			"  cuts        warns of pools and seats that would not ride out a cut between the sites\n" +
-			"  contracts   warns if the vendor key of a contract was revoked, or the vendor's programs refuse its seats\n" +
-			"  names       warns if a person has two accounts in an instance, or a pool both includes and excludes somebody\n" +
-			"  groups      warns if a pool has rules about groups, and believes the groups that a caller names\n" +
-			"With --config, it first checks the node of this machine, whether the node runs or not. Run it as the node's user:\n" +
-			"  config        fails if the configuration, or a file that it names, is wrong\n" +
-			"  certificates  fails if one does not fit or has ended; warns 30 days before its end\n" +
+			"  partitions  warns about pools and seats that would not keep working through a network partition;\n" +
+			"              in JSON and in a pipe, the name of this check is cuts\n" +
+			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
+			"  names       warns if a person exists twice in an instance, or a pool includes and excludes a user\n" +
+			"  groups      warns if a pool has rules for groups, and trusts the groups that clients send\n" +
+			"With --config, the command first checks this machine's node, whether or not it is running. Run\n" +
+			"the command as the node's user:\n" +
+			"  config        fails if the configuration, or a file that it refers to, is invalid\n" +
+			"  certificates  fails if a certificate does not match or has expired; warns 30 days before it expires\n" +
 			"  data          fails if the directory belongs to another node, or to one that left the cluster\n" +
-			"  space         fails below 100 MiB; warns below 1 GiB or a tenth\n" +
+			"  space         fails below 100 MiB of free space; warns below 1 GiB or 10 %\n" +
 			"  disk          fails if writing 4 KiB usually takes more than 200 ms; warns above 20 ms\n" +
-			"  ports         fails if another program has a port, or the running node can't be reached\n" +
-			"  peers         fails if another node does not answer, expects another number of nodes, or has another cluster\n" +
+			"  ports         fails if another program is using a port, or the running node is unreachable\n" +
+			"  peers         fails if another node does not respond, expects a different number of nodes, or\n" +
+			"                belongs to a different cluster\n" +
 			"  clocks        fails if clocks differ by more than limits.max_clock_skew\n" +
-			"licet asks other nodes with the node's certificate, so you need no token. Unless you name --endpoints, it also finds\n" +
-			"the cluster with the configuration, and uses the token in auth.operator_token_file.\n" +
-			"The command writes one file into the data directory, to measure the disk, and removes it.\n" +
+			"licet queries other nodes with the node's certificate, so you need no token. Unless you set\n" +
+			"--endpoints, licet also finds the cluster through the configuration, and uses the token in\n" +
+			"auth.operator_token_file.\n" +
+			"To measure the disk, the command writes a temporary file to the data directory.\n" +
 			"With -o json the output is {\"checks\": [{\"result\", \"check\", \"detail\", \"next\"}]}.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of this machine's node"},
-			&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"},
+			&cli.StringSliceFlag{
+				Name: "set", Usage: "override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag",
+			},
 		},
 		Run: runDoctor,
 	}.Command()
@@ -76,7 +83,15 @@ type checked struct {
 	Next   string `json:"next,omitempty"`
 }
 
-// doctor collects what checks came to.
+// title is the name of the check for people. JSON and pipes keep the released name, which scripts parse.
+func (c checked) title() string {
+	if c.Check == "cuts" {
+		return "partitions"
+	}
+	return c.Check
+}
+
+// doctor collects the results of checks.
 type doctor struct {
 	*command.Session
 	Checks []checked `json:"checks"`
@@ -108,7 +123,7 @@ func (d *doctor) took(check string, f findings, format string, args ...any) {
 
 func runDoctor(s *command.Session) error {
 	if s.String("config") == "" && len(s.StringSlice("set")) > 0 {
-		return s.Usagef("--set changes the configuration that --config names; --config is missing")
+		return s.Usagef("--set requires --config, whose settings it overrides")
 	}
 	if s.String("config") != "" {
 		s.IgnoreLogin()
@@ -122,7 +137,8 @@ func runDoctor(s *command.Session) error {
 		d.examineNode(&o)
 	}
 	if d.unborn {
-		d.warn("cluster", "Start all nodes. They form the cluster when they find each other.", "there is none yet: the nodes have not formed one")
+		d.warn("cluster", "Start all nodes. They form the cluster when they find each other.",
+			"the nodes have not formed a cluster yet")
 	} else {
 		d.examineCluster(o)
 	}
@@ -132,7 +148,7 @@ func runDoctor(s *command.Session) error {
 	}
 	return &command.Failure{
 		Exit: command.ExitInternal, Code: "unhealthy", Detail: fmt.Sprintf("%d of %d checks failed.", bad, len(d.Checks)),
-		Next: "Follow the advice below each line that says fail, from the top. Then run the command again.",
+		Next: "Follow the next step under each failed check, starting at the top. Then run the command again.",
 	}
 }
 
@@ -147,7 +163,11 @@ func (d *doctor) count(v grade) (n int) {
 
 func (d *doctor) show(p *command.Page) {
 	for _, c := range d.Checks {
-		p.Line("%-4s  %-13s %s", c.Result, c.Check, command.Clean(c.Detail))
+		name := c.Check
+		if p.Short {
+			name = c.title()
+		}
+		p.Line("%-4s  %-13s %s", c.Result, name, command.Clean(c.Detail))
 		if c.Next != "" {
 			p.Line("      next: %s", command.Clean(c.Next))
 		}
@@ -159,7 +179,7 @@ func (d *doctor) show(p *command.Page) {
 func (d *doctor) examineCluster(o client.Options) {
 	c, err := client.New(o)
 	if err != nil {
-		d.fail("cluster", "Name nodes' addresses with --endpoints.", "%v", err)
+		d.fail("cluster", "Specify the nodes' addresses with --endpoints.", "%v", err)
 		return
 	}
 	defer c.Close()
@@ -186,17 +206,19 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 		d.fail("time", wrong.next, "%s", wrong.what)
 	}
 	if members == nil {
-		d.warn("members", "Solve the problem above first.", "no node knows the members, so licet could not check quorum, versions and clocks")
+		d.warn("members", "Fix the problem above first.",
+			"no node knows the members, so licet could not check quorum, versions and clocks")
 		return
 	}
 	var absent, quorum, clocks findings
 	absent.absent(nodes, members)
 	if slices.ContainsFunc(members, LostData) && len(absent.wrong) == 0 {
-		absent.add("Solve the problem above.", "all %d are there, and not all have their data", len(members))
+		absent.add("Fix the problem above.",
+			"all %d members are present, but not all of them have their data", len(members))
 	}
-	present := fmt.Sprintf("all %d are there", len(members))
+	present := fmt.Sprintf("all %d members are present", len(members))
 	if len(members) == 1 {
-		present = "the only one is there"
+		present = "the only member is present"
 	}
 	d.took("members", absent, "%s", present)
 	quorum.quorum(members)
@@ -205,7 +227,8 @@ func (d *doctor) examineParts(c *client.Client, nodes []Asked, members []apiv1.M
 	d.took("clocks", clocks, "%s within %s of each other", noun.Count(len(members), "member"), worstClock(members))
 	versions := versionsOf(members)
 	if len(versions) > 1 {
-		d.warn("versions", "Finish the upgrade of all nodes.", "the members run %s", strings.Join(versions, ", "))
+		d.warn("versions", "Finish upgrading all nodes.",
+			"the members run different versions: %s", strings.Join(versions, ", "))
 	} else {
 		d.ok("versions", "all members run %s", strings.Join(versions, ""))
 	}
@@ -281,7 +304,7 @@ func (d *doctor) within(limit time.Duration) (context.Context, context.CancelFun
 func (d *doctor) loadForDoctor(file string) (config.Config, bool) {
 	c, err := server.LoadConfig(d.Session, file)
 	if err == nil {
-		d.ok("config", "%s is right, and so are the files that it names: node %s", file, c.Node.ID)
+		d.ok("config", "%s and the files that it refers to are valid (node %s)", file, c.Node.ID)
 		return c, true
 	}
 	f, _ := command.AsFailure(err)
@@ -295,7 +318,9 @@ func ForConsole(ctx context.Context, c *client.Client) (checks []console.Check) 
 	nodes := AskAll(ctx, c, c.Endpoints())
 	d.examineParts(c, nodes, membersOf(ctx, c, nodes))
 	for _, x := range d.Checks {
-		checks = append(checks, console.Check{Result: string(x.Result), Detail: x.Check + ": " + x.Detail, Next: x.Next})
+		checks = append(checks, console.Check{
+			Result: string(x.Result), Detail: x.title() + ": " + x.Detail, Next: x.Next,
+		})
 	}
 	return checks
 }

@@ -24,11 +24,11 @@ func voters(members []apiv1.Member) (list []string) {
 func quorumText(voters int) string {
 	switch spare := voters - (voters/2 + 1); {
 	case voters == 1:
-		return "one voter, alone: if it fails, nothing can be written"
+		return "there is only one voter: if it fails, the cluster can't accept writes"
 	case spare == 0:
-		return fmt.Sprintf("%d voters are well; none may fail", voters)
+		return fmt.Sprintf("%d voters are healthy; the cluster can't tolerate a failure", voters)
 	default:
-		return fmt.Sprintf("%d voters are well; %d may fail", voters, spare)
+		return fmt.Sprintf("%d voters are healthy; the cluster can tolerate the failure of %d", voters, spare)
 	}
 }
 
@@ -53,12 +53,12 @@ func versionsOf(members []apiv1.Member) (list []string) {
 	return list
 }
 
-// strengths say what a node is well by.
+// strengths lists the facts that show that a node is healthy.
 func strengths(x Asked) (list []string) {
 	v := x.Value
 	list = append(list, string(v.Role))
 	if v.Disk != nil {
-		list = append(list, amountOf(v.Disk.FreeBytes)+" of disk left")
+		list = append(list, amountOf(v.Disk.FreeBytes)+" of disk space left")
 	}
 	if v.CertificateEnds != nil {
 		list = append(list, "its certificate "+until(v.CertificateEnds))
@@ -80,8 +80,11 @@ func (d *doctor) examineContracts(c *client.Client) {
 				"contract %s is signed by vendor key %s, which was revoked", x.ID, x.VendorKey)
 		}
 		if x.Unproven && !x.Ended {
-			d.warn("contracts", "Send the vendor this cluster's key, and ask for the contract with it: `licet cluster keys` shows the key.",
-				"contract %s is for the cluster with key %s, and nothing leads from there to this cluster's key, so the vendor's programs refuse its seats", x.ID, x.ClusterKey)
+			d.warn("contracts",
+				"Send the vendor this cluster's key (`licet cluster keys` shows it), and ask them to sign the "+
+					"contract for that key.",
+				"contract %s is bound to cluster key %s, which is not this cluster's key or a proven predecessor of "+
+					"it, so the vendor's programs reject its seats", x.ID, x.ClusterKey)
 		}
 	}
 }
@@ -94,18 +97,24 @@ func (d *doctor) examineSetback(nodes []Asked) {
 		if x.Value == nil || x.Value.SetBack == nil || time.Since(*x.Value.SetBack) > setbackAge {
 			continue
 		}
-		d.warn("data", "Find out which node was started with an older disk or backup of its data. `licet audit list --kind note_setback` shows who noticed.",
-			"on %s, a program noticed that the cluster had gone on from an older copy of its data; seats may have been lent twice", noun.When(*x.Value.SetBack))
+		d.warn("data",
+			"Find out which node was started from an old disk image or an old copy of its data. "+
+				"`licet audit list --kind note_setback` shows who detected it.",
+			"on %s, a program detected that the cluster had been rolled back to an older copy of its data; "+
+				"seats may have been granted twice", noun.When(*x.Value.SetBack))
 		return
 	}
 }
 
-// examineCounts warns of the wrong counts that the cluster has not mended yet (rule D6).
+// examineCounts warns of the wrong counts that the cluster has not corrected yet (rule D6).
 func (d *doctor) examineCounts(members []apiv1.Member) {
 	for _, m := range members {
 		if m.Miscounted != "" {
-			d.warn("counts", "Finish the upgrade of all nodes, if one is under way. The cluster then counts anew by itself.",
-				"the counts of %s differ from its data (%s), so requests may be granted or refused wrongly", m.ID, m.Miscounted)
+			d.warn("counts",
+				"If an upgrade is in progress, finish it on all nodes. "+
+					"The cluster then recalculates the counts automatically.",
+				"the counts on %s don't match its data (%s), so requests may be wrongly granted or denied", m.ID,
+				m.Miscounted)
 		}
 	}
 }
@@ -119,7 +128,8 @@ func (d *doctor) examineTokens(c *client.Client) {
 		}
 		from, warns := (&fsm.Token{CreatedMs: x.Created.UnixMilli(), ExpiryMs: x.Expires.UnixMilli()}).WarnsFrom()
 		if warns && time.Now().UnixMilli() >= from && time.Until(*x.Expires) < 30*24*time.Hour {
-			d.warn("tokens", "Make a new one with `licet token create`, hand it out, and revoke this one.", "token %d (%s) expires at %s", x.ID, x.Name, noun.When(*x.Expires))
+			d.warn("tokens", "Create a new token with `licet token create`, distribute it, and revoke this one.",
+				"token %d (%s) expires at %s", x.ID, x.Name, noun.When(*x.Expires))
 		}
 	}
 }

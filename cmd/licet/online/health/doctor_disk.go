@@ -25,7 +25,7 @@ const (
 // examineDisk measures the disk of the data directory, or of where it will be made.
 func (d *doctor) examineDisk(dir string) {
 	if disk, err := cluster.DiskOf(dir); err != nil {
-		d.warn("space", "Look at it with `df`.", "%s: %v", dir, err)
+		d.warn("space", "Check the free space with `df`.", "%s: %v", dir, err)
 	} else {
 		d.examineSpace(dir, disk)
 	}
@@ -85,8 +85,9 @@ func (d *doctor) measureDisk(dir string) (err error) {
 	}
 	slices.Sort(took)
 	median, worst := took[len(took)/2], took[len(took)-1]
-	text := fmt.Sprintf("writing 4 KiB to disk in %s takes %s, at worst %s, of %d", dir, precise(median), precise(worst), len(took))
-	const next = "Give node.data_dir a disk of its own. Every write waits for the disks of most nodes."
+	text := fmt.Sprintf("writing 4 KiB to disk in %s takes %s (median), and %s at worst, over %d writes", dir,
+		precise(median), precise(worst), len(took))
+	const next = "Put node.data_dir on a dedicated disk. Every write waits for the disks of a quorum of nodes."
 	switch {
 	case median > diskBad:
 		d.fail("disk", next, "%s", text)

@@ -7,8 +7,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// examineTrust names the pools that believe the groups in a request (rule W2). That is a warning
-// only where a group gets anything.
+// examineTrust lists the pools that trust the groups in a request (rule W2). It warns only about
+// pools that have rules for groups.
 func (d *doctor) examineTrust(pools []apiv1.Pool) {
 	var harmless []string
 	for _, x := range pools {
@@ -18,10 +18,12 @@ func (d *doctor) examineTrust(pools []apiv1.Pool) {
 			harmless = append(harmless, p.Name)
 		default:
 			d.warn("groups", "List the members with `licet group create`, then run `licet pool update "+p.Name+" --trust-caller-groups=false`.",
-				"pool %s believes any caller who claims to be in a group: %s", p.Name, strings.Join(groups, ", "))
+				"pool %s trusts the groups that clients send, so anybody can claim to be in these groups: %s", p.Name,
+				strings.Join(groups, ", "))
 		}
 	}
 	if len(harmless) > 0 {
-		d.ok("groups", "these pools believe the groups that a caller names, but have no rule about one: %s", strings.Join(harmless, ", "))
+		d.ok("groups", "these pools trust the groups that clients send, but have no rules for groups: %s",
+			strings.Join(harmless, ", "))
 	}
 }

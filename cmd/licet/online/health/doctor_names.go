@@ -74,8 +74,11 @@ func (d *doctor) examineAccounts(c *client.Client, x apiv1.Instance) {
 		if n := len(people[key]) - 1; n > 1 {
 			again = fmt.Sprintf(" (%d times)", n)
 		}
-		d.warn("names", fmt.Sprintf("Combine them into one account with one seat: `licet account rename %d %[2]s %[2]s --merge`%[3]s.", x.Serial, word(key), again),
-			"instance %d (%s) has %d accounts of one person: %s", x.Serial, x.Name, len(people[key]), strings.Join(people[key], ", "))
+		d.warn("names", fmt.Sprintf(
+			"Merge them into one named user with one license: `licet account rename %d %[2]s %[2]s --merge`%[3]s.",
+			x.Serial, word(key), again),
+			"instance %d (%s) has %d named users for the same person: %s", x.Serial, x.Name, len(people[key]),
+			strings.Join(people[key], ", "))
 	}
 }
 
@@ -100,7 +103,7 @@ func (d *doctor) examineLists(p apiv1.PoolDefinition) {
 		for _, email := range r.IncludeEmails {
 			if other, both := out[names.Key(email)]; both {
 				d.warn("names", fmt.Sprintf("Remove one of them with `licet pool edit POOL`. Until then, %s gets no seat.", names.Key(email)),
-					"%s includes and excludes one user: %s and %s", of, email, other)
+					"%s both includes and excludes the same user: %s and %s", of, email, other)
 			}
 		}
 	}

@@ -29,10 +29,10 @@ func TestDoctorOfTwoSpellings(t *testing.T) {
 	})
 	got := run(t, commandtest.At(f.Server), "doctor")
 	for _, want := range []string{
-		"warn  names         instance 7 (crm) has 2 accounts of one person: chloe\u0301 (primary, active), chloé (primary, active)\n      next: Combine them into one account with one seat: `licet account rename 7 chloé chloé --merge`.",
-		`next: Combine them into one account with one seat: ` + "`" + `licet account rename 7 'o'\''neil' 'o'\''neil' --merge` + "` (2 times).",
-		"warn  groups        pool design believes any caller who claims to be in a group: managers\n",
-		"warn  names         product cad of pool design includes and excludes one user: jÖrg@acme.example and jörg@acme.example\n",
+		"warn  names         instance 7 (crm) has 2 named users for the same person: chloe\u0301 (primary, active), chloé (primary, active)\n      next: Merge them into one named user with one license: `licet account rename 7 chloé chloé --merge`.",
+		`next: Merge them into one named user with one license: ` + "`" + `licet account rename 7 'o'\''neil' 'o'\''neil' --merge` + "` (2 times).",
+		"warn  groups        pool design trusts the groups that clients send, so anybody can claim to be in these groups: managers\n",
+		"warn  names         product cad of pool design both includes and excludes the same user: jÖrg@acme.example and jörg@acme.example\n",
 	} {
 		if !strings.Contains(got.Out, want) {
 			t.Errorf("%q is not in\n%s", want, got.Out)

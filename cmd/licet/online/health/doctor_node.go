@@ -42,7 +42,8 @@ func (d *doctor) examineNode(o *client.Options) {
 	d.examineDisk(c.Node.DataDir)
 	certificates, err := transport.LoadCertificates(server.CertificateFiles(c))
 	if err != nil {
-		d.fail("certificates", "Issue a new certificate: `licet cluster tls node "+c.Node.ID+"`, or whatever your authority has.", "%v", err)
+		d.fail("certificates",
+			"Issue a new certificate: `licet cluster tls node "+c.Node.ID+"`, or through your own CA.", "%v", err)
 		return
 	}
 	d.examineCertificate(c, certificates)
@@ -69,13 +70,14 @@ func (d *doctor) examineHTTPCertificate(c config.HTTP) {
 	ends := server.APICertificateEnd(c)
 	switch left := time.Until(ends); {
 	case ends.IsZero():
-		d.fail("certificates", "Correct http.cert and http.key.", "%s and %s do not belong together", c.Cert, c.Key)
+		d.fail("certificates", "Correct http.cert and http.key.",
+			"the certificate %s does not match the key %s", c.Cert, c.Key)
 	case left <= 0:
-		d.fail("certificates", "Issue a new one for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
+		d.fail("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
 	case left < noun.CertificateSoon:
-		d.warn("certificates", "Issue a new one for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
+		d.warn("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, ending(ends, time.Now()))
 	default:
-		d.ok("certificates", "%s (the API's) %s", c.Cert, ending(ends, time.Now()))
+		d.ok("certificates", "%s (the API certificate) %s", c.Cert, ending(ends, time.Now()))
 	}
 }
 
@@ -85,11 +87,13 @@ func (d *doctor) examineCertificate(c config.Config, certificates *transport.Cer
 	case name != c.Node.ID:
 		d.fail("certificates", "Correct tls.cert or node.id.", "%s is the certificate of node %s, not of %s", c.TLS.Cert, name, c.Node.ID)
 	case c.TLS.CaKey != "" && time.Until(ends) < noun.CertificateSoon:
-		d.warn("certificates", "Change to a new authority, as docs/operations.md says.", "the authority in %s %s", c.TLS.CA, ending(ends, time.Now()))
+		d.warn("certificates", "Switch to a new CA, as described in docs/operations.md.",
+			"the CA certificate in %s %s", c.TLS.CA, ending(ends, time.Now()))
 	case c.TLS.CaKey != "":
-		d.ok("certificates", "the node issues its own with %s, and renews it every day", c.TLS.CaKey)
+		d.ok("certificates", "the node issues its own certificate with %s, and renews it every day", c.TLS.CaKey)
 	case time.Until(ends) < noun.CertificateSoon:
-		d.warn("certificates", "Issue a new one and put it in its place.", "%s, or what it chains to, %s", c.TLS.Cert, ending(ends, time.Now()))
+		d.warn("certificates", "Issue a new certificate and replace the file.",
+			"%s, or a CA certificate in its chain, %s", c.TLS.Cert, ending(ends, time.Now()))
 	default:
 		d.ok("certificates", "%s matches its key and chains to %s; it %s", c.TLS.Cert, c.TLS.CA, ending(ends, time.Now()))
 	}
@@ -101,17 +105,19 @@ func (d *doctor) examineDirectory(c config.Config) {
 	case err != nil:
 		d.fail("data", "Check the owner and mode of the directory. If the file is damaged, "+comeBack(c), "%s: %v", c.Node.DataDir, err)
 	case is.Node == "":
-		d.ok("data", "%s holds no node's data yet", c.Node.DataDir)
+		d.ok("data", "%s contains no node data yet", c.Node.DataDir)
 	case is.Node != c.Node.ID:
 		d.fail("data", "Correct node.id or node.data_dir.", "%s has the data of node %s, not of %s", c.Node.DataDir, is.Node, c.Node.ID)
 	case c.Cluster.Rejoin && (is.Left || is.Copy):
-		d.warn("data", "Start the node while the others run.", "%s is a copy or a former member's: the node will rejoin", c.Node.DataDir)
+		d.warn("data", "Start the node while the other nodes are running.",
+			"%s is a copy, or belongs to a former member: the node will rejoin", c.Node.DataDir)
 	case is.Copy && !is.Left:
 		d.fail("data", "If the original is gone, set cluster.rejoin to true, start the node and run `licet cluster replace "+is.Node+"`.", "%s is a copy of another directory", c.Node.DataDir)
 	case is.Left:
-		d.fail("data", "To come back, "+comeBack(c), "node %s left its cluster, or was removed, replaced or left behind", is.Node)
+		d.fail("data", "To rejoin the cluster, "+comeBack(c),
+			"node %s left its cluster, or was removed, replaced or left behind", is.Node)
 	case is.Cluster == "":
-		d.ok("data", "%s is node %s's, and has no data of a cluster yet", c.Node.DataDir, is.Node)
+		d.ok("data", "%s belongs to node %s, and contains no cluster data yet", c.Node.DataDir, is.Node)
 	default:
 		d.ok("data", "%s has the data of node %s, cluster %s", c.Node.DataDir, is.Node, is.Cluster)
 	}
@@ -168,15 +174,23 @@ func (d *doctor) examinePeer(c config.Config, s cluster.Surveyed) {
 	limit := c.Limits.MaxClockSkew
 	switch apart := s.ClockDifference.Abs(); {
 	case s.Err != nil && d.unborn:
-		d.warn("peers", "Start this node, too.", "%s does not answer yet: %s", s.Address, status.Convert(s.Err).Message())
+		d.warn("peers", "Start that node, too.",
+			"%s is not responding yet: %s", s.Address, status.Convert(s.Err).Message())
 	case s.Err != nil:
-		d.fail("peers", "Start the node. If it runs, open its node port in the firewall, and check that both nodes have certificates of the same authority.", "%s: %s", s.Address, status.Convert(s.Err).Message())
+		d.fail("peers",
+			"Start the node. If it is running, open its node port in the firewall, and check that both nodes have "+
+				"certificates from the same CA.", "%s: %s", s.Address, status.Convert(s.Err).Message())
 	case apart > limit:
-		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
+		d.fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
+			"%s's clock differs by %s from this machine's; the limit is %s", s.Node,
+			noun.Offset(s.ClockDifference.Milliseconds()), limit)
 	case apart > limit/clockShare:
-		d.warn("clocks", "Check the time service of both (`chronyc tracking`).", "%s's clock is %s from this machine's; %s is allowed", s.Node, noun.Offset(s.ClockDifference.Milliseconds()), limit)
+		d.warn("clocks", "Check the time service on both machines (`chronyc tracking`).",
+			"%s's clock differs by %s from this machine's; the limit is %s", s.Node,
+			noun.Offset(s.ClockDifference.Milliseconds()), limit)
 	default:
-		d.ok("peers", "%s answers at %s, version %s, clock %s", s.Node, s.Address, s.Version, noun.Offset(s.ClockDifference.Milliseconds()))
+		d.ok("peers", "%s responds at %s (version %s, clock offset %s)", s.Node, s.Address, s.Version,
+			noun.Offset(s.ClockDifference.Milliseconds()))
 	}
 }
 
@@ -192,7 +206,8 @@ func (d *doctor) examineIdentities(c config.Config, list []cluster.Surveyed) {
 	}
 	lost := own.Cluster == "" && slices.ContainsFunc(list, func(s cluster.Surveyed) bool { return s.Formed && s.Member })
 	if lost {
-		d.fail("data", "Make sure that the node runs. Then run `licet cluster replace "+c.Node.ID+"`.", "node %s is a member of the cluster, and has lost its data: %s holds none", c.Node.ID, c.Node.DataDir)
+		d.fail("data", "Make sure that the node is running. Then run `licet cluster replace "+c.Node.ID+"`.",
+			"node %s is a member of the cluster, but has lost its data: %s contains none", c.Node.ID, c.Node.DataDir)
 	}
 	for _, s := range list {
 		if s.Err != nil {
@@ -201,11 +216,14 @@ func (d *doctor) examineIdentities(c config.Config, list []cluster.Surveyed) {
 		if s.Formed {
 			named[s.Cluster] = s.Node
 		} else if s.Expect != c.Cluster.Expect && s.Expect != 0 && c.Cluster.Expect != 0 {
-			d.fail("peers", "Set the same cluster.expect on all nodes.", "%s expects %d nodes, this one %d", s.Node, s.Expect, c.Cluster.Expect)
+			d.fail("peers", "Set the same cluster.expect on all nodes.",
+				"%s expects %d nodes, but this node expects %d", s.Node, s.Expect, c.Cluster.Expect)
 		}
 	}
 	if len(named) > 1 {
-		d.fail("peers", "Check cluster.peers: these are nodes of different clusters.", "there are %d clusters: of %s", len(named), strings.Join(sortedValues(named), ", "))
+		d.fail("peers", "Check cluster.peers: these are nodes of different clusters.",
+			"the nodes belong to %d different clusters, including those of %s", len(named),
+			strings.Join(sortedValues(named), ", "))
 	}
 }
 
@@ -224,9 +242,10 @@ func without(list []string, one string) []string {
 // examinePorts sees that a node that runs has its ports, and that one that does not will get them.
 func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 	if self.Err == nil {
-		d.ok("ports", "node %s runs, version %s, and answers at %s", self.Node, self.Version, self.Address)
+		d.ok("ports", "node %s is running version %s, and responds at %s", self.Node, self.Version, self.Address)
 		if self.Node != c.Node.ID {
-			d.fail("ports", "Correct node.advertise: another node has this address.", "%s answers as node %s, not as %s", self.Address, self.Node, c.Node.ID)
+			d.fail("ports", "Correct node.advertise: another node has this address.",
+				"%s responds as node %s, not as %s", self.Address, self.Node, c.Node.ID)
 		}
 		d.reachable("gossip.advertise", c.Gossip.Advertise)
 		return
@@ -237,10 +256,13 @@ func (d *doctor) examinePorts(c config.Config, self cluster.Surveyed) {
 		packets bool
 	}{{"node.listen", c.Node.Listen, false}, {"http.listen", c.HTTP.Listen, false}, {"gossip.listen", c.Gossip.Listen, true}} {
 		if err := free(d.Ctx(), p.address.String(), p.packets); err != nil {
-			d.fail("ports", "`ss -ltnup` shows which process has it. Stop that, or choose another port; if it is this very node, see its log, as it does not answer at "+self.Address+".", "%s: %v", p.key, err)
+			d.fail("ports",
+				"`ss -ltnup` shows which process is using the port. Stop it, or choose another port. "+
+					"If the process is this node, check its log, because it does not respond at "+self.Address+".",
+				"%s: %v", p.key, err)
 			continue
 		}
-		d.ok("ports", "%s %s is free: the node does not run", p.key, p.address)
+		d.ok("ports", "%s %s is free; the node is not running", p.key, p.address)
 	}
 }
 
@@ -253,7 +275,7 @@ func (d *doctor) reachable(key string, address config.HostPort) {
 		return
 	}
 	_ = conn.Close() // nothing was sent
-	d.ok("ports", "%s %s takes connections", key, address)
+	d.ok("ports", "%s %s accepts connections", key, address)
 }
 
 // free reports why a port can't be listened on; packets asks for UDP, too.

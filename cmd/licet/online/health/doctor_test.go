@@ -28,18 +28,18 @@ func TestDoctorOfACluster(t *testing.T) {
 		want    []string
 	}{
 		{"all is well", func(*apiv1.NodeStatus) {}, well, command.ExitOK, []string{
-			"ok    cluster       1 of 1 nodes answered; lyon leads.\n", "ok    node          lyon is ready, leader\n", "ok    members       all 3 are there\n",
-			"ok    quorum        3 voters are well; 1 may fail\n", "ok    clocks        3 members within 7 ms of each other\n", "ok    versions      all members run 1\n",
+			"ok    cluster       1 of 1 nodes responded; lyon is the leader.\n", "ok    node          lyon is ready, leader\n", "ok    members       all 3 members are present\n",
+			"ok    quorum        3 voters are healthy; the cluster can tolerate the failure of 1\n", "ok    clocks        3 members within 7 ms of each other\n", "ok    versions      all members run 1\n",
 			"6 checks: 6 ok, 0 warnings, 0 failed\n",
 		}},
 		{"one is missing", func(*apiv1.NodeStatus) {}, strings.Replace(well, `"healthy":true,"version":"1","clock_offset_ms":4`, `"healthy":false`, 1), command.ExitOK, []string{
-			"warn  members       member paris does not answer the leader\n      next: Start it, or remove it with `licet cluster remove paris`", "warn  quorum        2 of 3 voters are well", "2 warnings, 0 failed",
+			"warn  members       member paris is not responding to the leader\n      next: Start the node, or remove it with `licet cluster remove paris`", "warn  quorum        2 of 3 voters are healthy", "2 warnings, 0 failed",
 		}},
-		{"a clock is off", func(*apiv1.NodeStatus) {}, strings.Replace(well, `offset_ms":4`, `offset_ms":1400`, 1), command.ExitOK, []string{"warn  clocks        paris's clock is +1.4 s"}},
+		{"a clock is off", func(*apiv1.NodeStatus) {}, strings.Replace(well, `offset_ms":4`, `offset_ms":1400`, 1), command.ExitOK, []string{"warn  clocks        paris's clock differs by +1.4 s"}},
 		{"the time is ahead", func(s *apiv1.NodeStatus) { s.TimeAheadMs = 7_200_000 }, well, command.ExitInternal, []string{"fail  time          the cluster's time is 2 hours ahead", "`licet cluster set-clock`"}},
 		{"a jump is held back", func(s *apiv1.NodeStatus) { s.TimeAheadMs = -30 * 86_400_000 }, well, command.ExitInternal, []string{"clocks have jumped 30 days ahead", "`licet cluster set-clock --forward`"}},
-		{"versions differ", func(*apiv1.NodeStatus) {}, strings.Replace(well, `"version":"1"`, `"version":"2"`, 1), command.ExitOK, []string{"warn  versions      the members run 1, 2\n"}},
-		{"the disk is nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1, SizeBytes: 1 << 40} }, well, command.ExitOK, []string{"warn  node          lyon has 1 B of disk left"}},
+		{"versions differ", func(*apiv1.NodeStatus) {}, strings.Replace(well, `"version":"1"`, `"version":"2"`, 1), command.ExitOK, []string{"warn  versions      the members run different versions: 1, 2\n"}},
+		{"the disk is nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1, SizeBytes: 1 << 40} }, well, command.ExitOK, []string{"warn  node          lyon has only 1 B of disk space left"}},
 		{"history lasts a year", func(s *apiv1.NodeStatus) { s.History = &apiv1.HistoryReach{ReachDays: 365, WantedDays: 365} }, well, command.ExitOK, []string{
 			"ok    history       at the present rate, the history of lyon will reach back 365 days\n",
 		}},
@@ -50,7 +50,7 @@ func TestDoctorOfACluster(t *testing.T) {
 			"less than a day, short of", "next: Renewals take room until",
 		}},
 		{"nobody leads", func(s *apiv1.NodeStatus) { s.Role, s.Leader, s.Ready = "candidate", "", false }, well, command.ExitInternal, []string{
-			"fail  cluster       1 of 1 nodes answered; no leader is known.\n      next: Start more nodes", "warn  members", "licet: 1 of", "next: Follow the advice below each line that says fail",
+			"fail  cluster       1 of 1 nodes responded; no leader is known.\n      next: Start more nodes", "warn  members", "licet: 1 of", "next: Follow the next step under each failed check",
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -96,13 +96,29 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 	}
 }
 
+// Scripts keep the released name of a check, and people get a clearer one.
+func TestDoctorNamesThePartitionCheck(t *testing.T) {
+	d := new(doctor)
+	d.ok("cuts", "fine")
+	for short, want := range map[bool]string{false: "ok    cuts          fine\n", true: "ok    partitions    fine\n"} {
+		p := command.Page{Short: short}
+		d.show(&p)
+		if !strings.HasPrefix(p.String(), want) {
+			t.Errorf("got %q, want %q", p.String(), want)
+		}
+	}
+	if got := encoded(t, d.Checks); !strings.Contains(got, `"check":"cuts"`) {
+		t.Errorf("as JSON: %s", got)
+	}
+}
+
 func TestDoctorWithoutACluster(t *testing.T) {
 	got := run(t, []string{"LICET_ENDPOINTS=http://127.0.0.1:1"}, "doctor", "-o", "json")
 	var out struct{ Checks []checked }
 	if err := json.Unmarshal([]byte(got.Out), &out); err != nil || got.Code != command.ExitInternal || len(out.Checks) < 2 {
 		t.Fatalf("%v, %+v", err, got)
 	}
-	if c := out.Checks[0]; c.Result != failed || c.Check != "cluster" || c.Detail != "No node answered." || c.Next == "" {
+	if c := out.Checks[0]; c.Result != failed || c.Check != "cluster" || c.Detail != "No node responded." || c.Next == "" {
 		t.Errorf("%+v", c)
 	}
 	if !strings.Contains(got.Err, `"code":"unhealthy"`) {

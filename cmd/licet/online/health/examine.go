@@ -35,7 +35,7 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 	for _, x := range nodes {
 		if x.Value == nil {
 			e, _ := command.AsFailure(x.err)
-			f.add(cmp.Or(e.Next, "Start the node, or look at its log."), "%s", describeSilence(x.Endpoint, e.Detail))
+			f.add(cmp.Or(e.Next, "Start the node, or check its log."), "%s", describeSilence(x.Endpoint, e.Detail))
 			continue
 		}
 		answered++
@@ -46,7 +46,8 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 			leader = x.Value.Leader
 		}
 		if c := x.Value.Clock; c != nil && !c.Believed {
-			f.add("Correct its clock, and check its time service (`chronyc tracking`).", "%s decides no writes: %s", x.Value.ID, c.Reason)
+			f.add("Correct its clock, and check its time service (`chronyc tracking`).",
+				"%s can't process writes: %s", x.Value.ID, c.Reason)
 		} else {
 			f.readiness(x.Value)
 		}
@@ -60,7 +61,7 @@ func examine(nodes []Asked, members []apiv1.Member) findings {
 	f.clusterTime(nodes)
 	f.conclude(nodes, answered, leader, contradictions)
 	if words := brief(nodes); words != "" {
-		f.summary, f.next = words, "Try again in a minute, and then tell the vendor."
+		f.summary, f.next = words, "Try again in a minute. If the problem persists, contact the vendor."
 	}
 	return f
 }
@@ -70,15 +71,21 @@ func (f *findings) conclude(nodes []Asked, answered int, leader string, contradi
 	refusal := turnedAway(nodes)
 	switch {
 	case refusal != nil:
-		f.code, f.word, f.summary, f.next = refusal.Exit, refusal.Code, "All nodes turned the request away.", refusal.Next
+		f.code, f.word, f.summary, f.next = refusal.Exit, refusal.Code, "All nodes rejected the request.", refusal.Next
 	case answered == 0:
-		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "unreachable", "No node answered.", "Start the nodes, or name their addresses in --endpoints."
+		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "unreachable", "No node responded.",
+			"Start the nodes, or specify their addresses with --endpoints."
 	case contradictions:
-		f.code, f.word, f.summary, f.next = command.ExitInternal, "internal", "The nodes contradict each other.", "Stop writing, keep the data directories, and find out which node is wrong."
+		f.code, f.word, f.summary, f.next = command.ExitInternal, "internal",
+			"The nodes are inconsistent with each other.",
+			"Stop making changes, preserve the data directories, and find out which node is wrong."
 	case leader == "":
-		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader", fmt.Sprintf("%d of %d nodes answered; no leader is known.", answered, len(nodes)), "Start more nodes, or repair the network between them: most voters must reach each other."
+		f.code, f.word, f.summary, f.next = command.ExitUnreachable, "no_leader",
+			fmt.Sprintf("%d of %d nodes responded; no leader is known.", answered, len(nodes)),
+			"Start more nodes, or repair the network between them: "+
+				"the cluster needs a quorum (more than half of the voters)."
 	default:
-		f.summary = fmt.Sprintf("%d of %d nodes answered; %s leads.", answered, len(nodes), leader)
+		f.summary = fmt.Sprintf("%d of %d nodes responded; %s is the leader.", answered, len(nodes), leader)
 	}
 }
 
@@ -88,10 +95,11 @@ func (f *findings) readiness(v *apiv1.NodeStatus) {
 	case v.LostData:
 		f.add(replaceIt(v.ID), "%s is not ready: %s", v.ID, v.NotReady)
 	case v.AloneSeconds > 0:
-		f.add("Repair the network between the nodes, or start the others.", "%s has been alone for %s, and lends no new seats: %s",
+		f.add("Repair the network between the nodes, or start the others.",
+			"%s has been isolated for %s, and grants no new seats: %s",
 			v.ID, noun.Lasting(time.Duration(v.AloneSeconds)*time.Second), v.NotReady) //nolint:gosec // G115: seconds since a start
 	case !v.Ready:
-		f.add("Wait a moment, then look at its log.", "%s is not ready: %s", v.ID, cmp.Or(v.NotReady, "it does not say why"))
+		f.add("Wait a moment, then check its log.", "%s is not ready: %s", v.ID, cmp.Or(v.NotReady, "no reason given"))
 	}
 }
 
@@ -121,7 +129,7 @@ func examineMembers(members []apiv1.Member) findings {
 		}
 	}
 	if len(versions) > 1 {
-		f.add("Finish the upgrade of all nodes.", "the members run %d versions", len(versions))
+		f.add("Finish upgrading all nodes.", "the members run %d different versions", len(versions))
 	}
 	return f
 }
@@ -142,15 +150,18 @@ func (f *findings) compare(nodes []Asked) (contradiction bool) {
 			ahead = v
 		}
 		if v.Cluster != first.Cluster {
-			f.add("Check the addresses: these are nodes of different clusters.", "%s belongs to cluster %s, %s to %s", v.ID, v.Cluster, first.ID, first.Cluster)
+			f.add("Check the addresses: these are nodes of different clusters.",
+				"%s belongs to cluster %s, but %s belongs to %s", v.ID, v.Cluster, first.ID, first.Cluster)
 			contradiction = true
 			continue
 		}
 		if v.Version != first.Version {
-			f.add("Finish the upgrade of all nodes.", "%s runs version %s, %s version %s", v.ID, v.Version, first.ID, first.Version)
+			f.add("Finish upgrading all nodes.",
+				"%s runs version %s, but %s runs %s", v.ID, v.Version, first.ID, first.Version)
 		}
 		if same := digests[v.State.Index]; same != nil && same.State.Digest != v.State.Digest {
-			f.add("Keep both data directories and the logs, and report it: replicas must never differ.",
+			f.add("Preserve both data directories and the logs, and report this as a bug: "+
+				"nodes must never have different data at the same index.",
 				"%s and %s differ at index %d (%s, %s)", same.ID, v.ID, v.State.Index, short(same.State.Digest), short(v.State.Digest))
 			contradiction = true
 		}
@@ -159,7 +170,8 @@ func (f *findings) compare(nodes []Asked) (contradiction bool) {
 	}
 	for _, x := range nodes {
 		if x.Value != nil && ahead != nil && x.Value.Cluster == ahead.Cluster && x.Value.State.Index+lag < ahead.State.Index {
-			f.add("Wait; if it does not catch up, look at its log and its disk.", "%s is %d entries behind %s", x.Value.ID, ahead.State.Index-x.Value.State.Index, ahead.ID)
+			f.add("Wait. If the node does not catch up, check its log and its disk.",
+				"%s is %d entries behind %s", x.Value.ID, ahead.State.Index-x.Value.State.Index, ahead.ID)
 		}
 	}
 	return contradiction
@@ -186,9 +198,11 @@ func (f *findings) absent(nodes []Asked, members []apiv1.Member) {
 			f.add(replaceIt(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // it says so itself
 		case !asked && !m.Healthy:
-			f.add("Start it, or remove it with `licet cluster remove "+m.ID+"` if it is gone for good.", "member %s does not answer the leader", m.ID)
+			f.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
+				"member %s is not responding to the leader", m.ID)
 		case asked && !m.Healthy:
-			f.add("Check the network between the nodes, and its log.", "member %s answers here, but not the leader", m.ID)
+			f.add("Check the network between the nodes, and the member's log.",
+				"member %s responds to this command, but not to the leader", m.ID)
 		}
 	}
 }

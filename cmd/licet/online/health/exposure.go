@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// exposureOf asks what a cut would do to the seats in use (rule S6). It returns nil if the cluster has one site,
-// or doesn't say.
+// exposureOf asks what a network partition would do to the seats in use (rule S6). It returns nil if the cluster
+// has one site, or doesn't respond.
 func exposureOf(ctx context.Context, c *client.Client, nodes []Asked, members []apiv1.Member) *apiv1.Exposure {
 	if len(noun.Sites(members)) < 2 {
 		return nil
@@ -22,7 +22,7 @@ func exposureOf(ctx context.Context, c *client.Client, nodes []Asked, members []
 	})
 }
 
-// exposure reports the seats that would not survive a cut. x may be nil.
+// exposure reports the seats that would be lost in a network partition. x may be nil.
 func (f *findings) exposure(x *apiv1.Exposure) {
 	if x == nil {
 		return
@@ -31,12 +31,24 @@ func (f *findings) exposure(x *apiv1.Exposure) {
 		seats     uint64
 		why, next string
 	}{
-		{x.NoRideOut, "the pool has no `ride_out`", "Give the pools one with `licet pool update NAME --ride-out 4h`."},
-		{x.Away, "the program renews at another site's node", "Check that each site's node runs, and is in the desktops' connection file. Programs then move there within 30 minutes."},
-		{x.Unanchored, "no node is the lease's anchor", "After a new `ride_out` or a restore, wait for the next renewal. Otherwise the program doesn't ask for one; see docs/ride-out.md."},
+		{
+			x.NoRideOut, "the pool has no partition grace period (`ride_out`)",
+			"Set one with `licet pool update NAME --ride-out 4h`.",
+		},
+		{
+			x.Away, "the program renews at another site's node",
+			"Check that each site's node is running and is listed in the desktops' connection file. " +
+				"Programs then switch to it within 30 minutes.",
+		},
+		{
+			x.Unanchored, "the lease has no home node",
+			"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
+				"Otherwise the program doesn't request a home node; see docs/ride-out.md.",
+		},
 	} {
 		if part.seats > 0 {
-			f.add(part.next, "%d of %s in use would not survive a cut of the holder's site: %s", part.seats, noun.Count(x.Safe+x.NoRideOut+x.Away+x.Unanchored, "seat"), part.why)
+			f.add(part.next, "%d of %s in use would be lost if a network partition isolated the user's site: %s",
+				part.seats, noun.Count(x.Safe+x.NoRideOut+x.Away+x.Unanchored, "seat"), part.why)
 		}
 	}
 }
@@ -54,16 +66,19 @@ func (d *doctor) examineExposure(x *apiv1.Exposure, members []apiv1.Member) {
 	f.exposure(x)
 	sites, guessed := noun.Sites(members), ""
 	for _, site := range lacking(x.Sites, sites) {
-		f.add("Correct the group's name, or install a node there.", "group %s%s has networks, but no node answers at a site %[2]s; the sites are %s", fsm.SiteGroup, site, strings.Join(sites, ", "))
+		f.add("Correct the group's name, or install a node at that site.",
+			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s", fsm.SiteGroup, site,
+			strings.Join(sites, ", "))
 	}
 	if unnamed := lacking(sites, x.Sites); len(unnamed) > 0 {
-		guessed = ", provided that the fastest node is a program's own. To be sure, name the networks of " + strings.Join(unnamed, ", ") +
+		guessed = ", assuming that each program's fastest node is at its own site. " +
+			"To be sure, list the networks of " + strings.Join(unnamed, ", ") +
 			": `licet group create " + fsm.SiteGroup + unnamed[0] + " --network NETWORK`"
 	}
-	d.took("cuts", f, "of %s in use, none would end with a cut%s", noun.Count(x.Safe, "seat"), guessed)
+	d.took("cuts", f, "of %s in use, none would be lost in a network partition%s", noun.Count(x.Safe, "seat"), guessed)
 }
 
-// examineRideOut names the pools whose seats end with a cut.
+// examineRideOut names the pools that have no partition grace period.
 func (d *doctor) examineRideOut(pools []apiv1.Pool) {
 	var without []string
 	for _, x := range pools {
@@ -72,7 +87,9 @@ func (d *doctor) examineRideOut(pools []apiv1.Pool) {
 		}
 	}
 	if len(without) > 0 {
-		d.warn("cuts", "`licet pool update "+without[0]+" --ride-out 4h` keeps people working for four hours; docs/ride-out.md says what that costs.",
-			"these pools don't ride out a cut: %s", strings.Join(without, ", "))
+		d.warn("cuts",
+			"`licet pool update "+without[0]+" --ride-out 4h` keeps users working through a partition for four hours; "+
+				"docs/ride-out.md explains the trade-off.",
+			"these pools have no partition grace period: %s", strings.Join(without, ", "))
 	}
 }

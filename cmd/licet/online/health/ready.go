@@ -13,24 +13,29 @@ import (
 // Ready is `licet cluster ready`.
 func Ready() *cli.Command {
 	return command.Verb{
-		Name: "ready", Usage: "check that nodes serve, without a token", Run: askEach((*client.Client).Ready, "serves"),
-		About: "Exit code 6: at least one of the nodes in --endpoints does not serve or does not answer.\n" +
-			"With -o json the output is {\"ready\": [...]}, the endpoints.",
+		Name: "ready", Usage: "check that nodes are ready to serve requests; needs no token",
+		Run: askEach((*client.Client).Ready, "serves", "is ready"),
+		About: "Exit code 6: at least one of the nodes in --endpoints is not ready or does not respond.\n" +
+			"With -o json the output is {\"ready\": [...]}, a list of the endpoints.",
 	}.Command()
 }
 
 // Alive is `licet cluster alive`.
 func Alive() *cli.Command {
 	return command.Verb{
-		Name: "alive", Usage: "check that nodes run; for health checks, without a token", Run: askEach((*client.Client).Health, "runs"),
-		About: "A node without a majority is alive, but not ready: a restart would not help it.\n" +
-			"Exit code 6: at least one of the nodes in --endpoints does not answer.\n" +
-			"With -o json the output is {\"alive\": [...]}, the endpoints.",
+		Name: "alive", Usage: "check that nodes are running, for health checks; needs no token",
+		Run: askEach((*client.Client).Health, "runs", "is running"),
+		About: "A node without a quorum is alive but not ready; restarting it would not help.\n" +
+			"Exit code 6: at least one of the nodes in --endpoints does not respond.\n" +
+			"With -o json the output is {\"alive\": [...]}, a list of the endpoints.",
 	}.Command()
 }
 
-// askEach asks node by node, and stops at the first one that says no.
-func askEach(ask func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), yes string) func(*command.Session) error {
+// askEach asks node by node, and stops at the first one that fails. For each endpoint it prints state, which
+// scripts parse. A terminal gets words instead.
+func askEach(
+	ask func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), state, words string,
+) func(*command.Session) error {
 	return func(s *command.Session) error {
 		c, err := s.Client()
 		if err != nil {
@@ -47,8 +52,12 @@ func askEach(ask func(*client.Client, context.Context) (*client.Answer[apiv1.Hea
 			}
 		}
 		return s.PrintOwn(map[string][]string{s.Command.Name: c.Endpoints()}, func(p *command.Page) {
+			shown := state
+			if p.Short {
+				shown = words
+			}
 			for _, endpoint := range c.Endpoints() {
-				p.Line("%s %s", command.Clean(endpoint), yes)
+				p.Line("%s %s", command.Clean(endpoint), shown)
 			}
 		})
 	}

@@ -16,6 +16,10 @@ func TestReady(t *testing.T) {
 	if got.Code != command.ExitOK || got.Out != serves.URL+" serves\n" {
 		t.Errorf("of a node that serves: %+v", got)
 	}
+	got = run(t, []string{"LICET_ENDPOINTS=" + serves.URL}, "ready", "-o", "short")
+	if got.Code != command.ExitOK || got.Out != serves.URL+" is ready\n" {
+		t.Errorf("on a terminal: %+v", got)
+	}
 	got = run(t, []string{"LICET_ENDPOINTS=" + serves.URL}, "ready", "-o", "json")
 	if got.Code != command.ExitOK || strings.TrimSpace(got.Out) != `{"ready":["`+serves.URL+`"]}` {
 		t.Errorf("as JSON: %+v", got)

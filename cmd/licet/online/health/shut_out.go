@@ -61,7 +61,9 @@ func (d *doctor) examineShutOut(c *client.Client) {
 	case last.Name == ShutOutBegun:
 		d.warn("keys", "Run the same command again, as root on a node.", "`licet cluster revoke-node` was interrupted at %s, so the lost machine's secrets may still work", noun.When(last.Created))
 	default:
-		d.warn("keys", "`licet cluster revoke-node --finish --dry-run`, as root on a node, says what is left to do.",
-			"a machine was shut out at %s, but the programs' tokens and the signing key that it knew are still good", noun.When(last.Created))
+		d.warn("keys",
+			"Run `licet cluster revoke-node --finish --dry-run` as root on a node to see what is left to do.",
+			"a node was revoked at %s, but the programs' tokens and the signing key that it knew are still valid",
+			noun.When(last.Created))
 	}
 }

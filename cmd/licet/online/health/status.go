@@ -1,4 +1,4 @@
-// Package health has the commands that tell whether a cluster and a node are well, and what to do if not.
+// Package health has the commands that report whether a cluster and a node are healthy, and what to do if not.
 package health
 
 import (
@@ -29,10 +29,12 @@ const (
 func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
-		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "ask all members, not only the endpoints"}),
-		About: "It also says how many seats would not survive a cut of their site, and after an upgrade whether you can still roll back.\n" +
-			"Exit code 6: no leader was found. Exit code 1: nodes contradict each other.\n" +
-			"With -o json the output is {\"nodes\": [...]}. Each entry has the endpoint, and its status or the problem.",
+		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "query all members, not only the endpoints"}),
+		About: "The command also shows how many seats would be lost if a network partition isolated their site\n" +
+			"and, after an upgrade, whether you can still roll back.\n" +
+			"Exit code 6: no leader was found. Exit code 1: the nodes are inconsistent with each other.\n" +
+			"With -o json the output is {\"nodes\": [...]}. Each entry has the endpoint, and its status or\n" +
+			"the error.",
 	}.Command()
 }
 
@@ -162,7 +164,8 @@ func brief(nodes []Asked) string {
 		return ""
 	}
 	ready := slices.DeleteFunc(slices.Clone(nodes), func(x Asked) bool { return x.Value == nil || !x.Value.Ready })
-	return fmt.Sprintf("The license server is ready at %d of its %d addresses. Only those who run it see more.", len(ready), len(nodes))
+	return fmt.Sprintf("The license server is ready at %d of its %d addresses. "+
+		"Only its operators can see more details.", len(ready), len(nodes))
 }
 
 func showNodes(p *command.Page, nodes []Asked, found findings) {

@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// cuts reports the seats that ride out a cut, once for each site (rule S2). The majority's figures
-// come first, because a node that is cut off hears of no revocation.
+// cuts reports the seats that are kept through a network partition, once for each site (rule S2). The quorum's
+// numbers take precedence, because an isolated node doesn't learn of revocations.
 func (f *findings) cuts(nodes []Asked) {
 	sites, alive := map[string]apiv1.RidingSite{}, map[string]bool{}
 	for _, x := range nodes {
@@ -25,17 +25,21 @@ func (f *findings) cuts(nodes []Asked) {
 		}
 	}
 	for _, site := range slices.Sorted(maps.Keys(sites)) {
-		r, next := sites[site], "Repair the line, or start the other nodes. Tell people there to keep their programs open."
+		r := sites[site]
+		next := "Restore the network connection, or start the other nodes. " +
+			"Tell users at the site to keep their programs open."
 		if !alive[site] {
-			next = "Repair the line. If the site has lost power and no program runs there, `licet cluster mark-down " + site + "` frees the seats."
+			next = "Restore the network connection. If the site has lost power and no program is running there, " +
+				"`licet cluster mark-down " + site + "` frees the seats."
 		}
-		rides, revoked := "ride", ""
+		stay, revoked := "stay", ""
 		if r.Seats == 1 {
-			rides = "rides"
+			stay = "stays"
 		}
 		if r.Revoked > 0 {
-			revoked = fmt.Sprintf("; %s will end when it is back", noun.Count(r.Revoked, "revoked lease"))
+			revoked = fmt.Sprintf("; %s will end when the site reconnects", noun.Count(r.Revoked, "revoked lease"))
 		}
-		f.add(next, "site %s is cut off: %s %s out the cut until %s%s", site, noun.Count(r.Seats, "seat"), rides, noun.When(r.Until), revoked)
+		f.add(next, "site %s is isolated: %s %s in use through the network partition, until %s%s", site,
+			noun.Count(r.Seats, "seat"), stay, noun.When(r.Until), revoked)
 	}
 }

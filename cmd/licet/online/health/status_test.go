@@ -27,40 +27,40 @@ func TestStatus(t *testing.T) {
 		code  int
 		want  []string
 	}{
-		{"all is well", func(*apiv1.NodeStatus) {}, command.ExitOK, []string{"2 of 2 nodes answered; lyon leads.\n"}},
+		{"all is well", func(*apiv1.NodeStatus) {}, command.ExitOK, []string{"2 of 2 nodes responded; lyon is the leader.\n"}},
 		{"not ready", func(s *apiv1.NodeStatus) { s.Ready, s.NotReady = false, "It restores a snapshot." }, command.ExitOK, []string{"paris is not ready: It restores a snapshot."}},
 		{"cut off", func(s *apiv1.NodeStatus) {
 			s.AloneSeconds, s.Riding = 130, &[]apiv1.RidingSite{{Site: "paris", Seats: 1, Here: true, Until: time.Unix(7200, 0)}}
-		}, command.ExitOK, []string{"paris has been alone for 2 min", "site paris is cut off: 1 seat rides out the cut until 1970-01-01T02:00:00Z\n", "keep their programs open"}},
+		}, command.ExitOK, []string{"paris has been isolated for 2 min", "site paris is isolated: 1 seat stays in use through the network partition, until 1970-01-01T02:00:00Z\n", "keep their programs open"}},
 		{"waiting for a site", func(s *apiv1.NodeStatus) {
 			s.Riding = &[]apiv1.RidingSite{{Site: "nice", Seats: 12, Revoked: 1}}
-		}, command.ExitOK, []string{"site nice is cut off: 12 seats ride out", "1 revoked lease will end when it is back", "`licet cluster mark-down nice`"}},
+		}, command.ExitOK, []string{"site nice is isolated: 12 seats stay in use", "1 revoked lease will end when the site reconnects", "`licet cluster mark-down nice`"}},
 		{"behind", func(s *apiv1.NodeStatus) { s.State.Index = 100 }, command.ExitOK, []string{"paris is 4900 entries behind lyon"}},
 		{"behind with applying", func(s *apiv1.NodeStatus) { s.Consensus.CommitIndex, s.Consensus.AppliedIndex = 7000, 5000 }, command.ExitOK, []string{"paris has 2000 committed entries still to apply"}},
-		{"late", func(s *apiv1.NodeStatus) { s.Consensus.LastContactMs = new(int64(4200)) }, command.ExitOK, []string{"paris last heard of its leader 4.2 s ago"}},
-		{"busy", func(s *apiv1.NodeStatus) { s.Queue = apiv1.Queue{Waiting: 3000, Limit: 4096} }, command.ExitOK, []string{"paris has 3000 of at most 4096 writes waiting"}},
-		{"nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 5 << 30, SizeBytes: 100 << 30} }, command.ExitOK, []string{"paris has 5.0 GiB of disk left, 5 %"}},
-		{"full in bytes", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1 << 20, SizeBytes: 2 << 20} }, command.ExitOK, []string{"paris has 1.0 MiB of disk left, 50 %"}},
-		{"about to lose its certificate", func(s *apiv1.NodeStatus) { s.CertificateEnds = new(time.Now().Add(73 * time.Hour)) }, command.ExitOK, []string{"paris's certificate towards other nodes ends in 3 days", "SIGHUP"}},
-		{"without one for the API", func(s *apiv1.NodeStatus) { s.HTTPCertificateEnds = new(time.Now().Add(-73 * time.Hour)) }, command.ExitOK, []string{"paris's certificate for the API or the console ended 3 days ago"}},
+		{"late", func(s *apiv1.NodeStatus) { s.Consensus.LastContactMs = new(int64(4200)) }, command.ExitOK, []string{"paris last heard from the leader 4.2 s ago"}},
+		{"busy", func(s *apiv1.NodeStatus) { s.Queue = apiv1.Queue{Waiting: 3000, Limit: 4096} }, command.ExitOK, []string{"paris has 3000 writes waiting (the limit is 4096)"}},
+		{"nearly full", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 5 << 30, SizeBytes: 100 << 30} }, command.ExitOK, []string{"paris has only 5.0 GiB of disk space left (5 %)"}},
+		{"full in bytes", func(s *apiv1.NodeStatus) { s.Disk = &apiv1.DiskSpace{FreeBytes: 1 << 20, SizeBytes: 2 << 20} }, command.ExitOK, []string{"paris has only 1.0 MiB of disk space left (50 %)"}},
+		{"about to lose its certificate", func(s *apiv1.NodeStatus) { s.CertificateEnds = new(time.Now().Add(73 * time.Hour)) }, command.ExitOK, []string{"paris's node certificate expires in 3 days", "SIGHUP"}},
+		{"without one for the API", func(s *apiv1.NodeStatus) { s.HTTPCertificateEnds = new(time.Now().Add(-73 * time.Hour)) }, command.ExitOK, []string{"paris's API or console certificate expired 3 days ago"}},
 		{"well in all that", func(s *apiv1.NodeStatus) {
 			s.Consensus.LastContactMs, s.CertificateEnds = new(int64(12)), new(time.Now().Add(1000*time.Hour))
 			s.Disk, s.Clock = &apiv1.DiskSpace{FreeBytes: 50 << 30, SizeBytes: 100 << 30}, &apiv1.ClockStatus{Believed: true, LimitMs: 5000}
 		}, command.ExitOK, nil},
 		{"led by another", func(s *apiv1.NodeStatus) { s.Leader = "nice" }, command.ExitOK, []string{"lyon follows lyon (term 3), paris follows nice (term 3)"}},
-		{"another version", func(s *apiv1.NodeStatus) { s.Version = "0.2.0" }, command.ExitOK, []string{"paris runs version 0.2.0, lyon version 0.1.0", "Finish the upgrade"}},
+		{"another version", func(s *apiv1.NodeStatus) { s.Version = "0.2.0" }, command.ExitOK, []string{"paris runs version 0.2.0, but lyon runs 0.1.0", "Finish upgrading"}},
 		{
 			"another digest", func(s *apiv1.NodeStatus) { s.State.Digest = strings.Repeat("b", 64) }, command.ExitInternal,
-			[]string{"lyon and paris differ at index 5000 (aaaaaaaaaaaa, bbbbbbbbbbbb)", "licet: The nodes contradict each other."},
+			[]string{"lyon and paris differ at index 5000 (aaaaaaaaaaaa, bbbbbbbbbbbb)", "licet: The nodes are inconsistent with each other."},
 		},
 		{
 			"wrong clock", func(s *apiv1.NodeStatus) { s.Clock = &apiv1.ClockStatus{Reason: "This node's clock differs."} }, command.ExitOK,
-			[]string{"paris decides no writes: This node's clock differs.", "next: Correct its clock", "chronyc tracking", "not believed"},
+			[]string{"paris can't process writes: This node's clock differs.", "next: Correct its clock", "chronyc tracking", "not believed"},
 		},
 		{"a time that is ahead", func(s *apiv1.NodeStatus) { s.TimeAheadMs = 7_199_000 }, command.ExitOK, []string{"the cluster's time is 2 hours ahead", "`licet cluster set-clock`"}},
 		{"right clock", func(s *apiv1.NodeStatus) { s.Clock = &apiv1.ClockStatus{Believed: true} }, command.ExitOK, nil},
 		{"another digest at another index", func(s *apiv1.NodeStatus) { s.State.Digest, s.State.Index = "b", 4999 }, command.ExitOK, nil},
-		{"another cluster", func(s *apiv1.NodeStatus) { s.Cluster = "D" }, command.ExitInternal, []string{"paris belongs to cluster D, lyon to C"}},
+		{"another cluster", func(s *apiv1.NodeStatus) { s.Cluster = "D" }, command.ExitInternal, []string{"paris belongs to cluster D, but lyon belongs to C"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			other := statusOf("paris", "follower", "lyon", 5000, "a")
@@ -124,13 +124,13 @@ func TestStatusOfMembers(t *testing.T) {
 	leader.Config.Handler = commandtest.PagesOf(map[string]string{"/v1/status": leader.Body, "/v1/cluster/members": members})
 	for _, args := range [][]string{{"status"}, {"cluster", "members"}} {
 		got := run(t, commandtest.At(leader.Server), args...)
-		for _, want := range []string{"licet cluster remove nice", "2 of 3 voters are well: if one more fails", "paris's clock is -1.2 s from", "5.0 s is allowed"} {
+		for _, want := range []string{"licet cluster remove nice", "2 of 3 voters are healthy: if one more fails", "paris's clock differs by -1.2 s from", "the limit is 5.0 s"} {
 			if !strings.Contains(got.Out, want) || got.Code != command.ExitOK {
 				t.Errorf("%v: %q is not in\n%+v", args, want, got)
 			}
 		}
 	}
-	if got := run(t, commandtest.At(leader.Server), "cluster", "members"); !strings.Contains(got.Out, "the members run 2 versions") {
+	if got := run(t, commandtest.At(leader.Server), "cluster", "members"); !strings.Contains(got.Out, "the members run 2 different versions") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -149,7 +149,7 @@ func TestStatusBesideASilentNode(t *testing.T) {
 	})
 	endpoints := []string{"LICET_ENDPOINTS=http://" + silent.Addr().String() + "," + leader.URL}
 	got := run(t, endpoints, "status")
-	for _, want := range []string{"2 of 3 voters are well: if one more fails", silent.Addr().String() + " does not answer (no answer in time)"} {
+	for _, want := range []string{"2 of 3 voters are healthy: if one more fails", silent.Addr().String() + " does not answer (no answer in time)"} {
 		if !strings.Contains(got.Out, want) || got.Code != command.ExitOK {
 			t.Errorf("%q is not in\n%+v", want, got)
 		}
@@ -183,8 +183,8 @@ func runStatus(t *testing.T, args []string, nodes ...apiv1.NodeStatus) commandte
 func TestStatusWithAnotherToken(t *testing.T) {
 	f := commandtest.NewFake(t, 401, `{"code":"unauthorized","detail":"The bearer token is not one that this node knows."}`)
 	got := run(t, []string{"LICET_ENDPOINTS=" + f.URL}, "status", "--all")
-	if said := got.Out + got.Err; got.Code != command.ExitUsage || !strings.Contains(said, "All nodes turned the request away.") ||
-		!strings.Contains(said, "--token-file") || strings.Contains(said, "No node answered") || strings.Contains(said, "Start the nodes") {
+	if said := got.Out + got.Err; got.Code != command.ExitUsage || !strings.Contains(said, "All nodes rejected the request.") ||
+		!strings.Contains(said, "--token-file") || strings.Contains(said, "No node responded") || strings.Contains(said, "Start the nodes") {
 		t.Errorf("%+v", got)
 	}
 }

@@ -22,23 +22,29 @@ const (
 // vitals reports what is wrong with a node by its own account.
 func (f *findings) vitals(v *apiv1.NodeStatus, now time.Time) {
 	if behind := v.Consensus.CommitIndex - min(v.Consensus.CommitIndex, v.Consensus.AppliedIndex); behind > lag {
-		f.add("If it has just started, wait. Otherwise check its processor and its disk.", "%s has %d committed entries still to apply", v.ID, behind)
+		f.add("If the node has just started, wait. Otherwise check its CPU and its disk.",
+			"%s has %d committed entries still to apply", v.ID, behind)
 	}
 	if ms := v.Consensus.LastContactMs; ms != nil && *ms > ContactLate && v.Leader != "" {
-		f.add("Check the network between it and the leader.", "%s last heard of its leader %s ago", v.ID, noun.Span(time.Duration(*ms)*time.Millisecond))
+		f.add("Check the network between the node and the leader.",
+			"%s last heard from the leader %s ago", v.ID, noun.Span(time.Duration(*ms)*time.Millisecond))
 	}
 	if v.Queue.Limit > 0 && 2*v.Queue.Waiting > v.Queue.Limit {
-		f.add("Find out who sends so many writes, and run `licet doctor` to see whether disks or the network are slow.", "%s has %d of at most %d writes waiting", v.ID, v.Queue.Waiting, v.Queue.Limit)
+		f.add("Find out who is sending so many writes, and run `licet doctor` to see "+
+			"whether the disks or the network are slow.",
+			"%s has %d writes waiting (the limit is %d)", v.ID, v.Queue.Waiting, v.Queue.Limit)
 	}
 	if v.Disk != nil && spaceLow(v.Disk.FreeBytes, v.Disk.SizeBytes) {
-		f.add("Free some space on the disk of node.data_dir, or enlarge it: a node with a full disk stops.", "%s has %s of disk left, %s", v.ID, amountOf(v.Disk.FreeBytes), shareOf(v.Disk))
+		f.add("Free some space on the disk of node.data_dir, or enlarge it: a node with a full disk stops.",
+			"%s has only %s of disk space left (%s)", v.ID, amountOf(v.Disk.FreeBytes), shareOf(v.Disk))
 	}
 	for _, c := range []struct {
 		name string
 		ends *time.Time
-	}{{"certificate towards other nodes", v.CertificateEnds}, {"certificate for the API or the console", v.HTTPCertificateEnds}} {
+	}{{"node certificate", v.CertificateEnds}, {"API or console certificate", v.HTTPCertificateEnds}} {
 		if c.ends != nil && c.ends.Sub(now) < noun.CertificateSoon {
-			f.add("Issue a new one, put it in its place and send the node SIGHUP.", "%s's %s %s", v.ID, c.name, ending(*c.ends, now))
+			f.add("Issue a new certificate, replace the file and send the node SIGHUP.",
+				"%s's %s %s", v.ID, c.name, ending(*c.ends, now))
 		}
 	}
 }
@@ -63,8 +69,9 @@ func (f *findings) clocks(limit int64, members []apiv1.Member) {
 			continue
 		}
 		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/clockShare {
-			f.add("Check the time service of both (`chronyc tracking`).",
-				"%s's clock is %s from that of the node that was asked; %s is allowed", m.ID, noun.Offset(offset), noun.Span(time.Duration(limit)*time.Millisecond))
+			f.add("Check the time service on both machines (`chronyc tracking`).",
+				"%s's clock differs by %s from the clock of the queried node; the limit is %s", m.ID,
+				noun.Offset(offset), noun.Span(time.Duration(limit)*time.Millisecond))
 		}
 	}
 }
@@ -95,9 +102,12 @@ func (f *findings) quorum(members []apiv1.Member) {
 	switch {
 	case voters < 3:
 	case healthy < needed:
-		f.add("Start nodes, or repair the network between them.", "%d of %d voters are well; %d are needed to write", healthy, voters, needed)
+		f.add("Start nodes, or repair the network between them.",
+			"%d of %d voters are healthy; writes need a quorum of %d", healthy, voters, needed)
 	case healthy == needed && healthy < voters:
-		f.add("Start the missing nodes before you change anything else.", "%d of %d voters are well: if one more fails, nothing can be written", healthy, voters)
+		f.add("Start the missing nodes before you change anything else.",
+			"%d of %d voters are healthy: if one more fails, the cluster loses its quorum and can't accept writes",
+			healthy, voters)
 	}
 }
 
@@ -127,7 +137,7 @@ func amountOf(bytes uint64) string {
 
 func ending(ends, now time.Time) string {
 	if left := ends.Sub(now); left > 0 {
-		return "ends in " + noun.Span(left)
+		return "expires in " + noun.Span(left)
 	}
-	return "ended " + noun.Span(now.Sub(ends)) + " ago"
+	return "expired " + noun.Span(now.Sub(ends)) + " ago"
 }
