@@ -21,10 +21,13 @@ func Convert() *cli.Command {
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemDir + ")"},
 			&cli.StringSliceFlag{Name: "set", Usage: "a setting for the configuration: `KEY=VALUE`, such as backup.copy_dir=/mnt/share/licet; you can repeat the flag"},
 		},
-		About: "Run it as root on each node, one after the other. CA-KEY is the ca-key.pem that make-secrets or `licet cluster tls init` made;\n" +
-			"- reads it from standard input. The node then renews its own certificate, can invite machines and shut one out, and\n" +
-			"needs no flags from root. With the Debian package, its backups go to " + systemBackups + ", and the command restarts it.\n" +
-			"Its data and settings stay, and clients need no change. The former configuration is kept beside the new one.",
+		About: "Run it as root on each node, one at a time. CA-KEY is the ca-key.pem that make-secrets or\n" +
+			"`licet cluster tls init` created; - reads it from standard input.\n" +
+			"The node can then renew its own certificate, invite machines and revoke nodes, and root needs no\n" +
+			"flags to run commands on it. With the Debian package, the command restarts the node, and backups\n" +
+			"are then written to " + systemBackups + ".\n" +
+			"The node keeps its data and settings, and clients need no changes. The previous configuration is\n" +
+			"saved next to the new one.",
 	}.Command()
 }
 
@@ -37,7 +40,8 @@ func runConvert(s *command.Session) error {
 	// Variables must not end up in the new file.
 	former, err := loadChecked(m.config())
 	if err != nil {
-		return command.Usagef("Run the command as root on a node, or name its directory with --dir.", "convert: %v", command.PathError(err))
+		return command.Usagef("Run the command as root on a node, or specify its directory with --dir.",
+			"convert: %v", command.PathError(err))
 	}
 	contents, err := recovery.Of(former)
 	if err != nil {
@@ -60,7 +64,7 @@ func runConvert(s *command.Session) error {
 		if members == nil {
 			p.Line("Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.", c.Node.ID)
 		} else {
-			p.Line("Node %s is converted, and serves again. Convert the next node, if there is one.", c.Node.ID)
+			p.Line("Node %s is converted and ready again. Convert the next node, if there is one.", c.Node.ID)
 		}
 		if sayBackups(p, c); c.BackupDir() != former.BackupDir() {
 			p.Line("Any earlier backups stay in %s until you delete them.", former.BackupDir())
@@ -71,7 +75,7 @@ func runConvert(s *command.Session) error {
 	})
 }
 
-// takeAuthority adds the authority's key to the shared files. The node keeps its peers, and all the names under
+// takeAuthority adds the CA key to the shared files. The node keeps its peers, and all the names under
 // which clients reach it.
 func (m *machine) takeAuthority(former config.Config, shared config.Shared) error {
 	key, err := m.ReadPEM("CA-KEY", m.Args[0])
@@ -79,8 +83,9 @@ func (m *machine) takeAuthority(former config.Config, shared config.Shared) erro
 		return err
 	}
 	if !transport.HasKey(shared.Files[server.AuthorityFile], key) {
-		return command.Usagef("Name the ca-key.pem beside the ca.pem that the nodes got. If it is lost, first change the authority, as docs/operations.md says.",
-			"convert: CA-KEY is not the private key of the authority in %s. Nothing was changed.", former.TLS.CA)
+		return command.Usagef("Use the ca-key.pem that belongs to the nodes' ca.pem. "+
+			"If it is lost, first switch to a new CA, as described in docs/operations.md.",
+			"convert: CA-KEY is not the private key of the CA in %s. Nothing was changed.", former.TLS.CA)
 	}
 	if former.TLS.CaKey == "" {
 		shared.Files[server.AuthorityKeyFile] = key

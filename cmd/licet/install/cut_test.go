@@ -17,7 +17,7 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 	first.want(0, "14400 s", "pool", "own", "rig", "1")
 	first.want(0, "", "group", "set", "site-paris", "--network", "127.0.0.0/8")
 	first.want(0, "", "group", "set", "site-lion", "--network", "192.0.2.0/24")
-	first.says("no node answers at a site lion", "doctor")
+	first.says("no node responds at site lion", "doctor")
 	paris.stop()
 	c, err := client.New(client.Options{Endpoints: []string{first.url(), sites[1].url(), paris.url()}, CA: first.read("ca.pem"), Token: first.token(), Timeout: patience})
 	check(t, err)
@@ -36,11 +36,11 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 		})
 	}
 	await("it has looked for its node", func(l apiv1.Lease) bool { return l.Renewals > 0 })
-	first.says("1 of 1 seat in use would not survive a cut of the holder's site: the program renews at another site's node", "status")
+	first.says("1 of 1 seat in use would be lost if a network partition isolated the user's site: the program renews at another site's node", "status")
 	paris.start()
 	await("it is at home", func(l apiv1.Lease) bool { return l.Anchor == "paris" })
 	paris.followsLeader()
-	paris.want(command.ExitRefused, "its node paris answers", "cluster", "declare-dark", "paris")
+	paris.want(command.ExitRefused, "its node paris responds", "cluster", "declare-dark", "paris")
 
 	paris.removed = true
 	paris.want(0, "left the cluster", "cluster", "leave")
@@ -48,5 +48,5 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 	first.want(command.ExitRefused, "nothing_anchored", "cluster", "declare-dark", "paris", "-o", "json")
 	check(t, seat.Confirm(t.Context()))
 	first.want(0, "", "pool", "change", "--name", "rig", "--ride-out", "0")
-	first.says("these pools don't ride out a cut: rig", "doctor")
+	first.says("these pools have no partition grace period: rig", "doctor")
 }

@@ -99,7 +99,7 @@ func (m *machine) moveIn(stage string, files map[string][]byte) error {
 			if err := os.Rename(path, kept); err != nil {
 				return err
 			}
-			m.Note("the former %s is kept as %s", name, command.Clean(kept))
+			m.Note("the previous %s was saved as %s", name, command.Clean(kept))
 		}
 		if err := os.Rename(filepath.Join(stage, name), path); err != nil {
 			return err

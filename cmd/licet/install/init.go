@@ -23,10 +23,14 @@ const authorityFor = 30 * 365 * 24 * time.Hour
 func Init() *cli.Command {
 	return command.Verb{
 		Name: "init", Usage: "create a cluster on this machine, and print the join command for the others", Run: runInit,
-		Flags: machineFlags(machinesFlag(), &cli.StringFlag{Name: "recovery-file", Usage: "take the keys and settings of a lost cluster from `FILE`; then restore its backup"}),
-		About: "The command makes the cluster's certificate authority, its keys and the node's configuration. With the Debian package\n" +
-			"it also starts the node. Every node gets the authority's key, and renews its own certificate with it.\n" +
-			"Exit code 3: this machine has a node already. Nothing was changed.",
+		Flags: machineFlags(machinesFlag(), &cli.StringFlag{
+			Name:  "recovery-file",
+			Usage: "use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards",
+		}),
+		About: "The command creates the cluster's certificate authority (CA), its keys and the node's\n" +
+			"configuration. With the Debian package, it also starts the node. Every node gets the CA key, and\n" +
+			"uses it to renew its own certificate.\n" +
+			"Exit code 3: this machine already has a node. Nothing was changed.",
 	}.Command()
 }
 
@@ -45,7 +49,7 @@ func runInit(s *command.Session) error {
 	}
 	if m.configured && lost == nil {
 		return command.Failf(command.ExitRefused, "To bring the node back, use `licet join` with a token from `licet cluster invite` on another node. "+
-			"If all nodes are lost, add --recovery-file. To found another cluster, remove "+m.config()+".",
+			"If all nodes are lost, add --recovery-file. To create a new cluster, remove "+m.config()+".",
 			"this machine is configured as node %s, which has no data. Nothing was changed.", m.id())
 	}
 	shared, err := foundingSecrets(s, lost)
@@ -79,7 +83,7 @@ func runInit(s *command.Session) error {
 func (m *machine) sayFounded(c config.Config, id string, invited invitation, started bool) error {
 	console, _ := server.ConsoleURL(c) // install has checked it
 	return m.PrintOwn(map[string]any{"cluster": id, "node": c.Node.ID, "config": m.config(), "console": console, "invitation": invited, "started": started}, func(p *command.Page) {
-		p.Line("Node %s has founded cluster %s.", c.Node.ID, id)
+		p.Line("Node %s created cluster %s.", c.Node.ID, id)
 		if !started {
 			m.sayHowToStart(p)
 		}
@@ -91,19 +95,23 @@ func (m *machine) sayFounded(c config.Config, id string, invited invitation, sta
 			return
 		}
 		if c.APIUsesOwnCertificate() && c.HTTP.ConsoleCert == "" {
-			p.Line("Browsers will warn until you set http.console_cert and http.console_key to a certificate of your company.")
+			p.Line("Browsers will show a warning until you set http.console_cert and http.console_key to a " +
+				"certificate that your company's browsers trust.")
 		}
-		p.Line("Don't install %s in a browser or a system: its key is on every node, and it can vouch for any site.\n", c.TLS.CA)
+		p.Line("Don't add %s to a browser's or an operating system's trust store: "+
+			"its key is on every node, and can sign a certificate for any website.\n", c.TLS.CA)
 		sayBackups(p, c)
-		p.Line("Run `licet cluster recovery-file FILE` once, and keep that file off these machines.")
+		p.Line("Run `licet cluster recovery-file FILE` once, and store the file somewhere other than the nodes.")
 	})
 }
 
 func sayBackups(p *command.Page, c config.Config) {
 	if c.Backup.CopyDir+c.Backup.CopyCommand == "" {
-		p.Line("Backups go to %s. Set backup.copy_dir or backup.copy_command on a node, so that they leave the machine.", c.BackupDir())
+		p.Line("Backups are written to %s. To copy them off the machine, set "+
+			"backup.copy_dir or backup.copy_command on a node.", c.BackupDir())
 	} else {
-		p.Line("Backups go to %s, and are copied from there. `licet doctor` says when that last succeeded.", c.BackupDir())
+		p.Line("Backups are written to %s, and copied from there. `licet doctor` shows when the last copy succeeded.",
+			c.BackupDir())
 	}
 }
 
@@ -132,7 +140,7 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 		return shared, nil
 	}
 	if lost != nil {
-		s.Note("the lost nodes did not have their authority's key, so this cluster gets a new authority: give clients the new ca.pem")
+		s.Note("the lost nodes did not have the CA key, so this cluster gets a new CA; give clients the new ca.pem")
 	}
 	authority, err := transport.NewAuthority("licet "+noun.When(time.Now()), authorityValidity())
 	if err != nil {
@@ -142,8 +150,8 @@ func foundingSecrets(s *command.Session, lost *recovery.Contents) (config.Shared
 	return shared, nil
 }
 
-// found founds the cluster. It does so here and never in the service, so a node that loses its data
-// can't found a second one.
+// found creates the cluster. It does so here and never in the service, so a node that loses its data
+// can't create a second one.
 func found(s *command.Session, c config.Config, lost *recovery.Contents) (string, error) {
 	var listen time.Duration
 	if lost != nil {

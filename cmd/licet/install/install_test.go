@@ -162,9 +162,9 @@ func TestAllMachinesAreLost(t *testing.T) {
 
 	restore := func(s *site) {
 		id := regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(s.want(0, "", "keys", "-o", "json"))[1]
-		s.want(command.ExitRefused, "It was not replaced", "backup", at("by-hand.backup"))
+		s.want(command.ExitRefused, "The file was not replaced", "backup", at("by-hand.backup"))
 		s.want(0, "", "backup", at("backups")) // the empty cluster's, which must not be taken for the newest
-		s.want(0, "has the contents of the backup", "restore", at("backups"), "--into", id, "--recovery-file", at("recovery"))
+		s.want(0, "was restored from the backup", "restore", at("backups"), "--into", id, "--recovery-file", at("recovery"))
 	}
 	if got := run(t, []string{"LICET_KEY_PASSWORD=guess"}, append([]string{"init", "--recovery-file", at("recovery")}, first.flags()...)...); !strings.Contains(got.Err, "password is wrong") {
 		t.Errorf("with a wrong password: %+v", got)
@@ -200,12 +200,12 @@ func TestJoin(t *testing.T) {
 		return secret[:i] + map[bool]string{true: "b", false: "a"}[secret[i] == 'a'] + secret[i+1:] + "@" + address
 	}
 	name := []string{"--name", "nantes"}
-	refused(command.ExitUsage, "not whole", token[1:], name...)
+	refused(command.ExitUsage, "is incomplete", token[1:], name...)
 	refused(command.ExitRefused, "does not belong to the cluster of this token", altered(3), name...)
-	refused(command.ExitRefused, "not one that this node has made", altered(30), name...) // a later expiry
-	refused(command.ExitRefused, "not one that this node has made", altered(50), name...)
+	refused(command.ExitRefused, "not issued by this node", altered(30), name...) // a later expiry
+	refused(command.ExitRefused, "not issued by this node", altered(50), name...)
 	refused(command.ExitRefused, "choose another name", token, "--name", "lyon")
-	refused(command.ExitUnreachable, "no node answers", fmt.Sprint(secret, "@127.0.0.1:", nantes.ports[0]), name...)
+	refused(command.ExitUnreachable, "no node responds", fmt.Sprint(secret, "@127.0.0.1:", nantes.ports[0]), name...)
 	refused(command.ExitUsage, "raft.trailing_logs", token, "--name", "nantes", "--set", "raft.trailing_logs=many")
 	first.clock.ahead.Store(int64(61 * time.Minute))
 	refused(command.ExitRefused, "has expired", token, name...)
@@ -233,7 +233,7 @@ func TestJoin(t *testing.T) {
 	first.followsLeader()
 	newSite(t, "lyon", first.clock).join(invite(first))
 	nantes.join(token)
-	nantes.says("4 voters are well", "doctor")
+	nantes.says("4 voters are healthy", "doctor")
 	nantes.want(0, "nantes", "audit", "list", "--actor", "invitation", "-o", "json")
 	if !strings.Contains(string(nantes.read("licet.yaml")), "stabilisation: 100ms") {
 		t.Error("nantes did not get the cluster's settings")
@@ -296,7 +296,7 @@ func TestInitThatFailsLeavesNothing(t *testing.T) {
 	s := newSite(t, "bordeaux", new(clock))
 	taken, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", s.ports[2]))
 	check(t, err)
-	s.want(command.ExitInternal, "Another process has that port", append([]string{"init"}, s.flags()...)...)
+	s.want(command.ExitInternal, "Another process is using that port", append([]string{"init"}, s.flags()...)...)
 	if left, _ := filepath.Glob(s.dir + "/*/*"); len(left) > 0 {
 		t.Errorf("it left %v", left)
 	}
@@ -326,10 +326,10 @@ func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
 	first.stop()
 	first.start()
 	first.followsLeader()
-	paris.want(command.ExitRefused, "all the machines that it was made for: lyon", append([]string{"join", token}, paris.flags()...)...)
-	token = tokenIn(first.want(0, "admits 4 machines", "invite", "--config", first.config()))
-	first.want(0, "has withdrawn 2 invitations", "invite", "--withdraw", "--config", first.config())
-	paris.want(command.ExitRefused, "withdrawn", append([]string{"join", token}, paris.flags()...)...)
+	paris.want(command.ExitRefused, "the maximum number of machines: lyon", append([]string{"join", token}, paris.flags()...)...)
+	token = tokenIn(first.want(0, "on up to 4 machines", "invite", "--config", first.config()))
+	first.want(0, "has withdrawn 2 join commands", "invite", "--withdraw", "--config", first.config())
+	paris.want(command.ExitRefused, "has been revoked", append([]string{"join", token}, paris.flags()...)...)
 }
 
 // Browsers get the company's certificate under its name, on a node that has joined, and desktops keep the cluster's.
@@ -341,7 +341,7 @@ func TestConsoleCertificate(t *testing.T) {
 	with := func(name string) []string {
 		return []string{"--set", "http.console_cert=" + filepath.Join(company.dir, name+".pem"), "--set", "http.console_key=" + filepath.Join(company.dir, name+"-key.pem")}
 	}
-	first.want(command.ExitUsage, "needs a name of its own", slices.Concat([]string{"init"}, first.flags(), with("clash"))...)
+	first.want(command.ExitUsage, "needs a separate host name", slices.Concat([]string{"init"}, first.flags(), with("clash"))...)
 	lyon := newSite(t, "lyon", first.clock)
 	lyon.join(first.found(with("web")...))
 	check(t, lyon.handshake("licenses.example", company.read("ca.pem")))
@@ -382,7 +382,7 @@ auth: {operator_token_file: token}
 	if !regexp.MustCompile(`(?s)warn +backups.*warn +recovery.*licet cluster convert`).MatchString(before) {
 		t.Errorf("doctor says\n%s", before)
 	}
-	s.want(command.ExitUsage, "is not the private key of the authority", "convert", filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)
+	s.want(command.ExitUsage, "is not the private key of the CA", "convert", filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)
 	for range 2 {
 		s.want(0, "is converted", "convert", key, "--dir", s.dir, "--recovery-file", filepath.Join(kept, "recovery"), "--set", "backup.copy_dir="+kept)
 	}
@@ -394,7 +394,7 @@ auth: {operator_token_file: token}
 	check(t, s.handshake("balancer.example", ca))
 	s.followsLeader()
 	newSite(t, "lyon", s.clock).join(tokenIn(s.want(0, "", "invite", "--config", s.config())))
-	s.want(0, "new authority", "shut-out", "--no-member", "--config", s.config())
+	s.want(0, "new CA", "shut-out", "--no-member", "--config", s.config())
 	check(t, s.handshake("balancer.example", ca))
 }
 

@@ -22,7 +22,7 @@ const (
 )
 
 func machinesFlag() cli.Flag {
-	return &cli.StringFlag{Name: "machines", Usage: "the line for others admits `N` machines, 1 to 100 (default 4)"}
+	return &cli.StringFlag{Name: "machines", Usage: "let up to `N` machines use the join command, 1 to 100 (default 4)"}
 }
 
 func machinesOf(s *command.Session) (uint64, error) {
@@ -43,17 +43,21 @@ func configFlag() cli.Flag {
 // Invite is `licet cluster invite`.
 func Invite() *cli.Command {
 	return command.Verb{
-		Name: "invite", Usage: "print the command with which other machines join", Run: runInvite,
+		Name: "invite", Usage: "print a join command for other machines", Run: runInvite,
 		Flags: []cli.Flag{
 			configFlag(), &cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which the join command works, 1m to 24h (default 1h)"}, machinesFlag(),
-			&cli.BoolFlag{Name: "withdraw", Usage: "make no line, and withdraw all that were made on this machine"},
+			&cli.BoolFlag{
+				Name:  "withdraw",
+				Usage: "withdraw all join commands that were created on this machine, instead of creating one",
+			},
 		},
-		About: "Run it as root on a node. Whoever has the line can fetch the cluster's keys from this node, until it expires or is used up.\n" +
-			"The audit trail has a row for each machine that used it.",
+		About: "Run it as root on a node. Anybody who has the join command can fetch the cluster's keys from\n" +
+			"this node, until the command expires or is used up.\n" +
+			"The audit trail records each machine that used it.",
 	}.Command()
 }
 
-// invitation is the line for other machines.
+// invitation is the join command for other machines.
 type invitation struct {
 	Token    string    `json:"token"`
 	Expires  time.Time `json:"expires"`
@@ -61,7 +65,8 @@ type invitation struct {
 }
 
 func (i invitation) show(p *command.Page) {
-	p.Line("Run this as root on each further machine, until %s. It admits %s. Keep it secret:\n\n  licet join %s", noun.When(i.Expires), noun.Count(i.Machines, "machine"), i.Token)
+	p.Line("Run this join command as root on each additional machine. It is valid until %s, on up to %s. "+
+		"Keep it secret:\n\n  licet join %s", noun.When(i.Expires), noun.Count(i.Machines, "machine"), i.Token)
 }
 
 func runInvite(s *command.Session) error {
@@ -89,14 +94,15 @@ func runInvite(s *command.Session) error {
 
 func withdraw(s *command.Session, c config.Config) error {
 	if s.IsSet("ttl") || s.IsSet("machines") {
-		return s.Usagef("--withdraw makes no line, so it takes neither --ttl nor --machines")
+		return s.Usagef("--withdraw creates no join command, so it can't be combined with --ttl or --machines")
 	}
 	n, err := server.InvitationsOf(c).Withdraw(0)
 	if err != nil {
 		return command.Failf(command.ExitInternal, "Run the command as root.", "invite: %v", command.PathError(err))
 	}
 	return s.PrintOwn(map[string]int{"withdrawn": n}, func(p *command.Page) {
-		p.Line("Node %s has withdrawn %s. Lines that end with another node's address must be withdrawn there.", c.Node.ID, noun.Count(n, "invitation"))
+		p.Line("Node %s has withdrawn %s. A join command that ends with another node's "+
+			"address must be withdrawn on that node.", c.Node.ID, noun.Count(n, "join command"))
 		p.Line("`licet audit list --actor invitation` shows which machines have fetched the keys.")
 	})
 }
@@ -109,8 +115,10 @@ func invite(c config.Config, ttl time.Duration, machines uint64) (invitation, er
 	until := time.Now().Add(ttl).UTC().Truncate(time.Second)
 	made, err := certificates.Invite(c.Node.Advertise.String(), until)
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
-		err = command.Failf(command.ExitRefused, "Run `licet cluster convert`, or give the new node its certificate by hand; docs/operations.md has both.",
-			"node %s can't invite others, because it does not have its authority's key", c.Node.ID)
+		err = command.Failf(command.ExitRefused,
+			"Run `licet cluster convert`, or issue the new node's certificate manually; "+
+				"docs/operations.md describes both.",
+			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
 	if list := server.InvitationsOf(c); err == nil {
 		err = errors.Join(list.Add(made.ID(), machines), chownLike(c.Node.DataDir, string(list)))

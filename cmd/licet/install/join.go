@@ -27,11 +27,14 @@ const (
 func Join() *cli.Command {
 	return command.Verb{
 		Name: "join", Usage: "add this machine to a cluster, or bring it back", Args: []string{"TOKEN"}, Flags: machineFlags(), Run: runJoin,
-		About: "TOKEN comes from `licet init` or `licet cluster invite`; with -, licet reads it from standard input. It lets this machine check\n" +
-			"the cluster, and brings the cluster's keys and settings. With the Debian package the command also starts the node.\n" +
-			"Otherwise start it within a day. A machine with the name of a member that has lost its data takes that member's place.\n" +
-			"If the others could not reach the node because of a wrong --host, run the command again with the right one.\n" +
-			"Exit code 3: the token was refused, or this machine has a node already. Nothing was changed.",
+		About: "TOKEN comes from `licet init` or `licet cluster invite`; with -, licet reads it from standard\n" +
+			"input. This machine uses the token to verify the cluster, and to fetch the cluster's keys and\n" +
+			"settings.\n" +
+			"With the Debian package, the command also starts the node. Otherwise, start it within a day.\n" +
+			"A machine with the same name as a member that has lost its data replaces that member.\n" +
+			"If the other nodes can't reach this one because --host was wrong, run the command again with the\n" +
+			"correct host.\n" +
+			"Exit code 3: the token was rejected, or this machine already has a node. Nothing was changed.",
 	}.Command()
 }
 
@@ -46,7 +49,8 @@ func runJoin(s *command.Session) error {
 	}
 	invitation, err := transport.ParseInvitation(token)
 	if err != nil {
-		return command.Usagef("Copy the whole line again; `licet cluster invite` on a node prints a new one.", "join: TOKEN: %v", err)
+		return command.Usagef("Copy the whole join command again, or run "+
+			"`licet cluster invite` on a node to get a new one.", "join: TOKEN: %v", err)
 	}
 	m, err := newMachine(s, true)
 	if err != nil {
@@ -78,7 +82,7 @@ func runJoin(s *command.Session) error {
 		}
 		p.Line("Node %s has joined cluster %s, which has %s: %s.", c.Node.ID, w.Cluster, noun.Count(len(members), "member"), strings.Join(names, ", "))
 		if len(members) == 2 {
-			p.Line("Add a third one: with two, the cluster stops if either fails.")
+			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
 	})
 }
@@ -102,26 +106,34 @@ func ask(ctx context.Context, invitation transport.Invitation, name string) (*se
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	answer, err := invitation.Accept(ctx, name)
-	const again = "`licet cluster invite`, as root on a node that runs, prints a new line."
+	const again = "`licet cluster invite`, run as root on a running node, prints a new join command."
 	declined, isDeclined := errors.AsType[transport.Declined](err)
 	switch at := invitation.Address; {
 	case isDeclined && strings.HasPrefix(string(declined), "the token"):
-		return nil, command.Failf(command.ExitRefused, again, "the node at %s declined: %s. Nothing was changed.", at, declined)
+		return nil, command.Failf(command.ExitRefused, again,
+			"the node at %s rejected the request: %s. Nothing was changed.", at, declined)
 	case isDeclined:
-		return nil, command.Failf(command.ExitRefused, "`licet status` on that machine shows the members. Then run the same line again.",
-			"the node at %s declined: %s. Nothing was changed.", at, strings.TrimSuffix(string(declined), "."))
+		return nil, command.Failf(command.ExitRefused,
+			"Check the members with `licet status` on that machine. Then run the same join command again.",
+			"the node at %s rejected the request: %s. Nothing was changed.", at,
+			strings.TrimSuffix(string(declined), "."))
 	case errors.Is(err, transport.ErrForeignAuthority):
-		return nil, command.Failf(command.ExitRefused, "Check that you copied the whole line, and that the address is that of your cluster. "+again,
-			"the node at %s does not belong to the cluster of this token. It was told nothing, and nothing was changed.", at)
+		return nil, command.Failf(command.ExitRefused,
+			"Check that you copied the whole join command, and that the address belongs to your cluster. "+again,
+			"the node at %s does not belong to the cluster of this token. "+
+				"No secret was sent to it, and nothing was changed.", at)
 	case errors.Is(err, transport.ErrExpired), errors.Is(err, transport.ErrNotYetValid), errors.Is(err, transport.ErrAuthorityInvalid):
-		return nil, command.Failf(command.ExitRefused, "Correct the clock of this machine or of that one.", "this machine's clock says %s, and at %s the %v", noun.When(time.Now()), at, err)
+		return nil, command.Failf(command.ExitRefused, "Correct the clock on this machine or on that node.",
+			"this machine's clock shows %s, and on the node at %s the %v", noun.When(time.Now()), at, err)
 	case err != nil:
-		return nil, command.Failf(command.ExitUnreachable, "Check that the node runs, and that no firewall closes its port. If it is gone, "+again,
-			"no node answers at %s: %v. Nothing was changed.", at, err)
+		return nil, command.Failf(command.ExitUnreachable,
+			"Check that the node is running, and that no firewall blocks its port. If the node is gone, "+again,
+			"no node responds at %s: %v. Nothing was changed.", at, err)
 	}
 	w := new(server.Welcome)
 	if err := json.Unmarshal(answer, w); err != nil || w.Files == nil {
-		return nil, command.Failf(command.ExitInternal, "Install the cluster's version of licet on this machine.", "the answer of the node at %s can't be read", invitation.Address)
+		return nil, command.Failf(command.ExitInternal, "Install the cluster's version of licet on this machine.",
+			"the response from the node at %s can't be read", invitation.Address)
 	}
 	return w, nil
 }

@@ -1,5 +1,5 @@
 // Package install has the commands that root runs on a node's machine: init, join, convert, invite,
-// recovery-file and shut-out.
+// recovery-file and revoke-node.
 package install
 
 import (
@@ -46,8 +46,12 @@ type machine struct {
 
 func machineFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "name", Usage: "`ID` of the node (default: this machine's name)"},
-		&cli.StringFlag{Name: "host", Usage: "`HOST` name or address at which other nodes and clients reach this machine (default: its full name, or else its address)"},
+		&cli.StringFlag{Name: "name", Usage: "`ID` of the node (default: this machine's host name)"},
+		&cli.StringFlag{
+			Name: "host",
+			Usage: "`HOST` name or address at which other nodes and clients reach this machine (default: " +
+				"its fully qualified name, or else its IP address)",
+		},
 		&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the configuration, with the data below it (default: " + systemDir + ", and " + systemData + " for the data)"},
 		&cli.StringSliceFlag{Name: "set", Usage: "a setting for the configuration: `KEY=VALUE`, such as node.site=lyon; you can repeat the flag"},
 	}, more...)
@@ -104,7 +108,8 @@ func (m *machine) keepFormerSettings() error {
 	case errors.Is(err, fs.ErrPermission):
 		return m.notWritten(err)
 	case err != nil:
-		return command.Usagef("Correct that file, or move it away.", "%s: this machine has a configuration that can't be read: %v", m.Name(), err)
+		return command.Usagef("Correct that file, or move it elsewhere.",
+			"%s: this machine has a configuration that can't be read: %v", m.Name(), err)
 	}
 	m.own, m.configured = former.Own(), true
 	for _, key := range []string{"tls.cert", "tls.key", "cluster.expect", "cluster.peers", "cluster.join_token_file"} {
@@ -132,7 +137,8 @@ func (m *machine) chooseName() error {
 	short, _, _ := strings.Cut(strings.ToLower(host), ".")
 	name := cmp.Or(m.String("name"), m.id(), short)
 	if !command.IsNodeID(name) {
-		return m.Usagef("%.80q can't be a node's name: give --name with a-z, 0-9 and, inside, -", name)
+		return m.Usagef("%.80q is not a valid node name: set --name, using a-z, 0-9 and "+
+			"hyphens, and don't start with a hyphen", name)
 	}
 	m.own["node.id"] = []string{name}
 	if !filepath.IsAbs(m.dataDir()) {
@@ -143,7 +149,7 @@ func (m *machine) chooseName() error {
 
 func (m *machine) checkData(joins bool) error {
 	is, err := cluster.DirectoryOf(m.dataDir())
-	wipe := "To start afresh, stop the node and empty " + m.dataDir() + "."
+	wipe := "To start over, stop the node and empty " + m.dataDir() + "."
 	switch {
 	case err != nil:
 		return m.notWritten(err)
@@ -152,10 +158,12 @@ func (m *machine) checkData(joins bool) error {
 	case joins && is.Unreached && is.Node == m.id():
 		m.unreached = true
 	case is.Cluster != "":
-		return command.Failf(command.ExitRefused, "`licet cluster invite` prints the line for further machines. "+wipe,
+		return command.Failf(command.ExitRefused,
+			"`licet cluster invite` prints a join command for additional machines. "+wipe,
 			"this machine is already node %s of cluster %s. Nothing was changed.", is.Node, is.Cluster)
 	case is.Node != "" && is.Node != m.id():
-		return command.Failf(command.ExitRefused, "Give --name "+is.Node+". "+wipe, "%s belongs to node %s. Nothing was changed.", m.dataDir(), is.Node)
+		return command.Failf(command.ExitRefused, "Use --name "+is.Node+". "+wipe,
+			"%s belongs to node %s. Nothing was changed.", m.dataDir(), is.Node)
 	}
 	return nil
 }
@@ -172,7 +180,8 @@ func (m *machine) chooseAddresses() (err error) {
 		}
 	}
 	if net.ParseIP(host) == nil && strings.ContainsAny(host, ":/ ") {
-		return m.Usagef("--host: %.80q is not a host name or an IP address; to change a port, give --set node.listen=:PORT or http.listen=:PORT", host)
+		return m.Usagef("--host: %.80q is not a host name or an IP address; "+
+			"to change a port, use --set node.listen=:PORT or http.listen=:PORT", host)
 	}
 	scheme := "https://"
 	if m.own.Get("http.insecure") == "true" {
@@ -201,7 +210,7 @@ func (m *machine) ownHost() (string, error) {
 		}
 	}
 	if len(own) == 0 {
-		return "", m.Usagef("this machine has no address that others could reach; give --host")
+		return "", m.Usagef("this machine has no address that other machines could reach; specify one with --host")
 	}
 	if name, err := os.Hostname(); err == nil && strings.Contains(name, ".") {
 		found, _ := net.DefaultResolver.LookupHost(m.Ctx(), name) // then the address will do
@@ -232,14 +241,16 @@ func (m *machine) files(shared config.Shared) (map[string][]byte, error) {
 	}
 	maps.Copy(settings, m.own)
 	settings["cluster.expect"] = []string{"0"}
-	files[configFile] = fmt.Appendf(nil, "# Written by `licet %s`; now it is yours. `licet cluster config example` explains every key.\n%s", m.Name(), settings.YAML())
+	files[configFile] = fmt.Appendf(nil,
+		"# Written by `licet %s`. You can edit this file; `licet cluster config example` explains every key.\n%s",
+		m.Name(), settings.YAML())
 	return files, nil
 }
 
 func (m *machine) notWritten(err error) error {
 	next := "Check the directory and its disk, and run the command again."
 	if errors.Is(err, fs.ErrPermission) {
-		next = "Run the command as root, or name a directory of your own with --dir."
+		next = "Run the command as root, or use --dir with a directory that you can write to."
 	}
 	return command.Failf(command.ExitInternal, next, "%s: %v", m.Name(), command.PathError(err))
 }

@@ -17,10 +17,11 @@ import (
 func RecoveryFile() *cli.Command {
 	return command.Verb{
 		Name: "recovery-file", Usage: "write the keys and settings that you need if all nodes are lost", Args: []string{"FILE"}, Flags: []cli.Flag{configFlag()}, Run: runRecoveryFile,
-		About: "Run it as root on a node. FILE gets the signing key, the authority with its key if the node has that, the operator's token,\n" +
-			"and the settings that all nodes share, with their secrets. A password protects it; licet asks for one, or takes it\n" +
-			"from " + command.PasswordVariable + ". If FILE is -, the password can also come from standard input.\n" +
-			"`licet doctor` says when keys have changed since.",
+		About: "Run it as root on a node. FILE contains the signing key, the CA certificate (with its key, if\n" +
+			"the node has it), the operator token, and the settings that all nodes share, with their secrets.\n" +
+			"The file is protected by a password. licet prompts for one, or reads it from\n" +
+			command.PasswordVariable + ". If FILE is -, the password can also come from standard input.\n" +
+			"`licet doctor` warns if the keys have changed since the file was written.",
 	}.Command()
 }
 
@@ -31,7 +32,8 @@ func runRecoveryFile(s *command.Session) error {
 	}
 	contents, err := recovery.Of(c)
 	if err != nil {
-		return command.Failf(command.ExitRefused, "Run the command as root on a node that is a member.", "recovery-file: %v", command.PathError(err))
+		return command.Failf(command.ExitRefused, "Run the command as root on a node that is a member of the cluster.",
+			"recovery-file: %v", command.PathError(err))
 	}
 	password, err := newPassword(s)
 	if err != nil {
@@ -53,13 +55,14 @@ func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.C
 		return err
 	}
 	if err := errors.Join(contents.Mark(s, c.Node.DataDir, time.Now()), chownLike(c.Node.DataDir, recovery.MarkFile(c.Node.DataDir))); err != nil {
-		s.Note("`licet doctor` will not know of this file: %v", command.PathError(err))
+		s.Note("`licet doctor` won't know that this file was written: %v", command.PathError(err))
 	}
 	return nil
 }
 
 func sayRecoveryFile(p *command.Page, name, cluster string) {
-	p.Line("%s has the keys and settings of cluster %s. Keep it and its password off the nodes.", command.Clean(name), cluster)
+	p.Line("%s contains the keys and settings of cluster %s. "+
+		"Store the file and its password somewhere other than the nodes.", command.Clean(name), cluster)
 }
 
 // newPassword also reads a pipe if the file goes to one, because `kubectl exec` passes no variables.

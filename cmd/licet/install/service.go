@@ -27,7 +27,8 @@ const (
 func (m *machine) systemctl(verb string) error {
 	out, err := exec.CommandContext(m.Ctx(), "systemctl", verb, "licet.service").CombinedOutput() //nolint:gosec // G204: the verb is one of ours
 	if err != nil {
-		return command.Failf(command.ExitInternal, "`journalctl -u licet` says why.", "systemctl %s licet: %v: %s", verb, err, strings.TrimSpace(string(out)))
+		return command.Failf(command.ExitInternal, "`journalctl -u licet` shows the cause.",
+			"systemctl %s licet: %v: %s", verb, err, strings.TrimSpace(string(out)))
 	}
 	return nil
 }
@@ -64,7 +65,7 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 	ctx, cancel := context.WithTimeout(m.Ctx(), startTimeout)
 	defer cancel()
 	slow := time.After(startTimeout / 8)
-	for reason := errors.New("it does not answer"); ; {
+	for reason := errors.New("it is not responding"); ; {
 		members, err := settled(ctx, node, c)
 		if err == nil {
 			return members, nil
@@ -78,9 +79,10 @@ func (m *machine) start(c config.Config) ([]apiv1.Member, error) {
 			m.Note("node %s is not a full member yet; waiting for up to two minutes. The other nodes must reach it at %s", c.Node.ID, c.Node.Advertise)
 		case <-ctx.Done():
 			return nil, command.Failf(command.ExitUnreachable,
-				"The node keeps trying. Check that the other nodes reach "+c.Node.Advertise.String()+"; `licet doctor --config "+m.config()+"` and `journalctl -u licet` say more. "+
-					"If `licet join` got a wrong --host, run it again with the right one.",
-				"node %s is installed and runs, but is not a full member yet: %v", c.Node.ID, reason)
+				"The node keeps trying. Check that the other nodes can reach "+c.Node.Advertise.String()+"; "+
+					"`licet doctor --config "+m.config()+"` and `journalctl -u licet` show more details. "+
+					"If you ran `licet join` with the wrong --host, run it again with the correct one.",
+				"node %s is installed and running, but is not a full member yet: %v", c.Node.ID, reason)
 		}
 	}
 }
@@ -105,7 +107,7 @@ func settled(ctx context.Context, node *client.Client, c config.Config) ([]apiv1
 		return nil, err
 	}
 	if !slices.ContainsFunc(a.Value.Members, func(x apiv1.Member) bool { return x.ID == c.Node.ID && (x.Voter || x.Replica) }) {
-		return nil, errors.New("it has no vote")
+		return nil, errors.New("it is not a voter yet")
 	}
 	return a.Value.Members, nil
 }
@@ -128,6 +130,6 @@ func (m *machine) connect(c config.Config) (connection.File, error) {
 func (m *machine) sayHowToStart(p *command.Page) {
 	p.Line("Start it with:\n\n  licet server --config %s", m.config())
 	if m.dir != systemDir {
-		p.Line("\nCommands reach it with:\n\n  export %s=%s", connection.Variable, m.dir)
+		p.Line("\nTo point licet commands at this node, run:\n\n  export %s=%s", connection.Variable, m.dir)
 	}
 }

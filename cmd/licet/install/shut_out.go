@@ -32,16 +32,32 @@ func ShutOut() *cli.Command {
 		Name: "revoke-node", Usage: "remove a stolen node, and replace the secrets that it knew", Args: []string{"[NODE]"}, Run: runShutOut,
 		Flags: []cli.Flag{
 			configFlag(),
-			&cli.BoolFlag{Name: "dry-run", Usage: "show what would happen and what people must do afterwards, and change nothing"},
-			&cli.BoolFlag{Name: "no-member", Usage: "in place of NODE: the secrets were lost with an old disk, a recovery file or an invitation"},
-			&cli.BoolFlag{Name: "keep-files", Usage: "leave the authority and the operator's token alone, because you have replaced their files yourself"},
-			&cli.BoolFlag{Name: "finish", Usage: "in place of NODE, some days later: end what was kept so that programs could go on"},
-			&cli.BoolFlag{Name: "force", Usage: "with --finish: do it although programs would stop"},
+			&cli.BoolFlag{
+				Name:  "dry-run",
+				Usage: "show what would happen and what you must do afterwards, without changing anything",
+			},
+			&cli.BoolFlag{
+				Name:  "no-member",
+				Usage: "instead of NODE: the secrets leaked through an old disk, a recovery file or a join command",
+			},
+			&cli.BoolFlag{
+				Name:  "keep-files",
+				Usage: "don't replace the CA and the operator token, because you have replaced their files yourself",
+			},
+			&cli.BoolFlag{
+				Name: "finish",
+				Usage: "instead of NODE, a few days later: " +
+					"invalidate the old secrets that were kept so that programs could keep running",
+			},
+			&cli.BoolFlag{Name: "force", Usage: "with --finish: continue even if programs would stop"},
 		},
-		About: "Run it as root on another node, while all other members run. No node stops, and programs keep their seats.\n" +
-			"It replaces the authority, the operator's token and the cluster's keys, and revokes people's tokens. Programs go on with\n" +
-			"their tokens, the old authority and what the old key signed, until you have handed out new ones and run --finish.\n" +
-			"If the command is interrupted, run it again. Exit code 3: it was refused, and nothing was changed.",
+		About: "Run it as root on another node, while all other members are running. No node stops, and programs\n" +
+			"keep their seats.\n" +
+			"The command replaces the CA, the operator token and the cluster's keys, and revokes people's\n" +
+			"tokens. The programs' tokens, the old CA and everything signed with the old key keep working\n" +
+			"until you have distributed replacements and run --finish.\n" +
+			"If the command is interrupted, run it again.\n" +
+			"Exit code 3: the request was rejected, and nothing was changed.",
 	}.Command()
 }
 
@@ -49,12 +65,13 @@ func runShutOut(s *command.Session) error {
 	x := &shutOut{Session: s}
 	switch named, other := len(s.Args) > 0, s.Bool("no-member") || s.Bool("finish"); {
 	case named == other, s.Bool("no-member") && s.Bool("finish"):
-		return s.Usagef("give exactly one of NODE, --no-member and --finish")
+		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
 	case s.Bool("force") && !s.Bool("finish"):
-		return s.Usagef("--force is only for --finish")
+		return s.Usagef("--force requires --finish")
 	case named:
 		if x.node = s.Args[0]; !command.IsNodeID(x.node) {
-			return s.Usagef("NODE: %.80q is not a node id: use a-z, 0-9 and, inside, -", x.node)
+			return s.Usagef("NODE: %.80q is not a valid node id: "+
+				"use a-z, 0-9 and hyphens, and don't start with a hyphen", x.node)
 		}
 	}
 	defer x.disconnect()
@@ -71,7 +88,8 @@ func (x *shutOut) begin() error {
 	if x.node != "" && !x.isMember && x.last.Name == health.ShutOutDone(x.node) {
 		// Another run would spoil the files and the key that were handed out since.
 		p := x.plan(only(x.tokens, x.wasKnown), x.keys[1:])
-		p.Changes = sentences{fmt.Sprintf("Node %s was already shut out at %s, so nothing has changed now. To replace the secrets once more, give --no-member in its place.",
+		p.Changes = sentences{fmt.Sprintf("Node %s was already revoked at %s, so nothing was changed. "+
+			"To replace the secrets again, use --no-member instead of the node's name.",
 			x.node, noun.When(x.last.Created))}
 		return x.PrintOwn(p, p.show)
 	}
@@ -90,7 +108,8 @@ func (x *shutOut) carryOut(p plan, steps ...func() error) error {
 				return &command.Failure{
 					Exit: command.ExitInternal, Code: string(apiv1.CodeRotationIncomplete), Cause: err,
 					Detail: "The command was interrupted, so some of the stolen secrets still work: " + f.Detail,
-					Next:   "Run the same command again when `licet status --all` shows the other members well.",
+					Next: "Run the same command again when `licet status --all` shows " +
+						"that the other members are healthy.",
 				}
 			}
 		}
@@ -209,7 +228,7 @@ func (x *shutOut) revoke(stolen func(apiv1.Token) bool) error {
 			}
 		}
 	}
-	return errors.New("somebody keeps making tokens; `licet audit list --kind create_token` shows who")
+	return errors.New("somebody keeps creating tokens; `licet audit list --kind create_token` shows who")
 }
 
 func (x *shutOut) putAll(secrets *clusterpb.PutSecretsRequest) error {
@@ -231,7 +250,7 @@ func (x *shutOut) put(m apiv1.Member, secrets *clusterpb.PutSecretsRequest) (*cl
 	defer cancel()
 	reply, err := cluster.PutSecrets(ctx, certificates, m.ID, m.Address, secrets)
 	if err != nil {
-		return nil, fmt.Errorf("member %s at %s can't take new secrets: %w", m.ID, m.Address, err)
+		return nil, fmt.Errorf("member %s at %s can't accept new secrets: %w", m.ID, m.Address, err)
 	}
 	return reply, nil
 }
@@ -247,15 +266,17 @@ func (x *shutOut) finish() error {
 	case health.ShutOutBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.", "`licet cluster revoke-node` was interrupted at %s. Nothing was changed.", noun.When(last.Created))
 	case "":
-		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.", "no machine was shut out, so there is nothing to finish")
+		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",
+			"no node was revoked, so there is nothing to finish")
 	case health.ShutOutFinished:
 		return x.PrintOwn(plan{}, func(p *command.Page) {
-			p.Line("That was done at %s. Nothing is left to finish.", noun.When(last.Created))
+			p.Line("The revocation was already finished at %s. Nothing is left to do.", noun.When(last.Created))
 		})
 	}
 	p := x.planToFinish(only(x.tokens, x.wasKnown))
 	if len(p.Stops) > 0 && !x.Bool("force") && !x.Bool("dry-run") {
-		return command.Failf(command.ExitRefused, "See to that first, or add --force.", "programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
+		return command.Failf(command.ExitRefused, "Resolve this first, or add --force.",
+			"programs may stop, so nothing was changed. %s", strings.Join(p.Stops, " "))
 	}
 	return x.carryOut(p, func() error { return x.revoke(x.wasKnown) }, x.retireKeys, x.dropFormerAuthorities, func() error { return x.mark(health.ShutOutFinished, health.MarksShutOut) })
 }

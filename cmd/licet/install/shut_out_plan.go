@@ -34,7 +34,7 @@ func (list *sentences) add(applies bool, format string, args ...any) {
 }
 
 func (x plan) show(p *command.Page) {
-	first := "This is done:"
+	first := "These changes were made:"
 	if x.DryRun {
 		first = "This is a dry run, and nothing was changed. Without --dry-run:"
 	}
@@ -43,8 +43,8 @@ func (x plan) show(p *command.Page) {
 		lines sentences
 	}{
 		{first, x.Changes},
-		{"\nThis goes on working until you finish, for your programs and also for the thief:", x.GoesOn},
-		{"\nThis may stop programs:", x.Stops},
+		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", x.GoesOn},
+		{"\nPrograms may stop for these reasons:", x.Stops},
 		{"\nWhat you must do afterwards:", x.ToDo},
 	} {
 		if len(part.lines) > 0 {
@@ -64,31 +64,45 @@ func (x *shutOut) plan(tokens []apiv1.Token, keys []string) (p plan) {
 	clientsTrustIt := x.replacesAuthority() && c.APIUsesOwnCertificate()
 
 	p.Changes.add(x.isMember, "Member %s is removed.", x.node)
-	p.Changes.add(true, "These members have new keys for signing, gossip and tokens: %s.", x.memberList())
-	p.Changes.add(x.replacesAuthority(), "They have a new authority, in %s. They refuse the old one's certificates and invitations.", c.TLS.CA)
-	p.Changes.add(files, "They have a new operator's token, in %s.", c.Auth.OperatorTokenFile)
-	p.Changes.add(people != "", "These tokens are revoked, because a node can work out their secrets: %s.", people)
+	p.Changes.add(true, "These members have new signing, gossip and token keys: %s.", x.memberList())
+	p.Changes.add(x.replacesAuthority(),
+		"The members have a new CA, in %s. They reject certificates and join commands from the old CA.", c.TLS.CA)
+	p.Changes.add(files, "The members have a new operator token, in %s.", c.Auth.OperatorTokenFile)
+	p.Changes.add(people != "",
+		"These tokens are revoked, because their secrets can be derived from a node's data: %s.", people)
 	p.Changes.add(true, "Everybody is signed out of the console.")
 
 	p.GoesOn.add(programs != "", "These tokens of desktops, jobs and applications: %s.", programs)
-	p.GoesOn.add(clientsTrustIt, "The old authority, for the clients that have it. The thief can pose as a server to them.")
-	p.GoesOn.add(true, "What the old signing key has signed: proofs of seats, license keys, borrows and backups.")
+	p.GoesOn.add(clientsTrustIt,
+		"The old CA, for clients that still trust it. An attacker can impersonate a server to those clients.")
+	p.GoesOn.add(true,
+		"Everything signed with the old signing key: proofs of seats, license keys, borrow tokens and backups.")
 
-	p.ToDo.add(true, "Look at `licet audit list` for changes since the loss that nobody of yours has made.")
+	p.ToDo.add(true, "Check `licet audit list` for unauthorised changes since the loss.")
 	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
-	p.ToDo.add(x.node != "" && len(x.members)%2 == 0, "Install another node, since the cluster has only %d now. Do that first, so that new connection files lead to it.", len(x.members))
+	p.ToDo.add(x.node != "" && len(x.members)%2 == 0,
+		"Install another node, because the cluster now has only %d. "+
+			"Do this first, so that new connection files include it.", len(x.members))
 	p.ToDo.add(people != "", "Give the owners of the revoked tokens new ones: `licet token create`.")
 	p.ToDo.add(programs != "", "Give the programs new tokens, and desktops a new connection file: `licet token create NAME --role client --pools LIST --connection FILE`, on a node.")
-	p.ToDo.add(clientsTrustIt, "Replace every other copy of %s. If a browser or a system trusts the old authority, take it out there.", c.TLS.CA)
-	p.ToDo.add(contracts != "", "Send the vendors the new line cluster_key of `licet cluster keys`, and have them sign these contracts with it: %s.", contracts)
+	p.ToDo.add(clientsTrustIt,
+		"Replace every other copy of %s. Remove the old CA from any browser or operating system that trusts it.",
+		c.TLS.CA)
+	p.ToDo.add(contracts != "",
+		"Send the vendors the new cluster_key line from `licet cluster keys`, and ask "+
+			"them to sign these contracts with it: %s.", contracts)
 	p.ToDo.add(x.hasInstances, "Give each instance a new license key: `licet instance key`.")
 	p.ToDo.add(true, "If anybody verifies offline with the cluster's public key, give them the new one now: `licet cluster keys --out FILE`.")
 	p.ToDo.add(files && c.Auth.MetricsTokenFile != "", "Give Prometheus the new token in %s.", c.Auth.MetricsTokenFile)
-	p.ToDo.add(x.hasWebhooks, "Give the webhooks new addresses, if those are secret: `licet settings webhook list`.")
+	p.ToDo.add(x.hasWebhooks, "Give the webhooks new URLs, if their URLs are secret: `licet settings webhook list`.")
 	foreign := x.foreignSecrets()
-	p.ToDo.add(foreign != "", "Have these secrets revoked and replaced where they come from: %s.", foreign)
-	p.ToDo.add(c.TLS.CaKey == "", "The machine's own certificate is refused only by its name. Don't use that name again until you have changed the authority.")
-	p.ToDo.add(x.node != "", "If `licet status` shows seats that wait for the node, and no program runs at its site, free them: `licet cluster mark-down %s`.", x.node)
+	p.ToDo.add(foreign != "", "Revoke and replace these secrets in the systems that issued them: %s.", foreign)
+	p.ToDo.add(c.TLS.CaKey == "",
+		"The machine's own certificate is blocked only by its node name. "+
+			"Don't reuse that name until you have switched to a new CA.")
+	p.ToDo.add(x.node != "",
+		"If `licet status` shows seats that are kept for the node, and no program is running at its site, free them: "+
+			"`licet cluster mark-down %s`.", x.node)
 	p.ToDo.add(true, "Then run `licet cluster revoke-node --finish`.")
 	return p
 }
@@ -97,11 +111,17 @@ func (x *shutOut) planToFinish(stolen []apiv1.Token) (p plan) {
 	used := tokenList(only(stolen, func(t apiv1.Token) bool { return t.Used != nil && time.Since(*t.Used) < lately }))
 	contracts := x.boundTo(x.keys[1:])
 	p.Changes.add(len(stolen) > 0, "These tokens are revoked: %s.", tokenList(stolen))
-	p.Changes.add(len(x.keys) > 1, "The former signing keys are retired: %s. The cluster refuses their license keys and backups, and their borrows can't be returned early.",
+	p.Changes.add(len(x.keys) > 1,
+		"The previous signing keys are retired: %s. "+
+			"The cluster rejects license keys and backups signed with them, and seats "+
+			"borrowed under them can't be returned early.",
 		strings.Join(x.keys[1:], ", "))
-	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(), "Clients that have only the old authority can't connect any more.")
+	p.Changes.add(x.replacesAuthority() && x.config.APIUsesOwnCertificate(),
+		"Clients that trust only the old CA can no longer connect.")
 	p.Stops.add(used != "", "These old tokens were used in the last two hours: %s.", used)
-	p.Stops.add(contracts != "", "These contracts are still signed for an old key, so the vendors' programs will refuse their seats: %s.", contracts)
+	p.Stops.add(contracts != "",
+		"These contracts are still signed for an old key, so the vendors' programs will reject their seats: %s.",
+		contracts)
 	p.ToDo.add(true, "Write a new recovery file with `licet cluster recovery-file FILE`, and destroy the old one.")
 	p.ToDo.add(true, "If anybody verifies offline with the cluster's public keys, give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
@@ -122,7 +142,7 @@ func (x *shutOut) foreignSecrets() string {
 	list.add(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
 	list.add(c.Mail.PasswordFile != "", "mail.password_file")
 	list.add(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
-	list.add(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the login with which backups are copied")
+	list.add(c.Backup.CopyDir+c.Backup.CopyCommand != "", "the credentials for copying backups")
 	return strings.Join(list, ", ")
 }
 

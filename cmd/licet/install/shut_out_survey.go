@@ -19,7 +19,7 @@ type shutOut struct {
 	*command.Session
 	config config.Config
 	api    *client.Client
-	// node is the one to shut out. It may be empty.
+	// node is the one to revoke. It may be empty.
 	node     string
 	isMember bool
 	// members are those that stay, and authorities is the tls.ca of each.
@@ -80,8 +80,10 @@ func (x *shutOut) findMembers() error {
 	if err != nil || x.node == "" || x.isMember || slices.Contains(is.Former, x.node) {
 		return err
 	}
-	return command.Failf(command.ExitRefused, "Correct the name. If the machine is not among these members, give --no-member in its place.",
-		"node %s knows no present or former member %s; the members are %s. Nothing was changed.", x.config.Node.ID, x.node, x.memberList())
+	return command.Failf(command.ExitRefused,
+		"Correct the name. If the machine is not one of these members, use --no-member instead of a name.",
+		"node %s knows of no current or former member %s; the members are %s. Nothing was changed.", x.config.Node.ID,
+		x.node, x.memberList())
 }
 
 // askMembers sees that each member can take new secrets. One that is down could not get them later, because
@@ -91,15 +93,19 @@ func (x *shutOut) askMembers() error {
 	for _, m := range x.members {
 		switch reply, err := x.put(m, new(clusterpb.PutSecretsRequest)); {
 		case err != nil:
-			return command.Failf(command.ExitRefused, "Start it with this version of licet. If you can't, run `licet cluster remove "+m.ID+"`, and let it join anew afterwards.",
+			return command.Failf(command.ExitRefused,
+				"Start that member with this version of licet. "+
+					"If you can't, run `licet cluster remove "+m.ID+"`, and let it join again afterwards.",
 				"%v. Nothing was changed.", strings.TrimSuffix(err.Error(), "."))
 		case x.Bool("keep-files"):
 		case reply.Obstacle != "":
-			return command.Failf(command.ExitRefused, "Change that, or replace the files yourself and add --keep-files; docs/stolen-node.md says how.",
-				"member %s can't take new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
+			return command.Failf(command.ExitRefused,
+				"Fix this, or replace the files yourself and add --keep-files, as described in docs/stolen-node.md.",
+				"member %s can't accept new secrets: %s. Nothing was changed.", m.ID, reply.Obstacle)
 		case reply.HasAuthority != x.replacesAuthority():
-			return command.Failf(command.ExitRefused, "Run `licet cluster convert` on the nodes without it.",
-				"only one of %s and %s has the authority's key. Nothing was changed.", x.config.Node.ID, m.ID)
+			return command.Failf(command.ExitRefused,
+				"Run `licet cluster convert` on the nodes that don't have the CA key.",
+				"only one of %s and %s has the CA key. Nothing was changed.", x.config.Node.ID, m.ID)
 		default:
 			x.authorities[m.ID] = reply.Authorities
 		}

@@ -189,7 +189,7 @@ func TestStolenNode(t *testing.T) {
 		}
 	}
 	kept := []string{"the desktops' token", "the old authority, for clients", "the signing key"}
-	shutOut(command.ExitRefused, "no present or former member pariss", "pariss")
+	shutOut(command.ExitRefused, "no current or former member pariss", "pariss")
 	shutOut(command.ExitRefused, "itself", "bordeaux")
 	shutOut(command.ExitRefused, "nothing to finish", "--finish")
 	shutOut(0, "sign these contracts with it: maker:acme", "paris", "--dry-run")
@@ -199,16 +199,16 @@ func TestStolenNode(t *testing.T) {
 	first.follow("At once", dir, asWritten)
 	paris.stop()
 	left(kept...)
-	sites[1].says("a machine was shut out", "doctor")
+	sites[1].says("a node was revoked", "doctor")
 	old := regexp.MustCompile(`(\w+) +former`).FindStringSubmatch(first.want(0, "", "cluster", "signing-key", "show"))[1]
-	first.want(0, "would refuse the seats of these contracts, also those in use: maker:acme", "cluster", "signing-key", "retire", old, "--dry-run")
-	shutOut(command.ExitRefused, "will refuse their seats: maker:acme", "--finish")
+	first.want(0, "would reject the seats of these contracts, including seats in use: maker:acme", "cluster", "signing-key", "retire", old, "--dry-run")
+	shutOut(command.ExitRefused, "will reject their seats: maker:acme", "--finish")
 
-	if said := first.follow("In the next days", dir, asWritten); strings.Contains(said, "does not answer") {
+	if said := first.follow("In the next days", dir, asWritten); strings.Contains(said, "is unreachable") {
 		t.Error(said)
 	}
 	// This must not spoil the new file.
-	shutOut(0, "was already shut out", "paris")
+	shutOut(0, "was already revoked", "paris")
 	first.sign(dir, 2)
 	stop()
 	stop = work(t, dir, "new.licet")
@@ -250,7 +250,7 @@ func TestShutOutIsInterrupted(t *testing.T) {
 		lyon.want(command.ExitRefused, "member bordeaux", again...)
 		first.start()
 		first.followsLeader()
-		lyon.want(0, "This is done", again...)
+		lyon.want(0, "These changes were made", again...)
 		if first.token() != lyon.token() || !bytes.Equal(first.read("ca.pem"), lyon.read("ca.pem")) {
 			t.Fatalf("after step %d, the nodes have different files", stopsIn)
 		}

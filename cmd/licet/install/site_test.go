@@ -124,7 +124,7 @@ func tokenIn(said string) string { return joinLine.FindStringSubmatch(said)[1] }
 // found runs init, starts the node, and returns the token for the others.
 func (s *site) found(more ...string) string {
 	s.t.Helper()
-	said := s.want(0, "has founded", append(append([]string{"init", "--set", "autopilot.stabilisation=100ms"}, s.flags()...), more...)...)
+	said := s.want(0, "created cluster", append(append([]string{"init", "--set", "autopilot.stabilisation=100ms"}, s.flags()...), more...)...)
 	s.start()
 	s.says("serves", "ready")
 	return tokenIn(said)

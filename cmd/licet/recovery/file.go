@@ -106,9 +106,10 @@ func Open(s *command.Session) (*Contents, error) {
 	}
 	block, _ := pem.Decode(saved)
 	if block == nil || block.Type != blockType || len(block.Bytes) < saltBytes {
-		return nil, s.Usagef("--recovery-file: %.200s is not a file that `licet cluster recovery-file` wrote, or it is not whole", name)
+		return nil, s.Usagef("--recovery-file: %.200s is incomplete, or was not written by "+
+			"`licet cluster recovery-file`", name)
 	}
-	password, err := s.AskPassword("Password of " + command.Clean(name))
+	password, err := s.AskPassword("Password for " + command.Clean(name))
 	if err != nil {
 		return nil, err
 	}

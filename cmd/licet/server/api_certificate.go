@@ -43,7 +43,8 @@ func CheckAPIHost(c config.HTTP) error {
 	if len(hosts) == 0 {
 		hosts = []string{"no host"}
 	}
-	return fmt.Errorf("%s is for %s, and not for %s, where http.advertise sends clients", c.Cert, strings.Join(hosts, ", "), advertised.Hostname())
+	return fmt.Errorf("%s is valid for %s, but not for %s, the host in http.advertise", c.Cert,
+		strings.Join(hosts, ", "), advertised.Hostname())
 }
 
 // APIHosts returns the names and addresses in http.cert, if that can be read.
@@ -59,5 +60,6 @@ func APIHosts(c config.HTTP) (hosts []string) {
 
 // HostRemedy is what to do about it.
 func HostRemedy(node string) string {
-	return "Move its files away and make it anew with `licet cluster tls node " + node + " --hosts LIST`, or correct http.advertise."
+	return "Move the certificate's files elsewhere and create a new one " +
+		"with `licet cluster tls node " + node + " --hosts LIST`, or correct http.advertise."
 }

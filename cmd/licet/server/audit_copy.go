@@ -45,7 +45,7 @@ func startCopies(ctx context.Context, c config.Config, log hclog.Logger) (copies
 		select {
 		case <-done:
 		case <-time.After(copyStop):
-			log.Warn("the copies of the audit trail were left behind; they go on at the next start")
+			log.Warn("copying the audit trail did not finish before shutdown; it resumes at the next start")
 		}
 	}, nil
 }
@@ -54,11 +54,14 @@ func newCopier(c config.Config, name, to string, target audit.Target, log hclog.
 	return &audit.Copier{
 		Dir: audit.Directory(c.Node.DataDir), Name: name, Target: target,
 		Failed: func(err error) {
-			log.Warn("the audit trail can't be copied; its rows wait in this node's files, and are sent when it can", "to", to, "reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
+			log.Warn("the audit trail can't be copied; entries stay in this node's files, "+
+				"and are sent when copying works again", "to", to,
+				"reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
 		},
-		Recovered: func() { log.Info("the audit trail is copied again", "to", to) },
+		Recovered: func() { log.Info("copying the audit trail has resumed", "to", to) },
 		Lost: func(from, to uint64) {
-			log.Error("rows of the audit trail were no longer in this node's files when they were to be copied; other nodes may have them", "target", name, "from", from, "to", to)
+			log.Error("audit entries were deleted from this node's files before they could be copied; "+
+				"other nodes may still have them", "target", name, "from", from, "to", to)
 		},
 	}
 }

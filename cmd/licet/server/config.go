@@ -21,9 +21,10 @@ func Config() *cli.Command {
 	return command.Group("config", "check a node's configuration file, or print an example",
 		command.Verb{
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: configCheck,
-			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `SECTION.KEY=VALUE`"}},
-			About: "The command also checks the files that the configuration names, and whether other nodes will accept the certificates.\n" +
-				"Variables (LICET_<SECTION>_<KEY>) count as for the server.",
+			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "override a setting: `SECTION.KEY=VALUE`"}},
+			About: "The command also checks the files that the configuration refers to, and whether other nodes\n" +
+				"will accept the certificates.\n" +
+				"Environment variables (LICET_<SECTION>_<KEY>) apply as they do for the server.",
 		}.Command(),
 		command.Verb{Name: "example", Usage: "print a configuration file that explains every key", Run: func(s *command.Session) error {
 			return s.Write([]byte(config.Example()))
@@ -56,9 +57,11 @@ func configCheck(s *command.Session) error {
 		ok.ValidFrom = &early.NotBefore
 	}
 	return s.PrintOwn(ok, func(p *command.Page) {
-		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is right: node %s", ok.File, ok.Node)))
+		fmt.Fprintln(p, command.Clean(fmt.Sprintf("%s is valid: node %s", ok.File, ok.Node)))
 		if early != nil {
-			fmt.Fprintf(p, "The node will wait: its certificate is valid from %s, and this machine's clock says %s. Look at the clock.\n",
+			fmt.Fprintf(p,
+				"The node will wait before it starts: "+
+					"its certificate is valid from %s, but this machine's clock shows %s. Check the clock.\n",
 				early.NotBefore.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339))
 		}
 	})
@@ -78,7 +81,8 @@ func checkContents(c config.Config) error {
 	_, copies := readAuthorities("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
 	_, console := ConsoleURL(c)
 	if err := errors.Join(keys, tokens, mail, certificate, console, copies); err != nil {
-		return command.Usagef("Put the right contents into these files, or name others.", "%v", err)
+		return command.Usagef("Correct the contents of these files, or point the configuration to other files.",
+			"%v", err)
 	}
 	return nil
 }
@@ -107,7 +111,8 @@ func awaitCertificates(ctx context.Context, c config.Config, now func() time.Tim
 		}
 		if time.Since(told) >= time.Minute {
 			told = time.Now()
-			log.Warn("waiting: the node's certificate is not valid yet; look at this machine's clock", "valid_from", early.NotBefore.UTC(), "clock", time.Now().UTC())
+			log.Warn("waiting: the node's certificate is not valid yet; check this machine's clock",
+				"valid_from", early.NotBefore.UTC(), "clock", time.Now().UTC())
 		}
 		select {
 		case <-time.After(earlyTick):
@@ -171,11 +176,13 @@ func LoadConfig(s *command.Session, file string) (config.Config, error) {
 			return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. `licet cluster tls init` creates certificates.", "%v", err)
 		}
 		if _, err = issuerOptions(c.OIDC); err != nil {
-			return c, command.Usagef("Correct the configuration; docs/roles.md has an example, `licet cluster config example` shows every key.", "%v", err)
+			return c, command.Usagef("Correct the configuration; "+
+				"docs/roles.md has an example, and `licet cluster config example` shows every key.", "%v", err)
 		}
 		return c, nil
 	case errors.As(err, &faults):
 		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.", "%v", err)
 	}
-	return c, command.Usagef("Name a configuration that licet can read. `licet cluster config example` prints one.", "configuration: %v", command.PathError(err))
+	return c, command.Usagef("Specify a configuration file that licet can read. "+
+		"`licet cluster config example` prints an example.", "configuration: %v", command.PathError(err))
 }

@@ -39,6 +39,7 @@ func ConsoleURL(c config.Config) (string, error) {
 			return fmt.Sprintf("https://%s:%d/", strings.Replace(name, "*", "NAME", 1), c.HTTP.Listen.Port()), nil
 		}
 	}
-	return "", fmt.Errorf("http.console_cert: the certificate needs a name of its own, such as licenses.example.com, because desktops expect the cluster's authority at %s",
+	return "", fmt.Errorf("http.console_cert: the certificate needs a separate host name, such as "+
+		"licenses.example.com, because desktops expect a certificate from the cluster's CA at %s",
 		strings.Join(own, ", "))
 }

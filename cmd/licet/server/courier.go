@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/internal/text"
 )
 
-// newCourier is how notices leave this node. It reaches nobody yet.
+// newCourier creates the sender of this node's notifications. It doesn't connect to anything yet.
 func newCourier(c config.Config, version string) (*notify.Courier, error) {
 	o := notify.Options{Encode: api.EncodeNotice, Agent: "licet/" + version}
 	var err error
@@ -68,7 +68,7 @@ func readAuthorities(key, file string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(saved) {
-		return nil, fmt.Errorf("%s: %s holds no certificate in PEM", key, file)
+		return nil, fmt.Errorf("%s: %s contains no PEM certificate", key, file)
 	}
 	return pool, nil
 }

@@ -39,7 +39,7 @@ func waitsForItsCertificate(t *testing.T) {
 	if _, err := LoadCertificates(c, nil); err != nil {
 		t.Errorf("the node waited, and its certificate is no good: %v", err)
 	}
-	if n := strings.Count(said.String(), "look at this machine's clock"); n != 1 {
+	if n := strings.Count(said.String(), "check this machine's clock"); n != 1 {
 		t.Errorf("it was said %d times: %s", n, &said)
 	}
 	c.Node.ID = "paris"

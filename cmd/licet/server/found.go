@@ -18,7 +18,7 @@ const (
 	foundTick    = 50 * time.Millisecond
 )
 
-// Found runs the configured node just long enough to found a cluster by itself, and returns the
+// Found runs the configured node just long enough to create a cluster by itself, and returns the
 // cluster's id. It first listens for an existing cluster for the given time.
 func (p Process) Found(ctx context.Context, c config.Config, listen time.Duration) (id string, err error) {
 	log := hclog.NewNullLogger()
@@ -39,7 +39,8 @@ func (p Process) Found(ctx context.Context, c config.Config, listen time.Duratio
 		case err := <-running.Failed():
 			return "", err
 		case <-deadline:
-			return "", fmt.Errorf("no cluster was founded within %s; if nodes of an earlier cluster still run, turn them off", foundTimeout)
+			return "", fmt.Errorf("the cluster could not be created within %s; "+
+				"if nodes of an earlier cluster are still running, stop them", foundTimeout)
 		case <-ctx.Done():
 			return "", ctx.Err()
 		}

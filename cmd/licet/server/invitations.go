@@ -66,7 +66,8 @@ func (dir Invitations) admit(id, name string, welcome func() error) error {
 	}
 	known := slices.Contains(lines[1:], name)
 	if most, _ := strconv.Atoi(lines[0]); !known && len(lines[1:]) >= most {
-		return fmt.Errorf("the token has admitted all the machines that it was made for: %s", strings.Join(lines[1:], ", "))
+		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
+			strings.Join(lines[1:], ", "))
 	}
 	if err := welcome(); err != nil || known {
 		return err

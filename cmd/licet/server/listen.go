@@ -77,7 +77,7 @@ func (s *served) Reload() error {
 	}
 	for _, pair := range config.Certificates {
 		if now, leaf := time.Now(), pair.Leaf; now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-			return fmt.Errorf("http.cert: the certificate is valid from %s to %s only",
+			return fmt.Errorf("http.cert: the certificate is only valid from %s to %s",
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
 		}
 	}

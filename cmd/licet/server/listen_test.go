@@ -149,7 +149,7 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 	ask(command.ExitUnreachable, "")
 	ask(command.ExitUsage, "nowhere")
 	commandtest.Write(t, "clients.pem", "")
-	if err := served.Reload(); err == nil || !strings.Contains(err.Error(), "http.client_ca: clients.pem holds no certificate") {
+	if err := served.Reload(); err == nil || !strings.Contains(err.Error(), "http.client_ca: clients.pem contains no PEM certificate") {
 		t.Errorf("an empty file: %v", err)
 	}
 	ask(command.ExitOK, "tls")
@@ -171,7 +171,7 @@ func TestReloadsAreLogged(t *testing.T) {
 		from fakeReload
 		want string
 	}{
-		{fakeReload{fmt.Errorf("web.pem: broken"), time.Unix(0, 0)}, `[ERROR] not reloaded, what was in use stays in use: what=it reason="web.pem: broken"`},
+		{fakeReload{fmt.Errorf("web.pem: broken"), time.Unix(0, 0)}, `[ERROR] reload failed; the previous version stays in use: what=it reason="web.pem: broken"`},
 		{fakeReload{nil, time.Unix(0, 0)}, "[INFO]  reloaded: what=it valid_until=1970-01-01T00:00:00Z"},
 		{fakeReload{nil, time.Time{}}, ""},
 	} {
@@ -190,10 +190,10 @@ func TestExpiryIsWarnedOf(t *testing.T) {
 		want string
 	}{
 		{31 * 24 * time.Hour, ""},
-		{30*24*time.Hour - time.Second, "[WARN]  expires soon: put a new one in its place: what=it valid_until=2026-11-30T23:59:59Z days=29"},
+		{30*24*time.Hour - time.Second, "[WARN]  expires soon; replace it: what=it valid_until=2026-11-30T23:59:59Z days=29"},
 		{time.Second, "[WARN]  expires soon"},
 		{0, "[ERROR] has expired"},
-		{-time.Hour, "[ERROR] has expired: put a new one in its place: what=it valid_until=2026-10-31T23:00:00Z"},
+		{-time.Hour, "[ERROR] has expired; replace it: what=it valid_until=2026-10-31T23:00:00Z"},
 	} {
 		var out strings.Builder
 		reload{"it", fakeReload{nil, now.Add(test.left)}}.warn(hclog.New(&hclog.LoggerOptions{Output: &out, DisableTime: true}), now)

@@ -65,7 +65,8 @@ func parseGrant(text string) (oidc.Role, error) {
 	name, query, _ := strings.Cut(access, "?")
 	q, err := url.ParseQuery(query)
 	if err != nil {
-		return oidc.Role{}, errors.New("its scope is malformed; site=, instance=, pool=, user= and user_claim= are joined by &")
+		return oidc.Role{}, errors.New("the scope is malformed; join site=, instance=, pool=, " +
+			"user= and user_claim= with &")
 	}
 	claims := q["user_claim"]
 	q.Del("user_claim")
@@ -77,7 +78,8 @@ func parseGrant(text string) (oidc.Role, error) {
 	case err != nil:
 		return oidc.Role{}, err
 	case len(claims) > 1, len(claims) == 1 && (claims[0] == "" || role != fsm.OfClient || scope.User != ""):
-		return oidc.Role{}, errors.New("user_claim= names one claim, for the role client, instead of user=")
+		return oidc.Role{}, errors.New("user_claim= takes exactly one claim, is only for the role client, and can't " +
+			"be combined with user=")
 	}
 	slices.Sort(scope.Pools)
 	return oidc.Role{Group: group, Role: role, Scope: scope, UserClaim: strings.Join(claims, "")}, nil

@@ -54,10 +54,10 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 			return o, err
 		}
 		if o.Gossip.Key, err = base64.StdEncoding.DecodeString(word); err != nil {
-			return o, fmt.Errorf("gossip.key_file: it holds no base64")
+			return o, fmt.Errorf("gossip.key_file: the file is not valid base64")
 		}
 		if n := len(o.Gossip.Key); n != 16 && n != 24 && n != 32 {
-			return o, fmt.Errorf("gossip.key_file: it holds %d bytes instead of 16, 24 or 32", n)
+			return o, fmt.Errorf("gossip.key_file: the key has %d bytes, but must have 16, 24 or 32", n)
 		}
 	}
 	return o, nil
@@ -99,7 +99,8 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 		return nil, err
 	}
 	if limited == token {
-		return nil, errors.New("auth.metrics_token_file: it holds the operator's token, which opens everything; make another one")
+		return nil, errors.New("auth.metrics_token_file: the file contains the operator token, which gives full " +
+			"access; generate a separate token")
 	}
 	return append(tokens, api.NewMetricsToken(scraper, limited)), nil
 }
@@ -112,7 +113,7 @@ func ReadSecret(key, file string, least int) (string, error) {
 	}
 	secret := text.Word(saved)
 	if len(secret) < least {
-		return "", fmt.Errorf("%s: what it holds has %d bytes, at least %d are needed", key, len(secret), least)
+		return "", fmt.Errorf("%s: the secret in the file has %d bytes, but needs at least %d", key, len(secret), least)
 	}
 	return secret, nil
 }

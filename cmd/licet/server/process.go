@@ -135,7 +135,7 @@ func serve(ctx context.Context, running *cluster.Node, listener net.Listener, ha
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	if drainErr := server.Shutdown(drain); drainErr != nil {
-		log.Warn("requests under way were cut off", "reason", drainErr)
+		log.Warn("requests in progress were aborted", "reason", drainErr)
 		err = errors.Join(err, server.Close())
 	}
 	err = errors.Join(err, running.Stop(context.WithoutCancel(ctx)))
@@ -182,7 +182,11 @@ func (p Process) startNode(ctx context.Context, c config.Config, certificates *t
 		return nil, fmt.Errorf("node.listen: open node port: %w", err)
 	}
 	changed := func(state string) {
-		log.Warn("the line to the other nodes is "+state, "file", line.File(c.Node.DataDir))
+		event := "simulated network partition ended"
+		if state == line.Cut {
+			event = "simulated network partition started; this node is isolated"
+		}
+		log.Warn(event, "file", line.File(c.Node.DataDir))
 	}
 	if l := line.Watch(ctx, c.Node.DataDir, changed); l != nil {
 		listener, options.Dial = l.Listener(listener), l.Dial

@@ -33,7 +33,7 @@ func (r *reconfiguration) Reload() error {
 	}
 	reloaded, fixed := config.Changed(r.current, next)
 	if len(fixed) > 0 {
-		r.log.Warn("changed in the configuration, but not before a restart", "keys", strings.Join(fixed, ", "))
+		r.log.Warn("configuration changes need a restart to take effect", "keys", strings.Join(fixed, ", "))
 	}
 	if len(reloaded) == 0 {
 		return nil

@@ -83,7 +83,7 @@ func fingerprint(files []string) string {
 func (r reload) run(log hclog.Logger) {
 	switch err := r.from.Reload(); {
 	case err != nil:
-		log.Error("not reloaded, what was in use stays in use", "what", r.what, "reason", err)
+		log.Error("reload failed; the previous version stays in use", "what", r.what, "reason", err)
 	case !r.from.NotAfter().IsZero():
 		log.Info("reloaded", "what", r.what, "valid_until", r.from.NotAfter().UTC().Format(time.RFC3339))
 	}
@@ -118,8 +118,8 @@ func (r reload) warn(log hclog.Logger, now time.Time) {
 	switch valid := until.UTC().Format(time.RFC3339); {
 	case until.IsZero() || left > expiryNotice:
 	case left > 0:
-		log.Warn("expires soon: put a new one in its place", "what", r.what, "valid_until", valid, "days", int(left/(24*time.Hour)))
+		log.Warn("expires soon; replace it", "what", r.what, "valid_until", valid, "days", int(left/(24*time.Hour)))
 	default:
-		log.Error("has expired: put a new one in its place", "what", r.what, "valid_until", valid)
+		log.Error("has expired; replace it", "what", r.what, "valid_until", valid)
 	}
 }

@@ -107,12 +107,14 @@ func (s *secrets) Describe() (authorities []byte, obstacle error) {
 			err = errors.Join(trial.Close(), os.Remove(trial.Name()))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("it can't write the file of %s in %s: %w", key, filepath.Dir(path), errors.Unwrap(err))
+			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", key, filepath.Dir(path),
+				errors.Unwrap(err))
 		}
 	}
 	if clients, _ := readAuthorities("http.client_ca", s.config.HTTP.ClientCA); clients != nil && s.config.TLS.CaKey != "" {
 		if _, err := s.certificates.Own().Leaf.Verify(x509.VerifyOptions{Roots: clients}); err == nil {
-			return nil, errors.New("its http.client_ca has the cluster's authority, so each client needs a certificate of another one first")
+			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
+				"certificate from a different CA")
 		}
 	}
 	return text.ReadPEM(s.config.TLS.CA)

@@ -27,17 +27,23 @@ const (
 func Command(examine Examiner) *cli.Command {
 	return command.Verb{
 		Name: "server", Usage: "run a node",
-		About: "The node runs until SIGINT or SIGTERM. SIGHUP makes it read its certificates and configuration again; the log names\n" +
-			"changes that need a restart. The log goes to standard error.\n" +
+		About: "The node runs until it receives SIGINT or SIGTERM. On SIGHUP it reloads its certificates and\n" +
+			"configuration, and logs any changes that need a restart. The log goes to standard error.\n" +
 			"Exit codes:\n" +
 			"  0  the node was stopped, or left its cluster\n" +
 			"  1  the node failed\n" +
-			"  2  the configuration is wrong\n" +
+			"  2  the configuration is invalid\n" +
 			"  8  the node is not a member of its cluster. Do not start it again with this data",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration (see `licet cluster config example`)", Required: true},
-			&cli.StringSliceFlag{Name: "set", Usage: "replace a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"},
-			&cli.BoolFlag{Name: "stay-down", Usage: "if a restart would not help, wait for a signal instead of ending; for Docker, which ignores exit codes"},
+			&cli.StringSliceFlag{
+				Name: "set", Usage: "override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag",
+			},
+			&cli.BoolFlag{
+				Name: "stay-down",
+				Usage: "if a restart would not help, wait for a signal instead of exiting; " +
+					"for Docker, which ignores exit codes",
+			},
 		},
 		Run: func(s *command.Session) error {
 			read := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
@@ -53,14 +59,14 @@ func Command(examine Examiner) *cli.Command {
 	}.Command()
 }
 
-// stayDown says why the node has ended. Unless it failed in a way that a restart may mend, the process waits to be stopped.
+// stayDown says why the node has stopped. Unless a restart may fix the failure, the process waits to be stopped.
 func stayDown(s *command.Session, err error) error {
 	code := command.ExitOK
 	if err != nil {
 		code = command.Report(err, s.Output() == command.OutputJSON, false, s.Err)
 	}
 	if code != command.ExitInternal {
-		s.Note("the node stays down (exit code %d); restart it when you have removed the cause", code)
+		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
 		<-s.Ctx().Done()
 	}
 	return command.Ended{Code: code}
@@ -73,7 +79,9 @@ func notMember(err error) error {
 	}
 	return &command.Failure{
 		Exit: command.ExitNotMember, Code: "not_member", Detail: err.Error(), Cause: err,
-		Next: "Don't start it again. To bring the machine back, empty the data directory, start it and run `licet cluster replace` with its id.",
+		Next: "Don't restart the node with this data. " +
+			"To bring the machine back, empty the data directory, start the node and " +
+			"run `licet cluster replace` with its id.",
 	}
 }
 
@@ -83,5 +91,7 @@ func PortTaken(err error) error {
 	if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) {
 		return err
 	}
-	return command.Failf(command.ExitInternal, "Another process has that port, maybe this very node: `ss -ltnup` shows which. Stop it, or choose another port.", "%v", err)
+	return command.Failf(command.ExitInternal,
+		"Another process is using that port, possibly this same node: `ss -ltnup` shows which. "+
+			"Stop it, or choose another port.", "%v", err)
 }

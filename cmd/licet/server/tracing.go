@@ -97,12 +97,13 @@ func (s *spanSender) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) 
 	defer s.mu.Unlock()
 	switch {
 	case err != nil && s.lost == 0:
-		s.log.Warn("traces can't be sent; spans are dropped until they can", "endpoint", s.endpoint, "reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
+		s.log.Warn("traces can't be sent; spans are dropped until the collector accepts them again",
+			"endpoint", s.endpoint, "reason", fmt.Sprintf("%.*s", maxReason, err.Error()))
 		s.lost = len(spans)
 	case err != nil:
 		s.lost += len(spans)
 	case s.lost > 0:
-		s.log.Info("traces are sent again", "endpoint", s.endpoint, "lost", s.lost)
+		s.log.Info("sending traces has resumed", "endpoint", s.endpoint, "lost", s.lost)
 		s.lost = 0
 	}
 	return nil

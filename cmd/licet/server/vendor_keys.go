@@ -12,15 +12,17 @@ import (
 )
 
 // checkVendorKeys warns of each file in cluster.vendor_keys whose key the cluster doesn't know. It
-// waits until the node has caught up, because a vendor may have been admitted while it was down.
+// waits until the node has caught up, because a vendor may have been added while it was down.
 func checkVendorKeys(ctx context.Context, node Node, files []string, log hclog.Logger) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for len(unknownKeys(node.View(), files)) > 0 {
 		if v, _, err := node.Read(ctx, api.Read{}); err == nil && v.ClusterID() != "" {
 			for _, file := range unknownKeys(v, files) {
-				log.Warn("the cluster doesn't know this key: cluster.vendor_keys counts only at its first start", "file", file,
-					"next", "admit a new vendor with `licet vendors add`; a vendor's new key needs `licet vendors key apply`")
+				const next = "add a new vendor with `licet vendors add`, " +
+					"or a vendor's new key with `licet vendors key apply`"
+				log.Warn("the cluster doesn't know this key: "+
+					"cluster.vendor_keys only applies when the cluster first starts", "file", file, "next", next)
 			}
 			return
 		}

@@ -38,7 +38,7 @@ func welcome(c config.Config, started *atomic.Pointer[cluster.Node]) transport.W
 		node := started.Load()
 		switch {
 		case !command.IsNodeID(name):
-			return nil, fmt.Errorf("%.80q is not a node id", name)
+			return nil, fmt.Errorf("%.80q is not a valid node id", name)
 		case node == nil:
 			return nil, errors.New("it is starting")
 		}
