@@ -13,20 +13,21 @@ func (d *dev) setLine(ctx context.Context, site, state string) error {
 	return command.Save(ctx, line.File(d.path(site)), []byte(state+"\n"), command.PublicMode)
 }
 
-// changeLine is `licet dev` with --cut or --heal.
+// changeLine is `licet dev` with --isolate or --heal.
 func changeLine(s *command.Session) error {
-	flag, state, done := "heal", line.Up, "The line to SITE is up."
-	if s.IsSet("cut") {
-		flag, state, done = "cut", line.Cut, "The line to SITE is cut. `licet dev --heal SITE` mends it."
+	flag, state, done := "heal", line.Up, "Site SITE is connected to the other sites."
+	if s.IsSet("isolate") {
+		flag, state, done = "isolate", line.Cut, "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
 	}
 	d, site := &dev{dir: s.String("dir")}, strings.ToLower(s.String(flag))
 	switch {
-	case s.IsSet("cut") && s.IsSet("heal"):
-		return s.Usagef("give either --cut or --heal")
+	case s.IsSet("isolate") && s.IsSet("heal"):
+		return s.Usagef("--isolate and --heal can't be combined")
 	case !slices.Contains(devSites, site):
-		return s.Usagef("--%s: %.40q is none of %s", flag, s.String(flag), strings.Join(devSites, ", "))
+		return s.Usagef("--%s: %.40q is not one of %s", flag, s.String(flag), strings.Join(devSites, ", "))
 	case !exists(line.File(d.path(site))):
-		return command.Usagef("Start `licet dev` first, or name its directory with --dir.", "dev: there is no cluster in %s", d.dir)
+		return command.Usagef("Start `licet dev` first, or specify its directory with --dir.",
+			"dev: there is no cluster in %s", d.dir)
 	}
 	if err := d.setLine(s.Ctx(), site, state); err != nil {
 		return err

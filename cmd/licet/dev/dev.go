@@ -66,17 +66,21 @@ type dev struct {
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "dev", Usage: "run a three-node cluster on this machine, to try licet",
-		About: "The nodes bordeaux, lyon and paris run until you press Ctrl-C. Their data, certificates and keys stay in the\n" +
-			"directory, and so does what you change in their configurations.\n" +
-			"Use --cut and --heal in another terminal. An isolated node reaches no other, but programs still reach it.",
+		About: "The nodes bordeaux, lyon and paris run until you press Ctrl-C. Their data, certificates and keys\n" +
+			"stay in the directory, as do your changes to their configurations.\n" +
+			"To simulate a network partition, use --isolate and --heal in another terminal. An isolated node\n" +
+			"can't reach the other nodes, but programs can still reach it.",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for the cluster's data", Value: "licet-dev"},
 			&cli.IntFlag{Name: "base-port", Usage: "first `PORT`: APIs use +0 to +2, nodes +100 to +102, gossip +200 to +202", Value: 7001},
-			&cli.StringFlag{Name: "cut", Usage: "isolate `SITE` of the running cluster, as a network partition would"},
-			&cli.StringFlag{Name: "heal", Usage: "end the network partition of `SITE`"},
+			&cli.StringFlag{
+				Name: "isolate", Aliases: []string{"cut"},
+				Usage: "isolate `SITE` of the running cluster, as a network partition would",
+			},
+			&cli.StringFlag{Name: "heal", Usage: "reconnect the isolated `SITE`"},
 		},
 		Run: func(s *command.Session) error {
-			if s.IsSet("cut") || s.IsSet("heal") {
+			if s.IsSet("isolate") || s.IsSet("heal") {
 				return changeLine(s)
 			}
 			if p := s.Int("base-port"); p < 1 || p > 65535-202 {
@@ -120,7 +124,7 @@ func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error 
 		return err
 	}
 	<-ctx.Done()
-	d.printf("\nStopping the three nodes; %s keeps their data.\n", d.dir)
+	d.printf("\nStopping the three nodes; their data stays in %s.\n", d.dir)
 	return nil
 }
 
@@ -152,11 +156,12 @@ func (d *dev) prepare(ctx context.Context) error {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(dir, "token")); err == nil {
-		d.printf("Going on with the cluster in %s (remove it to begin anew).\n", d.dir)
+		d.printf("Resuming the cluster in %s (remove the directory to start over).\n", d.dir)
 		return d.writeConfigs(ctx, dir)
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return command.Misuse(fmt.Errorf("%s exists and holds something else; choose another directory with --dir", d.dir))
+		return command.Misuse(fmt.Errorf(
+			"%s already exists and contains other files; choose another directory with --dir", d.dir))
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -222,7 +227,8 @@ func (d *dev) checkPorts(ctx context.Context) error {
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
-		return command.Misuse(fmt.Errorf("%w\nStop what uses the ports, or choose others with --base-port", err))
+		return command.Misuse(fmt.Errorf(
+			"%w\nStop the programs that use these ports, or choose other ports with --base-port", err))
 	}
 	return nil
 }
@@ -260,8 +266,8 @@ func (d *dev) watch(ctx context.Context, site string, c *exec.Cmd) {
 	if err == nil {
 		err = errors.New("it stopped by itself")
 	}
-	d.printf("\n%s (process %d) has ended: %v; the last lines of its log:\n%s"+
-		"The others go on. Start it again with:\n  %s server --config %s\n",
+	d.printf("\n%s (process %d) has exited: %v; the last lines of its log:\n%s"+
+		"The other nodes keep running. Restart this one with:\n  %s server --config %s\n",
 		site, c.Process.Pid, err, tail(d.path(site+".log"), 3), d.shown(), d.path(site+".yaml"))
 }
 
@@ -293,14 +299,16 @@ func (d *dev) waitReady(ctx context.Context) error {
 			select {
 			case <-time.After(devPoll):
 			case <-ctx.Done():
-				return fmt.Errorf("%s does not serve after %s (%w); see %s:\n%s", site, devReadyTimeout, err, d.path(site+".log"), tail(d.path(site+".log"), 5))
+				return fmt.Errorf("%s is not ready after %s (%w); see %s:\n%s", site, devReadyTimeout, err,
+					d.path(site+".log"), tail(d.path(site+".log"), 5))
 			}
 		}
 	}
 	return nil
 }
 
-// ready says why a node does not serve, or does not know yet that the others are well: the first commands that people try would show that.
+// ready returns an error if a node is not ready, or doesn't know yet that the others are healthy. The first commands
+// that people try would show that.
 func (d *dev) ready(ctx context.Context, i int) error {
 	node := d.configs[i]
 	c, err := client.New(client.Options{
@@ -316,7 +324,7 @@ func (d *dev) ready(ctx context.Context, i int) error {
 	}
 	a, err := c.Members(ctx)
 	if err == nil && slices.ContainsFunc(a.Value.Members, func(m apiv1.Member) bool { return !m.Healthy && slices.Contains(devSites, m.ID) }) {
-		err = errors.New("not all nodes are well")
+		err = errors.New("not all nodes are healthy")
 	}
 	return err
 }

@@ -1,5 +1,5 @@
 # A sample contract: 30 users, as in the Themis example, and two seats of an editor.
-# Sign it with `licet vendor sign`, import it with `licet contract apply`.
+# Sign it with `licet vendor sign`, and load it with `licet contract apply`.
 id: themis
 revision: 1
 customer: ACME SARL
