@@ -24,10 +24,13 @@ const patience = 4 * time.Second
 
 func check() *cli.Command {
 	return command.Verb{
-		Name: "check", Usage: "check the way to the license server, and say what is wrong", Run: runCheck,
-		Flags: []cli.Flag{&cli.StringFlag{Name: "vendor", Usage: "prefer the connection file `NAME`.licet to default.licet"}},
-		About: "The command looks at the connection file, at each node and at the token. Exit code 0: at least one node serves, and\n" +
-			"it takes the token.",
+		Name: "check", Usage: "check the connection to the license server, and report any problems", Run: runCheck,
+		Flags: []cli.Flag{&cli.StringFlag{
+			Name:  "vendor",
+			Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",
+		}},
+		About: "Checks the connection file, each node of the license server, and your token.\n" +
+			"Exits with status 0 if at least one node is ready and accepts the token.",
 	}.Command()
 }
 
@@ -61,7 +64,8 @@ func runCheck(s *command.Session) error {
 	}
 	defer c.Close()
 	nodes := askNodes(s.Ctx(), c)
-	all := append([]finding{found("connection", cmp.Or(file.Path, "from flags and variables"), nil)}, nodes...)
+	source := cmp.Or(file.Path, "from flags and environment variables")
+	all := append([]finding{found("connection", source, nil)}, nodes...)
 	verdict := nodes[0]
 	if at := slices.IndexFunc(nodes, func(f finding) bool { return f.OK }); at >= 0 {
 		verdict = askToken(s.Ctx(), c, nodes[at].Check)
@@ -92,7 +96,7 @@ func runCheck(s *command.Session) error {
 	return command.Ended{Code: failure.Exit}
 }
 
-// askNodes asks all nodes at once whether they serve.
+// askNodes asks all nodes at once whether they are ready.
 func askNodes(ctx context.Context, c *client.Client) []finding {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -104,7 +108,7 @@ func askNodes(ctx context.Context, c *client.Client) []finding {
 			if err == nil {
 				_, err = node.Ready(ctx)
 			}
-			all[i] = found(endpoint, "The node serves.", err)
+			all[i] = found(endpoint, "The node is ready.", err)
 			all[i].Detail += proxyOf(endpoint)
 		})
 	}
@@ -137,7 +141,7 @@ func askToken(ctx context.Context, c *client.Client, endpoint string) finding {
 		}
 		return f
 	}
-	detail := "It has the role " + a.Value.Role
+	detail := "The token has the role " + a.Value.Role
 	if len(a.Value.Pools) > 0 {
 		detail += " for " + strings.Join(a.Value.Pools, ", ")
 	}

@@ -13,8 +13,9 @@ import (
 
 func keep() *cli.Command {
 	return command.Verb{
-		Name: "keep", Usage: "keep a seat for the application that starts this program", Args: []string{"PROTOCOL"},
-		About: "This is for licet's libraries for C, Python, Java and C#. PROTOCOL is " + keeper.Protocol + ". docs/desktops.md describes it.",
+		Name: "keep", Usage: "hold a seat for the application that starts this program", Args: []string{"PROTOCOL"},
+		About: "The licet client libraries for C, Python, Java and C# run this command for you.\n" +
+			"PROTOCOL is the version of the pipe protocol, currently " + keeper.Protocol + ". See docs/desktops.md.",
 		Run: func(s *command.Session) error {
 			detach()
 			// Ctrl-C is for the application, which may need its seat to save the user's work.

@@ -22,7 +22,7 @@ var release string
 const examples = `
 licet-seat run cad -- ./solve model.dat
 licet-seat borrow cad --days 7
-# Activate a computer without a network: write a request there, send it from elsewhere, and load the response
+# Activate an offline computer: write a request on it, send that from a connected one, then load the response
 licet-seat borrow cad --days longest --request cad.request
 licet-seat borrow --for cad.request --out cad.response
 licet-seat borrow --load cad.response
@@ -38,7 +38,8 @@ licet-seat help borrow
 
 func program() command.Program {
 	return command.Program{
-		Desktop: true, Name: "licet-seat", Usage: "take, keep and borrow seats of a licet cluster", Version: command.VersionOf(release),
+		Desktop: true, Name: "licet-seat", Usage: "check out, borrow and return seats from a licet license server",
+		Version:  command.VersionOf(release),
 		Examples: examples,
 		Commands: []func() *cli.Command{
 			seats.Run, seats.DesktopBorrow, seats.DesktopReturn, seats.DesktopMine, seats.DesktopFree, signing.Verify, check, keep, command.Version,

@@ -10,7 +10,8 @@ import (
 // Program has only the observer. No node runs on Windows, but many license servers do.
 func Program(release string) command.Program {
 	return command.Program{
-		Usage: "monitor a FlexNet or RLM server for a licet cluster; on Windows it does nothing else", Version: command.VersionOf(release),
+		Usage:    "monitor a FlexNet or RLM server for a licet cluster (the only feature of licet on Windows)",
+		Version:  command.VersionOf(release),
 		Commands: []func() *cli.Command{observe.Command, command.Version}, Examples: examples,
 	}
 }

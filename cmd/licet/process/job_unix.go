@@ -63,8 +63,9 @@ func Start(p Program, signals Signals) (*Job, error) {
 	err = j.guard.Start()
 	_ = unix.Close(ends[1]) // the guard has its own copy
 	if err != nil {
-		_ = line.Close()                                                    // nothing was written
-		return nil, fmt.Errorf("its guard does not start: %s", err.Error()) // not wrapped: it is not the program that is missing
+		_ = line.Close() // nothing was written
+		// The error is not wrapped, because it is not the program that is missing.
+		return nil, fmt.Errorf("its supervisor process (seat-guard) failed to start: %s", err.Error())
 	}
 	// The program inherits what was ignored, but may catch it after all.
 	signal.Notify(signals.C, passedOn...)

@@ -36,7 +36,7 @@ func Find(args []string) (string, error) {
 	path, err := exec.LookPath(args[0])
 	switch {
 	case errors.Is(err, exec.ErrDot):
-		return "", errors.New(`it is in the current directory, so write .\ before its name`)
+		return "", errors.New(`it is in the current directory, so put .\ before its name`)
 	case err == nil && isBatch(path):
 		_, err = batchLine(path, args[1:], "")
 	}

@@ -19,8 +19,9 @@ func Checkin() *cli.Command {
 	return command.Verb{
 		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"LEASE|TOKEN"},
 		Flags: command.WriteFlags(handleFlag()), Run: checkin, New: true,
-		About: "A lease needs its number, and the handle from `licet checkout`. It is not an error if the lease has already ended.\n" +
-			"A borrowed seat needs its token, or a file with it; - reads standard input.\n" +
+		About: "To check in a lease, pass its number and the handle from `licet checkout`. It is not an error\n" +
+			"if the lease has already ended.\n" +
+			"To return a borrowed seat, pass its token or a file that contains it (- reads standard input).\n" +
 			"To take back somebody else's seat, use `licet lease revoke`.",
 	}.Command()
 }
@@ -33,7 +34,8 @@ func checkin(s *command.Session) error {
 	}
 	text, err := s.ReadGiven("TOKEN", s.Args[0])
 	if !s.Released && !strings.Contains(text, "licet-") {
-		return command.Usagef("Give the number from `licet lease list`, and the handle: `licet checkin LEASE --handle-file FILE`.",
+		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
+			"`licet checkin LEASE --handle-file FILE`.",
 			"%s: %.60q is neither the number of a lease nor a file with a borrow token", s.Name(), s.Args[0])
 	}
 	if err != nil {
@@ -58,8 +60,9 @@ func checkinLease(s *command.Session) error {
 		return err
 	}
 	if !hasHandle(s) {
-		return command.Usagef("Give the handle in --handle-file or LICET_HANDLE. Without it, an administrator can run `licet lease revoke "+noun.Number(id)+"`.",
-			"%s: --handle-file is missing; only the handle from its checkout can check in lease %d", s.Name(), id)
+		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
+			"an administrator can run `licet lease revoke "+noun.Number(id)+"`.",
+			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout", s.Name(), id)
 	}
 	handle, err := handleOf(s)
 	if err != nil {

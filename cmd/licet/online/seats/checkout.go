@@ -27,23 +27,41 @@ const maxTTL = 30 * 24 * 3600
 const checkoutTopic = "checkout-flags"
 
 func askFlags() []cli.Flag {
-	return append(seatFlags(), &cli.StringFlag{Name: "borrow-days", Usage: "borrow the seats for `N` days, or the \"longest\" time allowed, and work offline"})
+	return append(seatFlags(),
+		&cli.StringFlag{
+			Name:  "borrow-days",
+			Usage: "borrow the seats for offline use for `N` days, or \"longest\" for the maximum allowed",
+		})
 }
 
 // seatFlags are those of a checkout that is no borrow.
 func seatFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats; an e-mail address if the pool's rules name addresses (default: your login)"},
+		&cli.StringFlag{
+			Name:  "user",
+			Usage: "`USER` who gets the seats; use an e-mail address if the pool's rules do (default: your login)",
+		},
 		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this host)"},
-		&cli.StringFlag{Name: "count", Usage: "take `N` seats, all or none (default 1)"},
-		&cli.StringFlag{Name: "ttl", Category: checkoutTopic, Usage: "keep the seats for `DURATION` without a renewal (default: as the pool says)"},
-		&cli.StringFlag{Name: "project", Category: checkoutTopic, Usage: "`PROJECT` that connects, for mono and team products"},
+		&cli.StringFlag{Name: "count", Usage: "check out `N` seats, all or none (default 1)"},
+		&cli.StringFlag{
+			Name: "ttl", Category: checkoutTopic,
+			Usage: "lease time: keep the seats for `DURATION` without a renewal (default: the pool's setting)",
+		},
+		&cli.StringFlag{
+			Name: "project", Category: checkoutTopic, Usage: "`PROJECT` to connect to, for mono and team products",
+		},
 		&cli.StringFlag{Name: "groups", Category: checkoutTopic, Usage: "comma-separated `GROUPS` of the user, for a pool that trusts groups sent by clients"},
 		&cli.StringFlag{Name: "vendor", Category: checkoutTopic, Usage: "`VENDOR` of the product, if you name no pool and several vendors have it"},
 		&cli.StringFlag{Name: "cost-centre", Category: checkoutTopic, Usage: "charge the seats to `COST-CENTRE` in reports"},
-		&cli.StringFlag{Name: "seat", Usage: "take the shared resource `SEAT`, by name or number"},
-		&cli.StringFlag{Name: "priority", Category: checkoutTopic, Usage: "stand in the queue as if you had come `DURATION` earlier, such as 30m; the pool or your token must allow it"},
-		&cli.StringFlag{Name: "job", Category: checkoutTopic, Usage: "`TEXT` that tells lists which job has the seats"},
+		&cli.StringFlag{Name: "seat", Usage: "check out the shared resource `SEAT`, by name or number"},
+		&cli.StringFlag{
+			Name: "priority", Category: checkoutTopic,
+			Usage: "queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it",
+		},
+		&cli.StringFlag{
+			Name: "job", Category: checkoutTopic,
+			Usage: "`TEXT` that identifies the job in lists of leases and tickets",
+		},
 	}
 }
 
@@ -53,12 +71,17 @@ func Checkout() *cli.Command {
 		Name: "checkout", Usage: "check out a seat, or queue for one", Args: []string{"[POOL]", "PRODUCT"}, Run: checkout,
 		Flags: command.WriteFlags(append(askFlags(),
 			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
-			&cli.StringFlag{Name: "wait", Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and take them"},
+			&cli.StringFlag{
+				Name:  "wait",
+				Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out",
+			},
 			&cli.StringFlag{Name: "out", Usage: "write the secret handle, or the token of borrowed seats, to `FILE`, which only you can read"}, command.ProofFlag())...),
-		About: "Without POOL, licet chooses among the pools that you may use, and a ticket waits in all of them.\n" +
-			"The answer has a secret handle. You need it to renew the lease or to check it in: store it with --out, and name the file with\n" +
-			"--handle-file later, or put the handle into LICET_HANDLE. Without the handle, only an operator can end the lease.\n" +
-			"Exit code 7: there are no free seats, and you have a ticket in the queue.",
+		About: "Without POOL, licet chooses among the pools that you may use, and a queued request waits in all\n" +
+			"of them.\n" +
+			"The output includes a secret handle, which you need to renew the lease or to check it in. Save\n" +
+			"it with --out and pass that file as --handle-file later, or set LICET_HANDLE to the handle.\n" +
+			"Without the handle, only an operator can end the lease.\n" +
+			"Exits with status 7 if no seats are free and your request is waiting in the queue.",
 	}.Command()
 }
 
@@ -70,7 +93,7 @@ func strictCheckoutOf(s *command.Session) (apiv1.Checkout, error) {
 	}
 	ask, err := checkoutOf(s)
 	if err == nil && ask.Pool != "" && ask.Vendor != "" {
-		err = s.Usagef("name either the pool or --vendor; a pool has only one vendor")
+		err = s.Usagef("pass either POOL or --vendor, not both; a pool has only one vendor")
 	}
 	return ask, err
 }
@@ -152,7 +175,7 @@ func withOlderNodes(err error) error {
 	}
 	for _, x := range [][2]string{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}} {
 		if strings.Contains(e.Detail, `"`+x[0]+`" is unknown`) {
-			e.Next = "The node runs an earlier version of licet. Leave " + x[1] + " out until the cluster has been upgraded."
+			e.Next = "The node runs an earlier version of licet. Omit " + x[1] + " until the cluster has been upgraded."
 		}
 	}
 	return err
@@ -220,7 +243,8 @@ func printDone(s *command.Session, a *client.Answer[apiv1.CheckoutDone]) error {
 	file := s.String("out")
 	if file != "" && secret != "" {
 		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
-			next := "The checkout itself was made. Correct --out, and run the command again with --request-id " + a.RequestID + " to get the " + what + "."
+			next := "The checkout itself succeeded. Fix --out, and run the command again with --request-id " +
+				a.RequestID + " to get the " + what + "."
 			return command.Failf(command.ExitInternal, next, "%v", err)
 		}
 	}
@@ -273,7 +297,7 @@ func confirmLease(p *command.Page, x apiv1.Lease) {
 	what := noun.Joined(", seat ", noun.Held(x.Product, x.Project, x.Count), noun.SeatNames(x))
 	until := noun.When(x.Ends) + " unless it is renewed"
 	if x.Borrow {
-		until = noun.When(x.Ends) + ", also offline"
+		until = noun.When(x.Ends) + ", for offline use"
 	}
 	p.Done("grant", "%s from pool %s to %s as lease %d, until %s", what, x.Pool, x.User, x.ID, until)
 }
@@ -285,7 +309,8 @@ func wantedSeats(s *command.Session, a *client.Answer[apiv1.CheckoutDone], file 
 	}
 	if t := a.Value.Ticket; t != nil && t.State == apiv1.TicketStateWaiting && !a.DryRun {
 		return command.Failf(command.ExitQueued, fmt.Sprintf("Wait with `licet queue wait %d`, and claim the seats with `licet queue claim %d --handle-file %s`.", t.ID, t.ID, cmp.Or(command.Clean(file), "FILE")),
-			"there are no seats yet: ticket %d waits, %d ahead of it%s", t.ID, t.Ahead, clause(noun.Estimate(*t)))
+			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", t.ID, t.Ahead,
+			clause(noun.Estimate(*t)))
 	}
 	return nil
 }

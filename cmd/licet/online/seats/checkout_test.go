@@ -47,7 +47,7 @@ func TestCheckoutQueues(t *testing.T) {
 	f.Config.Handler = queueFake(0)
 	file := filepath.Join(t.TempDir(), "handle")
 	got := run(t, commandtest.At(f.Server), append(bob, "--queue", "--out", file)...)
-	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "position        2") || !strings.Contains(got.Err, "ticket 7 waits, 1 ahead of it, about 1m20s") || strings.Contains(got.Out, "secret") {
+	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "position        2") || !strings.Contains(got.Err, "ticket 7 is waiting in the queue with 1 ahead of it, about 1m20s") || strings.Contains(got.Out, "secret") {
 		t.Errorf("%+v", got)
 	}
 	if text, err := os.ReadFile(file); err != nil || string(text) != "secret\n" {

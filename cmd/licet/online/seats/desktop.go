@@ -25,34 +25,43 @@ import (
 const glance = 3 * time.Second
 
 func fileFlag() cli.Flag {
-	return &cli.StringFlag{Name: "vendor", Usage: "prefer the connection file `NAME`.licet to default.licet"}
+	return &cli.StringFlag{
+		Name: "vendor", Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",
+	}
 }
 
 func borrowFlags(more ...cli.Flag) []cli.Flag {
 	return append(more, fileFlag(),
 		&cli.StringFlag{Name: "pool", Usage: "`POOL` of the seats (default: any that has the product)"},
-		&cli.StringFlag{Name: "user", Usage: "`USER` of the seats (default: your login, or the name that your program uses)"},
+		&cli.StringFlag{
+			Name: "user", Usage: "`USER` who has the seats (default: your login, or the name that your program uses)",
+		},
 		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this machine's)"})
 }
 
 // DesktopBorrow is `licet-seat borrow`.
 func DesktopBorrow() *cli.Command {
 	return command.Verb{
-		Name: "borrow", Usage: "borrow a seat, to work without the network",
+		Name: "borrow", Usage: "borrow a seat to work offline",
 		Args: []string{"[PRODUCT]"}, Run: desktopBorrow,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or with \"longest\" for as long as is allowed"},
-			&cli.StringFlag{Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you have, or 1)"},
+			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or \"longest\" for the maximum allowed"},
+			&cli.StringFlag{
+				Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you already have, or 1)",
+			},
 			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
 			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
-			&cli.BoolFlag{Name: "move", Usage: "move your borrow here from another machine (an early return)"},
-			&cli.StringFlag{Name: "request", Usage: "on a computer without a network: write the request into `FILE`"},
-			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the request in `FILE`"},
-			&cli.StringFlag{Name: "out", Usage: "with --for: write the response into `FILE`"},
-			&cli.StringFlag{Name: "load", Usage: "on the computer without a network: store the response in `FILE`"}),
-		About: "The seat is stored in your own directory. Applications and `licet run` use it until it ends or you return it.\n" +
-			"If a program of yours has a seat on this machine, that one becomes the borrow. " +
-			"A borrow that you have is prolonged.\n" +
+			&cli.BoolFlag{
+				Name: "move", Usage: "move your borrowed seat here from another machine (counts as an early return)",
+			},
+			&cli.StringFlag{Name: "request", Usage: "on the offline computer: write a request to `FILE`"},
+			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the request in `FILE`"},
+			&cli.StringFlag{Name: "out", Usage: "with --for: write the response to `FILE`"},
+			&cli.StringFlag{Name: "load", Usage: "on the offline computer: load the response from `FILE`"}),
+		About: "The borrowed seat is stored in your user directory. Applications and `licet run` use it until\n" +
+			"it expires or you return it.\n" +
+			"If one of your programs already has a seat on this machine, that seat becomes the borrowed\n" +
+			"seat. If you have already borrowed the product, the borrowing period is extended.\n" +
 			"PRODUCT and --days are required, except with --for and --load.",
 	}.Command()
 }
@@ -62,8 +71,10 @@ func DesktopReturn() *cli.Command {
 	return command.Verb{
 		Name: "return", Usage: "return a borrowed seat early", Args: []string{"[PRODUCT]"}, Run: desktopReturn,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "out", Usage: "without a network: end the borrow, and write a return `FILE`"},
-			&cli.StringFlag{Name: "for", Usage: "on a connected machine: send the return `FILE`"}),
+			&cli.StringFlag{
+				Name: "out", Usage: "on an offline computer: stop using the seat, and write a return `FILE`",
+			},
+			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the return `FILE`"}),
 		About: "PRODUCT is required, except with --for.",
 	}.Command()
 }
@@ -73,8 +84,9 @@ func DesktopMine() *cli.Command {
 	c := Mine()
 	return command.Verb{
 		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, fileFlag()), Run: desktopMine,
-		About: "If your token names you, these are your seats on all machines. Otherwise, and without a network, they are those\n" +
-			"that you hold or have borrowed on this machine.",
+		About: "If your token identifies you as a user, the command lists your seats on all machines.\n" +
+			"Otherwise, or when you are offline, it lists the seats that you have checked out or borrowed on\n" +
+			"this machine.",
 	}.Command()
 }
 
@@ -170,12 +182,13 @@ func desktopBorrow(s *command.Session) error {
 		return adviseMove(forPeople(err), "add --move to this command.")
 	}
 	if days := r.Ask.BorrowDays; days != client.Longest && !r.IsLongEnough(lease.Ends.Sub(lease.Since)) {
-		s.Note("this borrow is shorter than the %s that you asked for, because its pool, contract or extra seats end. "+
-			"If you need it for longer, ask your license administrator", noun.Count(days, "day"))
+		s.Note("the seat is borrowed for less than the %s that you asked for, because its pool, its contract or the "+
+			"contract's extra seats expire sooner. If you need it for longer, ask your license administrator",
+			noun.Count(days, "day"))
 	}
 	if lease.Locked && !r.IsForHere() {
-		s.Note("this borrow is locked to the machine that you are on, as its contract may demand. " +
-			"To activate another machine, borrow there, or write a request file there with --request")
+		s.Note("the borrowed seat is locked to the machine that you are on, which its contract may require. To " +
+			"activate another machine, borrow the seat on that machine, or write a request file there with --request")
 	}
 	return printBorrow(s, lease, "")
 }
@@ -195,10 +208,11 @@ func printBorrow(s *command.Session, lease apiv1.Lease, next string) error {
 		p.Line("%s has borrowed %s of %s on %s until %s, from pool %s.",
 			lease.User, noun.Count(lease.Count, "seat"), lease.Product, lease.Client, noun.When(lease.Ends), lease.Pool)
 		if lease.Moved {
-			p.Line("It was moved from another machine, whose lease %d has ended.", lease.Replaced)
+			p.Line("The seat was moved from another machine, whose lease %d has ended.", lease.Replaced)
 		}
 		if v := lease.Validity; v != nil && v.Ends != nil {
-			p.Line("The %s lasts until %s.", map[bool]string{false: "license", true: "trial"}[v.Trial], noun.When(*v.Ends))
+			p.Line("The %s is valid until %s.", map[bool]string{false: "license", true: "trial"}[v.Trial],
+				noun.When(*v.Ends))
 		}
 		if next != "" {
 			p.Line("%s", next)
@@ -275,7 +289,8 @@ func desktopMine(s *command.Session) error {
 	case s.IsSet("return"):
 		return returnEntry(s, c, entries)
 	case err != nil:
-		s.Note("the license server could not be asked, so some of these may have ended. `licet-seat check` says why")
+		s.Note("couldn't check with the license server, so some of these seats may have expired. " +
+			"Run `licet-seat check` to find out why")
 		c = nil
 	}
 	return listEntries(ctx, s, c, entries)

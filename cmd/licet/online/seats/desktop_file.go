@@ -20,7 +20,7 @@ const fileMode = 0o600
 // readStep reads the file of a flag. The file says which borrow is meant, so only some other flags may be given.
 func readStep(s *command.Session, flag string, allowed ...string) ([]byte, error) {
 	if len(s.Args) > 0 {
-		return nil, s.Usagef("leave out %.60q: the file of --%s names the product", s.Args[0], flag)
+		return nil, s.Usagef("omit %.60q: the --%s file already names the product", s.Args[0], flag)
 	}
 	for _, name := range []string{
 		"days", "count", "groups", "cost-centre", "move", "pool", "user", "client", "request", "for", "load", "out",
@@ -133,8 +133,8 @@ func sendReturn(s *command.Session) error {
 		return aboutFile(err)
 	}
 	if len(returned) == 0 && len(ended) > 0 {
-		s.Note("lease %s had already ended, so this file has freed no seat. If that computer has not loaded its "+
-			"newest response file, the seat is still taken: load that file, and return the seat again",
+		s.Note("lease %s had already ended, so this file freed no seat. If the offline computer has not loaded its "+
+			"latest response file, the seat is still borrowed: load that file, and return the seat again",
 			noun.Number(ended[0].ID))
 	}
 	return printReturned(s, returned)

@@ -17,10 +17,13 @@ import (
 func Explain() *cli.Command {
 	return command.Verb{
 		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"}, Run: explain,
-		Flags: command.ReadFlags(append(askFlags(), &cli.StringFlag{Name: "address", Usage: "suppose that the request comes from the address `IP`"})...),
-		About: "The command changes nothing. It shows the conditions that fail now; -o wide also shows those that hold.\n" +
-			"With --user but without --client, it assumes the host of that user's last checkout, if you may read the audit trail.\n" +
-			"Without POOL, it asks each pool that has the product. `licet report denials --user USER` shows earlier denials.",
+		Flags: command.ReadFlags(append(askFlags(),
+			&cli.StringFlag{Name: "address", Usage: "assume that the request comes from the address `IP`"})...),
+		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
+			"shows the conditions that are met.\n" +
+			"With --user but without --client, licet assumes the host of that user's last checkout, if your\n" +
+			"role can read the audit trail. Without POOL, licet checks every pool that has the product.\n" +
+			"To see past denials, run `licet report denials --user USER`.",
 	}.Command()
 }
 
@@ -120,8 +123,8 @@ func showPoolAnswers(p *command.Page, x apiv1.Explanation) {
 	}
 	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
 	if x.Granted {
-		p.Line("\nThe checkout would be granted, by pool %s.", command.Clean(x.Pool))
+		p.Line("\nThe checkout would be granted by pool %s.", command.Clean(x.Pool))
 	} else {
-		p.Line("\nThe checkout would be denied, with the answer of pool %s.", command.Clean(x.Pool))
+		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Clean(x.Pool))
 	}
 }

@@ -46,12 +46,13 @@ func (r *running) reportUse() {
 func (r *running) hear(e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatWarned:
-		r.s.Note("nobody seems to use the program. Its seat goes back in %s, unless you use it", e.Left.Round(time.Second))
+		r.s.Note("the program appears to be idle. Its seat will be released in %s unless you use it",
+			e.Left.Round(time.Second))
 	case client.SeatKept:
 		r.s.Note("the program keeps its seat")
 	case client.SeatReleased:
 		r.time.idle = true
-		r.s.Note("%v. The program stays open, and gets a seat again when you use it", e.Err)
+		r.s.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
 	case client.SeatWaiting:
 		r.time.waits = true
 		r.seat.sayWait(e)

@@ -18,17 +18,20 @@ import (
 
 // Lease is `licet lease`.
 func Lease() *cli.Command {
-	return command.Group("lease", "see who has seats, and take them back",
+	return command.Group("lease", "see who has seats, and renew or revoke leases",
 		command.Verb{
-			Name: "list", Usage: "list who has seats, of all pools or of one pool or product", Args: []string{"[POOL]"}, Run: leaseList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "pool", Usage: "only those of `POOL`"}, &cli.StringFlag{Name: "user", Usage: "only those of `USER`"},
-				&cli.StringFlag{Name: "project", Usage: "only connections to `PROJECT`"}),
+			Name: "list", Usage: "list who has seats, in all pools or for one pool or product",
+			Args: []string{"[POOL]"}, Run: leaseList,
+			Flags: command.ViewFlags(
+				&cli.StringFlag{Name: "pool", Usage: "list only the leases in `POOL`"},
+				&cli.StringFlag{Name: "user", Usage: "list only the leases of `USER`"},
+				&cli.StringFlag{Name: "project", Usage: "list only the connections to `PROJECT`"}),
 		}.Command(),
 		command.Verb{Name: "show", Usage: "show a lease", Args: []string{"LEASE"}, Flags: command.ViewFlags(handleFlag()), Run: leaseShow}.Command(),
 		command.Verb{
 			Name: "renew", Usage: "renew a lease", Args: []string{"LEASE"}, Run: leaseRenew,
 			Flags: command.WriteFlags(handleFlag(), &cli.StringFlag{Name: "ttl", Usage: "keep the seats for `DURATION` without a renewal (default: as before)"},
-				&cli.StringFlag{Name: "idle", Usage: "nobody has used the program for `DURATION`"}),
+				&cli.StringFlag{Name: "idle", Usage: "report that the program has been idle for `DURATION`"}),
 		}.Command(),
 		revokeVerb(),
 	)
@@ -36,7 +39,10 @@ func Lease() *cli.Command {
 
 // handleFlag names a file, as other users of a machine can see arguments.
 func handleFlag() cli.Flag {
-	return &cli.StringFlag{Name: "handle-file", Usage: "`FILE` with the secret handle; - reads standard input (or the handle itself in LICET_HANDLE)"}
+	return &cli.StringFlag{
+		Name:  "handle-file",
+		Usage: "`FILE` with the secret handle; - reads standard input (or set LICET_HANDLE to the handle)",
+	}
 }
 
 func hasHandle(s *command.Session) bool {
@@ -191,7 +197,7 @@ func printEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err erro
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.LeaseEnded) {
 		p.Line("%s", endedWords(a))
 		if x.Kept {
-			p.Line("Other sessions keep the seat that it shared.")
+			p.Line("The seat was shared, and other sessions are still using it.")
 		}
 	})
 }
@@ -201,12 +207,14 @@ func endedWords(a *client.Answer[apiv1.LeaseEnded]) string {
 	case a.DryRun:
 		return fmt.Sprintf("Lease %d would end.", x.Lease)
 	case x.EndsBy != nil:
-		return fmt.Sprintf("Lease %d ends when %s is back, at %s at the latest.", x.Lease, command.Clean(x.WaitsFor), noun.When(*x.EndsBy))
+		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", x.Lease,
+			command.Clean(x.WaitsFor), noun.When(*x.EndsBy))
 	case x.HeldUntil != nil:
-		return fmt.Sprintf("Lease %d has ended. Its seats are free when its job has stopped, at %s at the latest. If the job is gone already, `licet lease revoke %[1]d --force` frees them now.",
+		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
+			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",
 			x.Lease, noun.When(*x.HeldUntil))
 	case x.Already:
-		return fmt.Sprintf("Lease %d had ended before.", x.Lease)
+		return fmt.Sprintf("Lease %d had already ended.", x.Lease)
 	}
 	return fmt.Sprintf("Lease %d has ended.", a.Value.Lease)
 }

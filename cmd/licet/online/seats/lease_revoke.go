@@ -14,15 +14,22 @@ import (
 
 func revokeVerb() *cli.Command {
 	return command.Verb{
-		Name: "revoke", Usage: "take back a seat, whoever has it", Args: []string{"[LEASE]"}, Run: leaseRevoke,
+		Name: "revoke", Usage: "take back any user's seat", Args: []string{"[LEASE]"}, Run: leaseRevoke,
 		Flags: command.WriteFlags(
-			&cli.StringFlag{Name: "user", Usage: "in place of LEASE: all leases of `USER`"},
-			&cli.StringFlag{Name: "pool", Usage: "with --user: only those in `POOL`"},
-			&cli.StringFlag{Name: "reason", Usage: "reason `TEXT` for the holder and the audit trail"},
-			&cli.BoolFlag{Name: "force", Usage: "free a shared resource at once, although its job may still run"}),
-		About: "LEASE is a number from `licet lease list`. The holder's program learns of it when it next renews the lease.\n" +
-			"A shared resource goes to the next job only when this job has stopped, or the lease's time is up.\n" +
-			"A borrowed seat is free at once, but the laptop that has it can keep working until the borrow's last day.",
+			&cli.StringFlag{Name: "user", Usage: "revoke all leases of `USER`, instead of one LEASE"},
+			&cli.StringFlag{Name: "pool", Usage: "with --user: revoke only the leases in `POOL`"},
+			&cli.StringFlag{
+				Name: "reason", Usage: "`TEXT` that tells the user why, and is recorded in the audit trail",
+			},
+			&cli.BoolFlag{
+				Name: "force", Usage: "free a shared resource immediately, even if its job may still be running",
+			}),
+		About: "LEASE is a number from `licet lease list`. The user's program finds out when it next renews the\n" +
+			"lease.\n" +
+			"A shared resource goes to the next job only after the current job has stopped or its lease has\n" +
+			"expired.\n" +
+			"A borrowed seat is free immediately, but the laptop that borrowed it can keep working until the\n" +
+			"borrowing period ends.",
 	}.Command()
 }
 
@@ -33,7 +40,7 @@ func leaseRevoke(s *command.Session) error {
 	case len(s.Args) == 0:
 		return revokeOfUser(s)
 	case s.IsSet("user") || s.IsSet("pool"):
-		return s.Usagef("name either LEASE, or --user with an optional --pool")
+		return s.Usagef("pass either LEASE, or --user with an optional --pool")
 	}
 	id, err := idOf(s, "LEASE")
 	if err != nil {
@@ -58,14 +65,16 @@ func revoke(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], er
 // revokeOfUser revokes one lease after the other. If one fails, it still prints those before it.
 func revokeOfUser(s *command.Session) error {
 	if s.IsSet("request-id") {
-		return s.Usagef("--request-id: each lease is a request of its own, and you can repeat the command without one")
+		return s.Usagef("--request-id can't be used with --user, " +
+			"because each lease is revoked in a separate request; it is safe to repeat the command without it")
 	}
 	held, err := readLeases(s, s.String("pool"))
 	if err != nil {
 		return err
 	}
 	if len(held.Value.Leases) == 0 {
-		return command.Failf(command.ExitNotFound, "`licet lease list` shows who has seats.", "%.254s has no such lease", s.String("user"))
+		return command.Failf(command.ExitNotFound, "`licet lease list` shows who has seats.",
+			"%.254s has no matching leases", s.String("user"))
 	}
 	var answers []*client.Answer[apiv1.LeaseEnded]
 	ended := []apiv1.LeaseEnded{}

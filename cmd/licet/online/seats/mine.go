@@ -16,13 +16,14 @@ import (
 // Mine is `licet lease mine`.
 func Mine() *cli.Command {
 	return command.Verb{
-		Name: "mine", Usage: "show your own seats, or give one back", Run: mine,
+		Name: "mine", Usage: "show your own seats, or check one in", Run: mine,
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "free", Usage: "show which programs have a seat free for you"},
-			&cli.StringFlag{Name: "return", Usage: "give back your `LEASE`"},
-			&cli.StringFlag{Name: "leave", Usage: "stop waiting with your `TICKET`"},
+			&cli.BoolFlag{Name: "free", Usage: "show which products have a free seat for you"},
+			&cli.StringFlag{Name: "return", Usage: "check in your `LEASE`"},
+			&cli.StringFlag{Name: "leave", Usage: "remove your `TICKET` from the queue"},
 		},
-		About: "You need no handle, but a token that names you: one of OpenID Connect, or a client's token for one user.",
+		About: "You don't need a handle, but your token must identify you: either sign in through OpenID\n" +
+			"Connect, or use a client token that is limited to one user.",
 	}.Command()
 }
 
@@ -60,7 +61,7 @@ func mineList(s *command.Session) error {
 		return err
 	}
 	if a.Value.More {
-		s.Note("you have more than these")
+		s.Note("the list is truncated; you have more leases or tickets than are shown")
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, own apiv1.MySeats) {
 		var rows [][]string

@@ -24,25 +24,30 @@ func Pool() *cli.Command {
 		createVerb(),
 		command.Verb{
 			Name: "list", Usage: "list the pools", Run: poolList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the pools of `CONTRACT`"}),
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a pool and the use of its seats, or with -o yaml its file", Args: []string{"POOL"},
+			Name: "show", Usage: "show a pool and its seat usage, or its pool file with -o yaml",
+			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(), Run: poolShow,
 		}.Command(),
 		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
 			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: poolDelete,
-			Flags: command.WriteFlags(&cli.BoolFlag{Name: "force", Usage: "end its leases, offers and tickets"}),
+			Flags: command.WriteFlags(&cli.BoolFlag{
+				Name:  "force",
+				Usage: "also end the pool's leases, offers and tickets",
+			}),
 		}.Command(),
 		poolVerb("activate", "let an inactive pool grant seats", (*client.Client).ActivatePool).Command(),
-		poolVerb("deactivate", "stop new checkouts and offers of a pool; its leases go on", (*client.Client).DeactivatePool).Command(),
+		poolVerb("deactivate", "stop new checkouts and offers in a pool; existing leases continue",
+			(*client.Client).DeactivatePool).Command(),
 		command.Verb{
-			Name: "usage", Usage: "show the peak and the denials of each hour", Args: []string{"POOL"}, Run: poolUsage,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
+			Name: "usage", Usage: "show peak usage and denials for each hour", Args: []string{"POOL"}, Run: poolUsage,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "product", Usage: "show only `PRODUCT`"},
 				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)"},
 				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"}),
-			About: "Without --from and --to, you see the last 24 hours. One answer has up to 1,000 hours.",
+			About: "By default, you see the last 24 hours. The command shows at most 1,000 hours at a time.",
 		}.Command(),
 		seatGroup(), addContractVerb(), removeContractVerb(), moveSeatsVerb(),
 		command.Verb{
@@ -152,7 +157,8 @@ func poolUsage(s *command.Session) error {
 		}
 		p.Table([]string{"HOUR", "HIGH WATER", "DENIALS"}, rows)
 		if u.KeptFrom != nil {
-			s.Caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are forgotten (settings usage_hours, usage_limit); `licet report usage` may still have them")
+			s.Caveats(p, "hours before "+noun.When(*u.KeptFrom)+" are no longer kept "+
+				"(settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})
 }

@@ -26,14 +26,20 @@ func applyVerb() *cli.Command {
 	return command.Verb{
 		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply, New: true,
 		Flags: []cli.Flag{
-			&cli.StringSliceFlag{Name: "filename", Aliases: []string{"f"}, Usage: "a pool's `FILE`, a directory of .yaml, .yml and .json files, or - for standard input"},
+			&cli.StringSliceFlag{
+				Name: "filename", Aliases: []string{"f"},
+				Usage: "a pool `FILE`, a directory of .yaml, .yml and .json files, or - for standard input",
+			},
 			command.DryRunFlag(),
 		},
-		About: "A file describes one whole pool, so deleting a line removes the rule or restores the default. `licet pool show POOL -o yaml`\n" +
-			"prints the file of an existing pool, and `licet pool example` explains every field.\n" +
-			"A new pool is active at once. A pool that matches its file is left alone, and pools without a file are not deleted.\n" +
-			"licet checks each file by itself before it changes anything. It can't foresee that several pools together need more\n" +
-			"seats than the contract has; it then stops at the first one that doesn't fit.",
+		About: "Each file describes one whole pool, so deleting a line removes the rule or restores the\n" +
+			"default. `licet pool show POOL -o yaml` prints the file of an existing pool, and\n" +
+			"`licet pool example` explains every field.\n\n" +
+			"A new pool is active immediately. A pool that already matches its file is not changed, and\n" +
+			"pools without a file are not deleted.\n\n" +
+			"licet validates each file before it changes anything, but it can't tell in advance whether\n" +
+			"several pools together need more seats than the contract has. In that case it stops at the\n" +
+			"first pool that doesn't fit.",
 	}.Command()
 }
 
@@ -115,14 +121,16 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*s
 		case err != nil:
 			mistakes = append(mistakes, err)
 		case fileOf[d.Name] != "":
-			mistakes = append(mistakes, fmt.Errorf("%s: pool %s is already in %s", file, d.Name, fileOf[d.Name]))
+			mistakes = append(mistakes,
+				fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileOf[d.Name]))
 		default:
 			fileOf[d.Name] = file
 			steps = append(steps, &step{file: file, wanted: *d})
 		}
 	}
 	if mistakes != nil {
-		return nil, command.Usagef("Nothing was changed. `licet pool example` prints a pool's file with every field.", "%v", errors.Join(mistakes...))
+		return nil, command.Usagef("Nothing was changed. `licet pool example` prints a pool file with every field.",
+			"%v", errors.Join(mistakes...))
 	}
 	return steps, nil
 }
@@ -277,7 +285,8 @@ func (x *step) show(p *command.Page) {
 	switch {
 	case x.waits != nil:
 		f, _ := command.AsFailure(x.waits)
-		p.Line("Pool %s can't be checked before the other pools have changed. As they are now: %s", name, command.Clean(f.Detail))
+		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
+			name, command.Clean(f.Detail))
 	case x.current == nil:
 		showCreated(p, x.result.Value)
 	case x.result == nil:

@@ -17,9 +17,13 @@ import (
 func addContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "add-contract", Usage: "add the seats of another purchase to a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards, and its caps stay"}),
-		About: "The pool and its caps grow by the seats that the contract has not promised to other pools.\n" +
-			"A contract that has not begun counts from its start. One that begins when the pool ends takes over, and the size stays.",
+		Flags: command.ReplaceFlags(&cli.StringFlag{
+			Name:  "size",
+			Usage: "set the pool's size to `N` seats, and leave its caps unchanged",
+		}),
+		About: "The pool and its caps grow by the contract's seats that are not allocated to other pools.\n" +
+			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
+			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
 		Run: func(s *command.Session) error {
 			return changeContracts(s, func(ctx context.Context, c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 				if d := x.Definition; s.IsSet("size") {
@@ -38,9 +42,13 @@ func addContractVerb() *cli.Command {
 
 func removeContractVerb() *cli.Command {
 	return command.Verb{
-		Name: "remove-contract", Usage: "take one of its contracts out of a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "size", Usage: "the pool has `N` seats afterwards (default: as many as it has now)"}),
-		About: "Seats in use move to the pool's other contracts. If those have no room for them, nothing changes.",
+		Name: "remove-contract", Usage: "remove a contract from a pool", Args: []string{"POOL", "CONTRACT"},
+		Flags: command.ReplaceFlags(&cli.StringFlag{
+			Name:  "size",
+			Usage: "set the pool's size to `N` seats (default: the current size)",
+		}),
+		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
+			"seats, the command fails and changes nothing.",
 		Run: func(s *command.Session) error {
 			return changeContracts(s, func(_ context.Context, _ *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 				d, err := noun.WithoutContract(x, s.Args[1], time.Now())

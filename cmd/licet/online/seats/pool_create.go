@@ -24,14 +24,19 @@ import (
 )
 
 func createVerb() *cli.Command {
-	resources := &cli.StringFlag{Name: "resources", Usage: "share your own `RESOURCES`, such as test rigs: their names with commas between them, or their number"}
+	resources := &cli.StringFlag{
+		Name:  "resources",
+		Usage: "create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count",
+	}
 	return command.Verb{
 		Name: "create", Usage: "create a pool of a vendor's seats, or of shared resources such as test rigs", Args: []string{"[NAME]"},
 		Flags: command.WriteFlags(append([]cli.Flag{resources}, withoutFlags(poolfile.Flags(), "clear-user", "clear-group")...)...), Run: poolCreate, New: true,
-		About: "A vendor's seats need --size and --product; licet finds the contract if only one grants the product.\n" +
-			"Shared resources need only --resources. Their product has the pool's name.\n" +
-			"The pool is active at once, and 1,000 requests can wait in its queue. If the cluster has several sites, programs keep\n" +
-			"their seats through a network partition of up to four hours. To create a pool from a file, use `licet pool apply`.",
+		About: "For a vendor's seats, pass --size and --product. licet finds the contract itself if only one\n" +
+			"contract grants the product.\n" +
+			"For shared resources, pass only --resources. The product then has the same name as the pool.\n\n" +
+			"The pool is active immediately, and up to 1,000 requests can wait in its queue. If the cluster\n" +
+			"has several sites, programs keep their seats through a network partition of up to four hours.\n" +
+			"To create a pool from a file, use `licet pool apply`.",
 	}.Command()
 }
 
@@ -69,7 +74,8 @@ func poolCreate(s *command.Session) error {
 			return err
 		}
 	} else if !s.IsSet("size") {
-		return command.Usagef(resourcesHint(name), "%s: --size is missing; it says how many seats can be in use at once", s.Name())
+		return command.Usagef(resourcesHint(name),
+			"%s: --size is missing; it sets how many seats can be in use at once", s.Name())
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		d, err := newPool(s, c, wanted)
@@ -83,7 +89,8 @@ func poolCreate(s *command.Session) error {
 }
 
 func resourcesHint(pool string) string {
-	return "Give --size and --product for a vendor's seats. For test rigs and the like, use `licet pool create " + pool + " --resources rig-a,rig-b`."
+	return "For a vendor's seats, pass --size and --product. For shared resources such as test rigs, " +
+		"use `licet pool create " + pool + " --resources rig-a,rig-b`."
 }
 
 // newPool completes a definition with the flags, the contract and the defaults.
@@ -168,7 +175,7 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 // readResources reads a number of resources, or their names. A mistyped number such as 3x is not taken for a name.
 func readResources(s *command.Session, d *apiv1.PoolDefinition) (err error) {
 	if s.IsSet("contract") || s.IsSet("size") {
-		return s.Usagef("--resources gives the pool its size and needs no contract; leave out --size and --contract")
+		return s.Usagef("--resources sets the pool's size and needs no contract; omit --size and --contract")
 	}
 	*d = client.OwnPool(d.Name, 0)
 	typed := s.String("resources")
@@ -227,6 +234,7 @@ func noteGracePeriod(s *command.Session, c *client.Client, d *apiv1.PoolDefiniti
 	}
 	// The pool exists, whatever the answer.
 	if defaults, _ := pooldef.Defaults(s.Ctx(), c); defaults.RideOut != 0 {
-		s.Note("users at an isolated site will lose their seats of this pool. To keep them working, add `ride_out: 4h` to the file, and run `licet pool apply -f FILE`")
+		s.Note("during a network partition, users at an isolated site will lose their seats in this pool. " +
+			"To keep them working, add `ride_out: 4h` to the file, and run `licet pool apply -f FILE`")
 	}
 }

@@ -15,10 +15,15 @@ import (
 
 func moveSeatsVerb() *cli.Command {
 	return command.Verb{
-		Name: "move-seats", Usage: "move seats of a product to another pool of the contract", Args: []string{"N", "PRODUCT", "POOL"}, Run: moveSeats,
-		Flags: command.WriteFlags(&cli.StringFlag{Name: "from", Usage: "take them from `POOL` (default: the contract's seats that are in no pool)"}),
-		About: "Both pools change, or neither. Nobody loses a seat in use. In a pool with several products, the others keep their\n" +
-			"numbers through caps. For pools that count units, PRODUCT is the one that grants the units.",
+		Name: "move-seats", Usage: "move seats of a product to another pool of the same contract",
+		Args: []string{"N", "PRODUCT", "POOL"}, Run: moveSeats,
+		Flags: command.WriteFlags(&cli.StringFlag{
+			Name:  "from",
+			Usage: "take the seats from `POOL` (default: the contract's unallocated seats)",
+		}),
+		About: "Either both pools change or neither does, and nobody loses a seat that is in use. In a pool\n" +
+			"with several products, licet sets caps so that the other products keep their number of seats.\n" +
+			"For pools that count units, PRODUCT is the product that grants the units.",
 	}.Command()
 }
 

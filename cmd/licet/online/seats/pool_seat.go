@@ -22,30 +22,48 @@ import (
 // seatGroup has the verbs for the single seats of a pool of shared resources (rules V6, V7).
 func seatGroup() *cli.Command {
 	value := func(more string) cli.Flag {
-		return &cli.StringSliceFlag{Name: "value", Usage: "`KEY=TEXT` for its job, such as address=192.0.2.5; you can repeat the flag" + more}
+		return &cli.StringSliceFlag{
+			Name: "value",
+			Usage: "`KEY=TEXT` to pass to jobs that get the resource, such as address=192.0.2.5; " +
+				"you can repeat the flag" + more,
+		}
 	}
 	flags := command.ReplaceFlags
 	args := []string{"POOL", "SEAT"}
-	return command.Group("seat", "manage the single rigs or devices of a pool of shared resources",
-		command.Verb{Name: "list", Usage: "list a pool's shared resources, and which job has each", Args: args[:1], Flags: command.ViewFlags(), Run: poolSeats}.Command(),
+	return command.Group("seat", "manage the individual resources in a resource pool",
+		command.Verb{
+			Name: "list", Usage: "list a pool's shared resources, and which job is using each", Args: args[:1],
+			Flags: command.ViewFlags(), Run: poolSeats,
+		}.Command(),
 		command.Verb{
 			Name: "create", New: true, Usage: "add a named resource to a pool", Args: []string{"POOL", "NAME"}, Flags: flags(value("")), Run: addSeat,
-			About: "The seat gets the lowest number that no other has.",
+			About: "The resource gets the lowest unused number.",
 		}.Command(),
 		command.Verb{
-			Name: "update", New: true, Usage: "give a resource a name, or values for its jobs", Args: args, Run: changeSeat,
-			Flags: flags(&cli.StringFlag{Name: "name", Usage: "its new `NAME`; an empty NAME removes it"}, value(". An empty TEXT removes the value")),
-			About: "SEAT is a name or a number. A job that runs keeps the values that it has started with.",
+			Name: "update", New: true, Usage: "rename a resource, or change the values that its jobs get", Args: args,
+			Run: changeSeat,
+			Flags: flags(&cli.StringFlag{
+				Name:  "name",
+				Usage: "the resource's new `NAME`; an empty NAME removes the name",
+			},
+				value(". An empty TEXT removes the value")),
+			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", New: true, Usage: "remove a resource for good", Args: args, Flags: flags(), Run: removeSeat,
-			About: "SEAT is a name or a number. The other seats keep theirs. A named seat can't be removed while a job has it.",
+			Name: "delete", New: true, Usage: "remove a resource permanently", Args: args, Flags: flags(),
+			Run: removeSeat,
+			About: "SEAT is the resource's name or number. The other resources keep their numbers. A named resource\n" +
+				"can't be removed while a job is using it.",
 		}.Command(),
 		command.Verb{
 			Name: "disable", New: true, Usage: "take a resource out of service", Args: args, Run: disableSeat,
-			Flags: flags(&cli.StringFlag{Name: "reason", Usage: "`TEXT` that lists show, and those who ask for the seat (required)"},
-				&cli.BoolFlag{Name: "now", Usage: "also revoke its lease, which stops its job"}),
-			About: "SEAT is a name or a number. Nobody gets it until `licet pool seat enable`. Without --now, its job may finish.",
+			Flags: flags(&cli.StringFlag{
+				Name:  "reason",
+				Usage: "`TEXT` shown in lists and to anybody who requests the resource (required)",
+			},
+				&cli.BoolFlag{Name: "now", Usage: "also revoke the current lease, which stops the running job"}),
+			About: "SEAT is the resource's name or number. No job gets the resource until you run\n" +
+				"`licet pool seat enable`. Without --now, a running job is allowed to finish.",
 		}.Command(),
 		command.Verb{Name: "enable", New: true, Usage: "put a resource back into service", Args: args, Flags: flags(), Run: enableSeat}.Command(),
 	)
@@ -91,7 +109,8 @@ func readSeats(s *command.Session, c *client.Client, pool string, o ...client.Re
 
 func checkOwn(s *command.Session, x apiv1.Pool) error {
 	if !noun.HasOwnSeats(x) {
-		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; `licet pool create NAME --resources LIST` makes a pool of shared resources", x.Definition.Name)
+		return s.Usagef("POOL: %s has a vendor's seats, which have no names or numbers; to create a resource pool, "+
+			"use `licet pool create NAME --resources LIST`", x.Definition.Name)
 	}
 	return nil
 }
@@ -122,7 +141,8 @@ func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
 	if i < 0 {
 		return 0, &client.Error{
 			Code: apiv1.CodeSeatNotFound, Status: http.StatusNotFound,
-			Detail: "Pool " + s.Args[0] + " has no seat " + s.Args[1] + ".", Next: "`licet pool seat list " + s.Args[0] + "` shows its seats.",
+			Detail: "Pool " + s.Args[0] + " has no resource " + s.Args[1] + ".",
+			Next:   "`licet pool seat list " + s.Args[0] + "` shows its resources.",
 		}
 	}
 	return i, nil
@@ -186,7 +206,8 @@ func removeSeat(s *command.Session) error {
 		case err != nil:
 			return nil, err
 		case len(list) == 1:
-			return nil, s.Usagef("SEAT: it is the pool's only one; `licet pool delete %s` removes the pool", s.Args[0])
+			return nil, s.Usagef("SEAT: this is the pool's only resource; to remove the pool, "+
+				"use `licet pool delete %s`", s.Args[0])
 		}
 		return slices.Delete(list, i, i+1), nil
 	})
@@ -229,7 +250,8 @@ func disableSeat(s *command.Session) error {
 		}
 		l := all.Value.Seats[i].Lease
 		if !s.Bool("now") {
-			s.Note("lease %d of %s still has the seat; its job may finish", l.ID, command.Clean(l.User))
+			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", l.ID,
+				command.Clean(l.User))
 			return nil, nil //nolint:nilnil // As above.
 		}
 		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), l.ID, reason)

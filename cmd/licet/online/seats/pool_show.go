@@ -56,7 +56,7 @@ func showCreated(p *command.Page, x apiv1.PoolChange) {
 
 func showInactive(p *command.Page, x apiv1.Pool) {
 	if x.State == apiv1.PoolStateInactive {
-		p.Line("It is inactive, and grants no seats until you run `licet pool activate %s`.", x.Definition.Name)
+		p.Line("The pool is inactive, and grants no seats until you run `licet pool activate %s`.", x.Definition.Name)
 	}
 }
 
@@ -73,7 +73,7 @@ func showPoolChange(p *command.Page, x apiv1.PoolChange) {
 func showEffects(p *command.Page, x apiv1.PoolChange) {
 	verb := "ended"
 	if p.DryRun && !x.Deleted {
-		verb = "could not be taken again"
+		verb = "would not be granted again"
 	}
 	showDropped(p, x)
 	if x.LeasesTotal > 0 {
@@ -88,20 +88,23 @@ func showEffects(p *command.Page, x apiv1.PoolChange) {
 		p.Paragraph("Warning: %s are in use. The pool grants no seat until fewer than %d are.", noun.Amount(x.Pool, u), x.Pool.Definition.Size)
 	}
 	if x.NoClient && !p.Brief {
-		p.Paragraph("No desktop's or job's token can use this pool yet. `licet token update TOKEN --pools LIST` changes the pools of one.\n" +
-			"`licet token create desktops --role client --pools '*' --connection default.licet` makes one for all pools.")
+		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
+			"`licet token update TOKEN --pools LIST`.\n" +
+			"To create a token for all pools, run " +
+			"`licet token create desktops --role client --pools '*' --connection default.licet`.")
 	}
 	if x.Deleted && !p.Brief {
 		p.Paragraph("The pool is deleted.")
 	}
 	if x.Deleted && x.LeasesTotal > 0 && noun.HasOwnSeats(x.Pool) {
-		p.Line("Its name is free when their jobs have stopped; `licet lease list --pool %s` shows those that haven't.", x.Pool.Definition.Name)
+		p.Line("You can reuse the pool's name once its jobs have stopped; "+
+			"`licet lease list --pool %s` shows the jobs that are still running.", x.Pool.Definition.Name)
 	}
 }
 
 func showDropped(p *command.Page, x apiv1.PoolChange) {
 	if x.TicketsTotal > 0 {
-		p.Paragraph("The queue loses %s: %s", noun.Count(x.TicketsTotal, "ticket"), numbers(x.Tickets))
+		p.Paragraph("Dropping %s from the queue: %s", noun.Count(x.TicketsTotal, "ticket"), numbers(x.Tickets))
 	}
 }
 

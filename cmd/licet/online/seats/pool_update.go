@@ -23,8 +23,9 @@ func updateVerb() *cli.Command {
 		Flags: command.ReplaceFlags(append(poolfile.Flags(),
 			&cli.StringSliceFlag{Name: "remove-product", Usage: "stop serving `PRODUCT`"},
 			&cli.BoolFlag{Name: "replace-products", Category: poolfile.Topic, Usage: "remove the products that --product doesn't name"})...),
-		About: "Whatever the flags don't mention stays as it is. licet shows the old and the new values.\n" +
-			"--dry-run also shows who has a seat now, but would not get one again. `licet pool edit` changes the other settings.",
+		About: "Settings that you don't pass stay unchanged. licet shows the old and the new values.\n" +
+			"--dry-run also lists the users who have a seat now but would be denied one after the change.\n" +
+			"For settings that have no flag, use `licet pool edit`.",
 	}.Command()
 }
 
@@ -55,7 +56,8 @@ func poolUpdate(s *command.Session) error {
 		return err
 	}
 	if !s.Released && mentionsNothing {
-		return s.Usagef("no flag says what to change; `licet pool edit %s` opens the pool in an editor", pool)
+		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
+			pool)
 	}
 	u, err := updatePool(s, pool, func(c *client.Client, x apiv1.Pool) (apiv1.PoolDefinition, error) {
 		before := deepCopy(x.Definition)
@@ -140,9 +142,10 @@ func updatePool(s *command.Session, pool string, change func(*client.Client, api
 	return u, err
 }
 
+// deepCopy copies a definition that was decoded from the cluster's response.
 func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
-	text, _ := json.Marshal(d) // it has just been decoded from JSON
-	_ = json.Unmarshal(text, &copied)
+	text, _ := json.Marshal(d)        // a value that was decoded from JSON can be encoded again
+	_ = json.Unmarshal(text, &copied) // the text was just encoded from the same type
 	return copied
 }
 

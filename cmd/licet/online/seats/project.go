@@ -17,9 +17,10 @@ func Project() *cli.Command {
 	return command.Group("project", "list and convert the projects that use project tokens",
 		command.Verb{Name: "list", Usage: "list the open projects of a pool", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: projectList}.Command(),
 		command.Verb{
-			Name: "convert", Usage: "move an open project to a product with another model", Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
+			Name: "convert", Usage: "switch an open project to a product with another model (mono or team)",
+			Args: []string{"POOL", "PROJECT", "PRODUCT"}, Run: projectConvert,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"}, handleFlag()),
-			About: "A project with more than one connection can't move to a mono product.",
+			About: "A project with more than one connection can't switch to a mono product.",
 		}.Command(),
 	)
 }

@@ -14,17 +14,29 @@ import (
 
 // Queue is `licet queue`.
 func Queue() *cli.Command {
-	out := &cli.StringFlag{Name: "out", Usage: "write the secret handle, the same as the ticket's, to `FILE`, which only you can read"}
-	return command.Group("queue", "see who waits for seats, and claim an offer",
-		command.Verb{Name: "list", Usage: "list the tickets of a pool, the first in the queue first", Args: []string{"POOL"}, Flags: command.ViewFlags(), Run: queueList}.Command(),
+	out := &cli.StringFlag{
+		Name: "out", Usage: "write the secret handle (the same as the ticket's) to `FILE`, which only you can read",
+	}
+	return command.Group("queue", "see who is waiting for seats, and claim an offer",
+		command.Verb{
+			Name: "list", Usage: "list the tickets of a pool in queue order", Args: []string{"POOL"},
+			Flags: command.ViewFlags(), Run: queueList,
+		}.Command(),
 		command.Verb{Name: "show", Usage: "show a ticket", Args: []string{"TICKET"}, Flags: command.ViewFlags(handleFlag()), Run: queueShow}.Command(),
 		command.Verb{
-			Name: "wait", Usage: "wait until a ticket advances or gets seats", Args: []string{"TICKET"}, Run: queueWait,
+			Name: "wait", Usage: "wait until a ticket moves up in the queue or is offered seats",
+			Args: []string{"TICKET"}, Run: queueWait,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "for", Usage: "wait up to `DURATION`, at most 60s (default 60s)"}),
-			About: "Waiting does not keep your place. Run `licet queue keep` for that.",
+			About: "This command doesn't renew the ticket. To keep your place, run `licet queue keep`.",
 		}.Command(),
-		command.Verb{Name: "keep", Usage: "keep your place in the queue", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag()), Run: queueKeep}.Command(),
-		command.Verb{Name: "claim", Usage: "take the seats that a ticket was offered", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag(), out), Run: queueClaim}.Command(),
+		command.Verb{
+			Name: "keep", Usage: "renew a ticket to keep your place in the queue", Args: []string{"TICKET"},
+			Flags: command.WriteFlags(handleFlag()), Run: queueKeep,
+		}.Command(),
+		command.Verb{
+			Name: "claim", Usage: "check out the seats that were offered to a ticket", Args: []string{"TICKET"},
+			Flags: command.WriteFlags(handleFlag(), out), Run: queueClaim,
+		}.Command(),
 		command.Verb{Name: "leave", Usage: "leave the queue, or decline an offer", Args: []string{"TICKET"}, Flags: command.WriteFlags(handleFlag()), Run: queueLeave}.Command(),
 	)
 }
@@ -134,9 +146,9 @@ func printLeft(s *command.Session, a *client.Answer[apiv1.TicketLeft], err error
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.TicketLeft) {
 		if x.Already {
-			p.Line("Ticket %d was already gone.", x.Ticket)
+			p.Line("Ticket %d had already left the queue.", x.Ticket)
 		} else {
-			p.Line("Ticket %d is gone.", x.Ticket)
+			p.Line("Ticket %d has left the queue.", x.Ticket)
 		}
 	})
 }

@@ -19,13 +19,17 @@ func Run() *cli.Command {
 		Flags: append(append(seatFlags(), alsoFlag(),
 			&cli.StringFlag{Name: "wait", Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"}),
 			jobFlags()...),
-		About: "licet waits for a seat, runs the program and renews the seat meanwhile. Use it for CI jobs, and for tools that you\n" +
-			"can't change. Without POOL, licet chooses among the pools that you may use.\n" +
-			"The seat is for your login on this machine, unless --user and --client say otherwise. In a CI job, --job is its address.\n" +
-			"With --also, licet takes all seats in an order that is the same for all jobs, and gives them back if it can't get one.\n" +
-			"--count, --seat, --project and --vendor are only for PRODUCT.\n" +
-			"The program gets your input, output and environment, including LICET_TOKEN. Use LICET_TOKEN_FILE to protect the token.\n" +
-			"`licet help environment` lists the variables that tell it which seats it has.\n" +
+		About: "licet waits for a seat, runs the program, and renews the lease while the program runs. Use it\n" +
+			"for CI jobs, and for tools that you can't modify. Without POOL, licet chooses among the pools\n" +
+			"that you may use.\n\n" +
+			"The seat is checked out for your login on this host, unless you pass --user or --client. In a\n" +
+			"CI job, --job defaults to the job's URL or id.\n" +
+			"With --also, every job checks out its seats in the same order, which prevents deadlocks, and\n" +
+			"releases them all if it can't get one. --count, --seat, --project and --vendor apply only to\n" +
+			"PRODUCT.\n\n" +
+			"The program inherits your input, output and environment, including LICET_TOKEN. To keep the\n" +
+			"token out of its environment, use LICET_TOKEN_FILE. `licet help environment` lists the\n" +
+			"variables that tell the program which seats it has.\n\n" +
 			aboutJob,
 	}.Command()
 }

@@ -122,7 +122,8 @@ func (x *seatSet) keep(ctx context.Context) {
 				x.hear(ctx, n)
 			}
 		case <-x.giveWay:
-			x.s.Note("the job gives its seats of pool %s back and queues again, in case another job waits for them", x.awaited.ask.Pool)
+			x.s.Note("the job is releasing its seats in pool %s and queuing again, "+
+				"in case another job is waiting for them", x.awaited.ask.Pool)
 			x.giveBack(x.firstOfPool(x.awaited))
 			x.turn = min(2*x.turn, longestTurn)
 		}
@@ -191,7 +192,7 @@ func (x *seatSet) hear(ctx context.Context, n seatNews) {
 	case k.seat.Load() == nil, x.started:
 		x.fail(n.err)
 	default:
-		x.s.Note("%s: %v; the job has not started, and queues again", k.ask.Product, withoutStop(n.err.Error()))
+		x.s.Note("%s: %v; the job has not started yet, and is queuing again", k.ask.Product, withoutStop(n.err.Error()))
 		x.giveBack(slices.Index(x.kinds, k))
 	}
 }

@@ -37,22 +37,35 @@ const (
 )
 
 // aboutJob is the part of the help that says what licet does around the program.
-const aboutJob = "Signals reach the program as they would without licet. While licet waits for a seat, they make it leave the queue.\n" +
-	"On Linux and Windows, the seat lasts until everything that the program started has ended, too. For helpers that stay,\n" +
-	"such as ssh-agent or Gradle, use --leftovers end or --leftovers leave.\n" +
-	"If the site is cut off and the pool has ride_out, the program goes on. licet says until when, and warns before the end.\n" +
-	"If the seat is lost or licet is killed, the program and all that it started get TERM, and KILL after 10 seconds. With a\n" +
-	"shared resource, KILL comes sooner if the seat could go to another job before then.\n" +
-	"On Windows, closing their windows stands for TERM, and they all end at once if licet is killed.\n" +
-	"A program that was suspended for longer than its seat lasts is paused until it has a seat again. So is an idle program\n" +
-	"whose seat went back, once it is used again. With --on-loss warn, licet neither ends nor pauses the program.\n" +
-	"The exit code is the program's. If a signal ended it, licet ends by the same signal, for which shells give 128 and the\n" +
-	"signal's number. `licet help exit-codes` has the other codes, and docs/run.md says what each system can't guarantee."
+const aboutJob = "Signals reach the program as they would without licet. While licet is waiting for a seat, a\n" +
+	"signal makes it leave the queue.\n" +
+	"On Linux and Windows, licet keeps the seat until every process that the program started has\n" +
+	"exited too. For background processes that keep running, such as ssh-agent or Gradle, use\n" +
+	"--leftovers end or --leftovers leave.\n\n" +
+	"During a network partition, the program keeps running if the pool has a partition grace period\n" +
+	"(ride_out). licet prints when that period ends, and warns you beforehand.\n" +
+	"If the seat is lost or licet is killed, the program and all its child processes get SIGTERM,\n" +
+	"and SIGKILL after 10 seconds. With a shared resource, SIGKILL comes sooner if the resource\n" +
+	"could go to another job before then. On Windows, licet closes their windows instead of sending\n" +
+	"SIGTERM, and they are all terminated immediately if licet is killed.\n" +
+	"A program that was suspended for longer than its lease time is paused until it has a seat\n" +
+	"again. The same happens when you go back to an idle program whose seat was released. With\n" +
+	"--on-loss warn, licet neither terminates nor pauses the program.\n\n" +
+	"licet exits with the program's status. If a signal terminated the program, licet exits by the\n" +
+	"same signal, which shells report as 128 plus the signal number. See `licet help exit-codes` for\n" +
+	"the other statuses, and docs/run.md for the limitations of each operating system."
 
 func jobFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "on-loss", Usage: "`WHAT` to do when the seat is lost: terminate the program, or only warn (default terminate)"},
-		&cli.StringFlag{Name: "leftovers", Usage: "`FATE` of processes that outlive the program: wait for them, end them, or leave them without a seat (default wait)"},
+		&cli.StringFlag{
+			Name:  "on-loss",
+			Usage: "`ACTION` when the seat is lost: \"terminate\" the program, or only \"warn\" (default terminate)",
+		},
+		&cli.StringFlag{
+			Name: "leftovers",
+			Usage: "`ACTION` for processes that outlive the program: \"wait\" for them, \"end\" them, " +
+				"or \"leave\" them running without a seat (default wait)",
+		},
 	}
 }
 
@@ -150,9 +163,9 @@ func (j *job) run(seat held) error {
 	case r.lost:
 		if gone := seat.poolGone(); gone != "" {
 			next := cmp.Or(desktop.AfterLicense(r.seat.Err()), "Ask the operator which pool to use now.")
-			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was ended", r.loss(), gone)
+			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated", r.loss(), gone)
 		}
-		return command.Failf(command.ExitSeatLost, r.afterLoss(), "%s; the program was ended", r.loss())
+		return command.Failf(command.ExitSeatLost, r.afterLoss(), "%s; the program was terminated", r.loss())
 	case status.Err != nil:
 		return notStarted(j.args[0], status.Err)
 	case r.cancelled != nil && r.giveUp == nil:
@@ -169,12 +182,12 @@ func (r *running) loss() string { return strings.TrimSuffix(r.seat.Err().Error()
 
 func (r *running) afterLoss() string {
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeNoLeader {
-		return "Start it again when the license servers are back."
+		return "Start the program again when the license servers are back."
 	}
 	if client.CodeOf(r.seat.Err()) == apiv1.CodeUnauthorized {
-		return "Ask your administrator for a new connection file or token, and start it again."
+		return "Ask your administrator for a new connection file or token, and start the program again."
 	}
-	return cmp.Or(desktop.AfterLicense(r.seat.Err()), "Start it again.")
+	return cmp.Or(desktop.AfterLicense(r.seat.Err()), "Start the program again.")
 }
 
 // watch passes signals on, and keeps the job within its seat's time.
@@ -196,7 +209,7 @@ func (r *running) watch() {
 		case <-r.giveUp:
 			r.giveUp = nil
 			r.all.End()
-			r.s.Note("the program is killed, because it can't clean up without its seat")
+			r.s.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
 		case <-lost:
 			lost = nil
 			r.lose()
@@ -247,7 +260,7 @@ func (r *running) pass(x os.Signal) {
 // lose ends the job before it says so, because writing may block.
 func (r *running) lose() {
 	if !r.time.tied {
-		r.s.Note("%s; the program goes on", r.loss())
+		r.s.Note("%s; the program keeps running", r.loss())
 		return
 	}
 	r.lost = true
@@ -257,10 +270,10 @@ func (r *running) lose() {
 		grace = min(grace, time.Until(r.time.until).Round(time.Second/10))
 	}
 	if grace <= 0 {
-		r.s.Note("%s; licet kills the program, because another job may have the seat", r.loss())
+		r.s.Note("%s; licet is killing the program, because another job may have the seat", r.loss())
 		return
 	}
-	r.s.Note("%s; licet asks the program to end, and kills it after %s", r.loss(), grace)
+	r.s.Note("%s; licet is asking the program to exit, and will kill it after %s", r.loss(), grace)
 }
 
 // sayLeftovers is for when the program has ended and others that it started have not.
@@ -273,6 +286,7 @@ func (r *running) sayLeftovers() {
 	for _, pid := range slices.Sorted(maps.Keys(left))[:min(len(left), 5)] {
 		names = append(names, fmt.Sprintf("%s (%d)", command.Clean(left[pid]), pid))
 	}
-	r.s.Note("the program has ended. The seat stays until all that it started has: %s. "+
-		"With --leftovers end, licet would end them; with --leftovers leave, it would let them run without a seat", strings.Join(names, ", "))
+	r.s.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
+		"--leftovers end to terminate them, or --leftovers leave to let them run without a seat",
+		strings.Join(names, ", "))
 }

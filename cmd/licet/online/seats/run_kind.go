@@ -18,14 +18,18 @@ import (
 const maxKinds = 16
 
 func alsoFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "also", Usage: "also take `SEATS` of another product: PRODUCT or POOL/PRODUCT, followed by =COUNT or @SEAT if you like; repeat it for more"}
+	return &cli.StringSliceFlag{
+		Name: "also",
+		Usage: "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, " +
+			"optionally followed by =COUNT or @SEAT; you can repeat the flag",
+	}
 }
 
 // withAlso returns the first request, and those of --also.
 func withAlso(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error) {
 	asks := []apiv1.Checkout{first}
 	if n := len(s.StringSlice("also")) + 1; n > maxKinds {
-		return nil, s.Usagef("--also: that makes %d kinds of seats, and the maximum is %d", n, maxKinds)
+		return nil, s.Usagef("--also: the job asks for %d products, but the maximum is %d", n, maxKinds)
 	}
 	for _, text := range s.StringSlice("also") {
 		ask, err := alsoOf(text, first)

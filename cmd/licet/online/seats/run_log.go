@@ -74,7 +74,7 @@ func (w *waitLog) ticket(ctx context.Context, t apiv1.Ticket) {
 func (w *waitLog) borrowBusy() {
 	if w.position == 0 {
 		w.position = 1
-		w.x.s.Note("waiting for your borrowed seat of %s, which another job has", w.kind.ask.Product)
+		w.x.s.Note("waiting for your borrowed seat of %s, which another job is using", w.kind.ask.Product)
 	}
 }
 
@@ -92,7 +92,7 @@ func (w *waitLog) sayHolders(leases []apiv1.Lease) {
 		w.x.s.Note("%s on %s has had %s for %s%s", l.User, l.Client, seatsIn(l), noun.Lasting(time.Since(l.Since)), clause(l.Job))
 	}
 	if len(leases) > len(shown) {
-		w.x.s.Note("others have seats, too")
+		w.x.s.Note("more seats are in use than are listed here")
 	}
 }
 
@@ -143,7 +143,7 @@ func (w *waitLog) got(l apiv1.Lease) {
 	case w.position != 0:
 		w.x.s.Note("got %s after %s (lease %d)", seatsIn(l), noun.Lasting(time.Since(w.since)), l.ID)
 	case noun.SeatNames(l) != noun.SeatNumbers(l):
-		w.x.s.Note("got %s at once (lease %d)", seatsIn(l), l.ID)
+		w.x.s.Note("got %s immediately (lease %d)", seatsIn(l), l.ID)
 	}
 }
 

@@ -181,6 +181,9 @@ func (k knot) failure(pool string) error {
 		return command.Failf(command.ExitRefused, "Ask for fewer seats, or ask the operator for a larger pool.",
 			"pool %s is too small for %s together with the seats that the job already has there", pool, k.ask.Product)
 	}
-	return command.Failf(command.ExitRefused, "Start the program without a second licet run if it is to use the job's seat. If it needs more, let the outer one take them with --count or --also.",
-		"this runs within a job that already has the seats of pool %s that it would wait for", pool)
+	return command.Failf(command.ExitRefused,
+		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+
+			"add --count or --also to the outer licet run.",
+		"this command would wait forever: it runs inside a job that already holds the seats it needs from pool %s",
+		pool)
 }

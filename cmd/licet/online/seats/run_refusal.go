@@ -54,7 +54,7 @@ func withRealCause(s *command.Session, c *client.Client, ask apiv1.Checkout, err
 	case e.Code == apiv1.CodeProductNotInPool && runnable(ask.Product):
 		e.Next = "If " + ask.Product + " is the program, write -- before it."
 	case e.Code == apiv1.CodeUserBarred && strings.HasSuffix(e.Detail, "is not an e-mail address."):
-		e.Next = "Give your address with --user, or ask the operator to set the pool's login_domain."
+		e.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
 	case e.Code == apiv1.CodeForbidden:
 		explainToken(ctx, c, ask, e)
 	}
@@ -76,7 +76,7 @@ func (x *seatSet) poolGone() string {
 		case client.CodeOf(err) == apiv1.CodePoolNotFound, err == nil && a.Value.State == apiv1.PoolStateDeleting:
 			return "pool " + pool + " was deleted"
 		case err == nil && a.Value.State == apiv1.PoolStateEnded:
-			return "pool " + pool + " has ended"
+			return "pool " + pool + " has expired"
 		}
 	}
 	return ""
@@ -90,10 +90,10 @@ func explainToken(ctx context.Context, c *client.Client, ask apiv1.Checkout, e *
 	}
 	switch who := a.Value; {
 	case ask.Pool != "" && len(who.Pools) > 0 && !slices.Contains(who.Pools, ask.Pool):
-		e.Detail = fmt.Sprintf("The token is not for pool %s, but for %s.", ask.Pool, noun.Some(who.Pools))
+		e.Detail = fmt.Sprintf("The token is not valid for pool %s, only for %s.", ask.Pool, noun.Some(who.Pools))
 		e.Next = "Check the pool's name, or ask the operator for a token for that pool."
 	case who.User != "" && !strings.EqualFold(who.User, ask.User):
-		e.Detail = fmt.Sprintf("The token is for the user %s, and licet asked for %s.", who.User, ask.User)
+		e.Detail = fmt.Sprintf("The token is for the user %s, but the seat was requested for %s.", who.User, ask.User)
 		e.Next = "If the token is yours, add --user " + who.User + "."
 	}
 }
@@ -110,7 +110,8 @@ func (x *seatSet) tooLate(patience time.Duration) error {
 			return forPeople(err)
 		}
 	}
-	return command.Failf(command.ExitRefused, "Try again later.", "%s", noun.Joined(": ", fmt.Sprint("there was no seat within ", patience), cause))
+	return command.Failf(command.ExitRefused, "Try again later.", "%s",
+		noun.Joined(": ", fmt.Sprint("no seat became free within ", patience), cause))
 }
 
 // explainAsk is Explain for a request of licet run. Earlier versions would refuse its job.
@@ -140,7 +141,7 @@ func whyNoSeat(ctx context.Context, c *client.Client, ask apiv1.Checkout) (strin
 		offered, _ := f["offered"].Int()
 		cause := fmt.Sprintf("pool %s has %d of %s %s in use", f["pool"], used-offered, f["limit"], what)
 		if offered > 0 {
-			cause += fmt.Sprintf(", and %d offered to those who came first", offered)
+			cause += fmt.Sprintf(", and %d offered to earlier requests", offered)
 		}
 		if out, some := f["out_of_service"]; some {
 			cause += fmt.Sprintf(", and %s out of service", out)
@@ -153,7 +154,7 @@ func whyNoSeat(ctx context.Context, c *client.Client, ask apiv1.Checkout) (strin
 	case apiv1.CodeSeatsReserved:
 		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others", f["product"], f["pool"]), nil
 	case apiv1.CodeQueueAhead:
-		return fmt.Sprintf("the free seats of pool %s are kept for those who came first", f["pool"]), nil
+		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", f["pool"]), nil
 	}
 	return strings.ToLower(failed[0].Detail[:1]) + withoutStop(failed[0].Detail[1:]), nil
 }

@@ -46,7 +46,7 @@ func TestRunRefusesWrongRequests(t *testing.T) {
 		"--also db@":            "SEAT",
 		"--also /db":            "POOL",
 		"--also a/b/c":          "PRODUCT",
-		many:                    "17 kinds of seats, and the maximum is 16",
+		many:                    "17 products, but the maximum is 16",
 		"--seat a --count 2":    "--count can't be 2",
 		"--seat=":               "--seat",
 		"--job=":                "--job",
@@ -89,7 +89,7 @@ func TestGuessedJobIsDropped(t *testing.T) {
 		_, _ = io.WriteString(w, `{"status":409,"code":"pool_inactive","detail":"Pool design is not active."}`)
 	})
 	environ := append(commandtest.At(f.Server), "CI_JOB_URL=https://ci.example/7")
-	for flags, want := range map[string]string{"": "not active", "--job nightly": "Leave --job out"} {
+	for flags, want := range map[string]string{"": "not active", "--job nightly": "Omit --job"} {
 		if got := run(t, environ, strings.Fields("run design cad "+flags+" -- true")...); !strings.Contains(got.Err, want) {
 			t.Errorf("%q: %+v", flags, got)
 		}

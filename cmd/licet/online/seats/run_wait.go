@@ -26,11 +26,12 @@ func (x *seatSet) await(signals <-chan os.Signal, patience time.Duration) error 
 		return nil
 	case <-x.Lost():
 		if x.close(); x.started {
-			return command.Failf(command.ExitSeatLost, "Start it again.", "%s; the program was not started", withoutStop(x.Err().Error()))
+			return command.Failf(command.ExitSeatLost, "Start the program again.", "%s; the program was not started",
+				withoutStop(x.Err().Error()))
 		}
 		if gone := x.poolGone(); gone != "" {
 			if e := (*client.Error)(nil); errors.As(x.Err(), &e) {
-				e.Detail, e.Next = "While the job waited, "+gone+".", "Ask the operator which pool to use now."
+				e.Detail, e.Next = "While the job was waiting, "+gone+".", "Ask the operator which pool to use now."
 			}
 		}
 		return withRealCause(x.s, x.c, x.awaited.ask, x.Err())
@@ -66,7 +67,8 @@ func (x *seatSet) begin(ctx context.Context, k *seatKind) {
 			// Whoever returns a borrow is back at the company, and doesn't mean to end the program.
 			ask.Queue = false
 			if seat, err = x.take(ctx, ask, log); err != nil {
-				send(seatNews{of: k, err: fmt.Errorf("the borrowed seat was returned, and there is no other: %w", err)})
+				err = fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
+				send(seatNews{of: k, err: err})
 				return
 			}
 		}
@@ -188,9 +190,10 @@ func (x *seatSet) returnSeat(seat *desktop.Seat) error {
 	switch {
 	case err == nil:
 	case !seat.CutUntil().IsZero():
-		x.s.Note("the seat can't be returned while the site is cut off; it is free soon after the site is back")
+		x.s.Note("the seat can't be released during the network outage; it becomes free soon after the outage ends")
 	default:
-		x.s.Note("the seat could not be returned (%v); it is free one TTL after its last renewal", err)
+		x.s.Note("the seat could not be released (%v); it becomes free when its lease expires, "+
+			"one lease time (TTL) after the last renewal", err)
 	}
 	return err
 }
