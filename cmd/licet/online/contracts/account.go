@@ -18,41 +18,72 @@ import (
 // Account is `licet account`.
 func Account() *cli.Command {
 	one := []string{"INSTANCE", "NAME"}
-	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "`AREA` of the account"} }
+	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "the user's `AREA`"} }
 	return command.Group("account", "manage the named users of an instance",
 		command.Verb{
-			Name: "create", Usage: "create an account", Args: one, Run: accountCreate,
-			Flags: command.WriteFlags(area(), &cli.BoolFlag{Name: "blocked", Usage: "create a blocked account, which takes no seat"}),
-			About: "Only active accounts take a seat. If no seat is free, you can only create a blocked account.\n" +
-				"NAME is a user name or an e-mail address.",
-		}.Command(),
-		command.Verb{Name: "block", Usage: "block an account; this frees its seat", Args: one, Flags: command.ReplaceFlags(), Run: accountState(apiv1.AccountStateBlocked)}.Command(),
-		command.Verb{Name: "unblock", Usage: "activate a blocked account", Args: one, Flags: command.ReplaceFlags(), Run: accountState(apiv1.AccountStateActive)}.Command(),
-		command.Verb{
-			Name: "update", New: true, Usage: "move an account to another area", Args: one, Flags: command.ReplaceFlags(area()), Run: accountMove,
-			About: "An active account needs a free seat in the new area.",
+			Name: "create", Usage: "add a named user to an instance", Args: one, Run: accountCreate,
+			Flags: command.WriteFlags(area(),
+				&cli.BoolFlag{Name: "blocked", Usage: "create the user as blocked, so that they take no seat"}),
+			About: "NAME is a user name or an e-mail address. Only active users take a seat, so if no seat is free,\n" +
+				"you can only create a blocked user.",
 		}.Command(),
 		command.Verb{
-			Name: "rename", Usage: "rename an account", Args: []string{"INSTANCE", "NAME", "NEW"}, Run: accountRename,
-			Flags: command.ReplaceFlags(&cli.BoolFlag{Name: "merge", Usage: "combine the account with the one called NEW; it is active if one of them was"}),
-			About: "The account keeps its state and its seat. If another account already has the name NEW, only --merge allows it.",
-		}.Command(),
-		command.Verb{Name: "delete", Usage: "delete an account for good", Args: one, Flags: command.WriteFlags(), Run: accountDelete}.Command(),
-		command.Verb{Name: "list", Usage: "list the accounts of an instance", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: accountList}.Command(),
-		command.Verb{Name: "show", Usage: "show an account", Args: one, Flags: command.ViewFlags(), Run: accountShow}.Command(),
-		command.Verb{Name: "totals", Usage: "count the accounts of an instance by area", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: accountTotals}.Command(),
-		command.Verb{
-			Name: "import", Usage: "create all accounts of a CSV or Excel file, or none", Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
-			Flags: command.WriteFlags(append(columnFlags(), &cli.StringFlag{Name: "area", Usage: "`AREA` of all accounts (default: the column area, or the instance's only area)"})...),
-			About: "FILE is the user list of Entra ID, Microsoft 365, Google Workspace, Okta or Active Directory as it was saved, or has the\n" +
-				"columns name, area and, if you like, account state (Yes: active, No: blocked). - reads standard input.\n" +
-				"licet says which columns it used, and asks for a flag where it can't tell. A list has up to 250,000 accounts.",
+			Name: "block", Usage: "block a user, which frees their seat", Args: one, Flags: command.ReplaceFlags(),
+			Run: accountState(apiv1.AccountStateBlocked),
 		}.Command(),
 		command.Verb{
-			Name: "export", Usage: "write all accounts as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
+			Name: "unblock", Usage: "activate a blocked user", Args: one, Flags: command.ReplaceFlags(),
+			Run: accountState(apiv1.AccountStateActive),
+		}.Command(),
+		command.Verb{
+			Name: "update", New: true, Usage: "move a user to another area", Args: one,
+			Flags: command.ReplaceFlags(area()), Run: accountMove,
+			About: "An active user needs a free seat in the new area.",
+		}.Command(),
+		command.Verb{
+			Name: "rename", Usage: "rename a user", Args: []string{"INSTANCE", "NAME", "NEW"}, Run: accountRename,
+			Flags: command.ReplaceFlags(&cli.BoolFlag{
+				Name:  "merge",
+				Usage: "merge the user with the existing user NEW; the result is active if either was",
+			}),
+			About: "The user keeps their state and their seat. If a user named NEW already exists, the command\n" +
+				"fails unless you pass --merge.",
+		}.Command(),
+		command.Verb{
+			Name: "delete", Usage: "delete a user permanently", Args: one, Flags: command.WriteFlags(),
+			Run: accountDelete,
+		}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the named users of an instance", Args: []string{"INSTANCE"},
+			Flags: command.ViewFlags(), Run: accountList,
+		}.Command(),
+		command.Verb{
+			Name: "show", Usage: "show a named user", Args: one, Flags: command.ViewFlags(), Run: accountShow,
+		}.Command(),
+		command.Verb{
+			Name: "totals", Usage: "count the named users of an instance by area", Args: []string{"INSTANCE"},
+			Flags: command.ViewFlags(), Run: accountTotals,
+		}.Command(),
+		command.Verb{
+			Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
+			Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
+			Flags: command.WriteFlags(append(columnFlags(),
+				&cli.StringFlag{
+					Name:  "area",
+					Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
+				})...),
+			About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
+				"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
+				"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
+				"licet reports which columns it used. If it can't tell, it says which flag to add. A file can\n" +
+				"list up to 250,000 users.",
+		}.Command(),
+		command.Verb{
+			Name: "export", Usage: "export all named users as CSV", Args: []string{"INSTANCE"}, Run: accountExport,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
-			About: "The output is CSV, whatever --output says. With --out, the file suits Excel: a workbook if its name ends in .xlsx,\n" +
-				"else CSV with a byte-order mark if names have accents.",
+			About: "The output is always CSV, regardless of --output. With --out, the file is ready to open in\n" +
+				"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
+				"it contains non-ASCII characters.",
 		}.Command(),
 		accountSyncVerb().Command(),
 		accountDormant(),
@@ -137,7 +168,8 @@ func changeAccount(s *command.Session, verb string, send func(context.Context, *
 		return err
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
-		p.Done(verb, "account %s; area %s has %d of %d active", x.Account.Name, x.Account.Area, x.Totals.Active, x.Totals.Maximum)
+		p.Done(verb, "user %s; area %s has %d of %d seats in use", x.Account.Name, x.Account.Area, x.Totals.Active,
+			x.Totals.Maximum)
 	}, showAccountChange))
 }
 
@@ -159,7 +191,7 @@ func updateAccount(s *command.Session, serial uint64, change apiv1.AccountChange
 		return map[string]string{"name": x.Name, "area": x.Area, "state": noun.AccountState(x).Code, "exempt": noun.Exemption(x)}
 	}
 	return command.PrintAnswer(s, a, command.BriefOr(func(p *command.Page, x apiv1.AccountChanged) {
-		p.Updated("account "+before.Name, noun.Changes(fields(before), fields(x.Account)))
+		p.Updated("user "+before.Name, noun.Changes(fields(before), fields(x.Account)))
 	}, showAccountChange))
 }
 
@@ -279,9 +311,9 @@ func accountExport(s *command.Session) error {
 		if err := s.Save(file, sheet, command.SecretMode); err != nil {
 			return err
 		}
-		s.Note("%d bytes are in %s", len(sheet), file)
+		s.Note("wrote %d bytes to %s", len(sheet), file)
 		if a.Revision != 0 {
-			s.Note("the list has revision %d, for `licet account sync --if-revision`", a.Revision)
+			s.Note("the list is at revision %d, which you can pass to `licet account sync --if-revision`", a.Revision)
 		}
 		return nil
 	}
@@ -312,6 +344,6 @@ func accountImport(s *command.Session) error {
 	}
 	a.Raw = withColumns(a.Raw, file)
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Imported) {
-		p.Line("%d active and %d blocked accounts were created.", x.Active, x.Blocked)
+		p.Line("Created %d active and %d blocked users.", x.Active, x.Blocked)
 	})
 }

@@ -16,29 +16,39 @@ import (
 func accountDormant() *cli.Command {
 	serial := []string{"INSTANCE"}
 	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
-	return command.Group("dormant", "find and block accounts that have not logged in for a long time",
+	return command.Group("dormant", "find and block users who have not logged in for a long time",
 		command.Verb{
-			Name: "list", Usage: "list the active accounts that have not logged in for N days", Args: serial, Flags: command.ViewFlags(days()), Run: dormantList,
-			About: "The days count from the last login, or from when the account got its seat if that was later.\n" +
-				"licet knows only the logins that the application asks it about.",
+			Name: "list", Usage: "list the active users who have not logged in for N days", Args: serial,
+			Flags: command.ViewFlags(days()), Run: dormantList,
+			About: "The days count from the user's last login, or from when they got their seat if that was later.\n" +
+				"licet knows only about the logins that the application checks with it.",
 		}.Command(),
 		command.Verb{
-			Name: "block", Usage: "block these accounts; this frees their seats", Args: serial, Flags: command.WriteFlags(days()), Run: dormantBlock,
-			About: "Each gets its seat back at its next login, if one is free. A sync leaves them blocked.\n" +
-				"The contract's responsible address gets a notice.",
+			Name: "block", Usage: "block the dormant users, which frees their seats", Args: serial,
+			Flags: command.WriteFlags(days()), Run: dormantBlock,
+			About: "A dormant user gets a seat again at their next login, if one is free. A directory sync doesn't\n" +
+				"unblock them. licet sends a notification to the contract's contact address.",
 		}.Command(),
 		command.Verb{
-			Name: "rule", Usage: "block them now, and from now on each night", Args: serial, Run: dormantRule,
+			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: serial,
+			Run:   dormantRule,
 			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
-			About: "With --dry-run it says whom it would block today. It blocks nobody until the application has asked about a login.\n" +
-				"`licet instance show` shows the rule.",
+			About: "With --dry-run, the command lists the users it would block today. The rule blocks nobody until\n" +
+				"the application has checked at least one login with licet. `licet instance show` shows the\n" +
+				"current rule.",
 		}.Command(),
 		command.Verb{
-			Name: "exempt", Usage: "keep a service account, or somebody on leave, from being blocked", Args: []string{"INSTANCE", "NAME"}, Run: dormantExempt,
+			Name: "exempt", Usage: "never block a user as dormant, such as a service account or somebody on leave",
+			Args: []string{"INSTANCE", "NAME"}, Run: dormantExempt,
 			Flags: command.ReplaceFlags(
-				&cli.StringFlag{Name: "until", Usage: "`TIME` when the exemption ends, or a date such as 2027-03-31 for the end of that day (default: never)"},
+				&cli.StringFlag{
+					Name: "until",
+					Usage: "`TIME` when the exemption expires, " +
+						"or a date such as 2027-03-31 for the end of that day (default: never)",
+				},
 				&cli.BoolFlag{Name: "off", Usage: "end the exemption now"}),
-			About: "If the account is dormant now, it gets a free seat. When the exemption ends, its days without a login count anew.",
+			About: "If the user is dormant now, they get a seat again if one is free. When the exemption ends,\n" +
+				"their days without a login are counted from zero.",
 		}.Command(),
 	)
 }
@@ -49,7 +59,8 @@ func dormancyOf(s *command.Session) (serial uint64, days uint32, err error) {
 		return 0, 0, err
 	}
 	if !s.IsSet("days") {
-		return 0, 0, s.Usagef("--days is missing; it says after how many days without a login an account is dormant")
+		return 0, 0, s.Usagef("--days is missing; " +
+			"it sets the number of days without a login after which a user is dormant")
 	}
 	days, err = s.Whole("days", noun.InDays, 1, fsm.MaxDormantDays)
 	return serial, days, err
@@ -92,14 +103,14 @@ func dormantRule(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.DormantAccounts) {
-		p.Line("Instance %d blocks accounts after %s without a login.", serial, noun.Count(days, "day"))
+		p.Line("Instance %d blocks users after %s without a login.", serial, noun.Count(days, "day"))
 		showDormant(p, x)
 	})
 }
 
 func dormantRuleOff(s *command.Session) error {
 	if s.IsSet("days") {
-		return s.Usagef("--off removes the rule; leave --days out")
+		return s.Usagef("--off removes the rule, so omit --days")
 	}
 	serial, err := serialOf(s)
 	if err != nil {
@@ -112,7 +123,8 @@ func dormantRuleOff(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, _ struct{}) {
-		p.Line("Instance %d has no rule for dormant accounts. Those that are blocked stay so until their next login.", serial)
+		p.Line("Instance %d has no rule for dormant users. "+
+			"Users who are already blocked stay blocked until their next login.", serial)
 	})
 }
 
@@ -124,7 +136,7 @@ func dormantExempt(s *command.Session) error {
 	change := apiv1.AccountChange{Exempt: new(!s.Bool("off"))}
 	if s.IsSet("until") {
 		if s.Bool("off") {
-			return s.Usagef("--off ends the exemption now; leave --until out")
+			return s.Usagef("--off ends the exemption now, so omit --until")
 		}
 		until, err := s.TimeOf("until", true)
 		if err != nil {

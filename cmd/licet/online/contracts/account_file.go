@@ -33,10 +33,17 @@ const (
 // columnFlags settle what a file of accounts leaves open.
 func columnFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "name-column", Usage: "`COLUMN` of FILE with the accounts' names: its title, or its number from 1"},
-		&cli.StringFlag{Name: "id-column", Usage: "`COLUMN` of FILE with permanent ids, or none"},
-		&cli.StringFlag{Name: "state-column", Usage: "`COLUMN[=VALUES]` of FILE with the states, or none. VALUES, between commas, are those of active accounts"},
-		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of a workbook that has the list"},
+		&cli.StringFlag{
+			Name:  "name-column",
+			Usage: "`COLUMN` of FILE with the user names: its heading, or its number starting at 1",
+		},
+		&cli.StringFlag{Name: "id-column", Usage: "`COLUMN` of FILE with permanent user ids, or \"none\""},
+		&cli.StringFlag{
+			Name: "state-column",
+			Usage: "`COLUMN[=VALUES]` of FILE with each user's state, or \"none\"; " +
+				"VALUES is a comma-separated list of the values that mean active",
+		},
+		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the list"},
 	}
 }
 
@@ -111,7 +118,8 @@ func shownName(file string) string {
 func malformedFile(name string, faults accountlist.Faults) error {
 	e := &client.Error{
 		Code: apiv1.CodeBadRequest, Status: http.StatusBadRequest, Detail: fmt.Sprintf("%s: %v", shownName(name), faults),
-		Next: "Correct the file, or add the flag that is named. docs/directories.md has what lists may look like.",
+		Next: "Fix the file, or add the flag that the message names. " +
+			"docs/directories.md describes the supported formats.",
 	}
 	for _, x := range faults {
 		if x.Line > 0 {
@@ -155,7 +163,7 @@ func withRows(err error, list []accountlist.Account) error {
 		lines = append(lines, fmt.Sprintf("line %d: %s", row.Line, wrongWith(row, list)))
 	}
 	if more := len(e.Rows) - maxShownRows; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more; -o json has them", more))
+		lines = append(lines, fmt.Sprintf("and %d more; use -o json to see them all", more))
 	}
 	told.Detail = strings.Join(lines, "\n")
 	return &told
@@ -175,7 +183,7 @@ func wrongWith(row apiv1.RejectedRow, list []accountlist.Account) string {
 	case apiv1.CodeAreaNotFound:
 		return fmt.Sprintf("%s: the instance has no area %s", a.Name, a.Area)
 	case apiv1.CodeAccountExists:
-		return a.Name + " has an account already" + byID
+		return a.Name + " already exists" + byID
 	case apiv1.CodeAccountTwice:
 		return a.Name + " also appears earlier in the list" + byID
 	case apiv1.CodeSeatLimitReached:

@@ -37,7 +37,7 @@ func TestSyncOfThoseWhoLeft(t *testing.T) {
 	}
 	f := commandtest.NewFake(t, 200, "{}")
 	got := run(t, commandtest.At(f.Server), "account", "sync", "1", peopleFile(t, "name,area,state\nann,primary,active\n\nANN,primary,inactive\n"))
-	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 names an account that is in line 2, too") || len(f.Asked) > 0 {
+	if got.Code != command.ExitRefused || !strings.Contains(got.Err, "line 4 repeats the user from line 2") || len(f.Asked) > 0 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -84,7 +84,7 @@ func TestExportAsSaved(t *testing.T) {
 		{one, "sync", command.ExitUsage, "choose one with --name-column", ""},
 		{one, "sync --name-column uid", command.ExitUsage, `set --state-column to "Status=VALUE,VALUE"`, ""},
 		{two, "import" + settled, command.ExitUsage, "the areas extranet, primary: choose one with --area", ""},
-		{one, "sync --area a --area b" + settled, command.ExitUsage, "takes one area", ""},
+		{one, "sync --area a --area b" + settled, command.ExitUsage, "takes a single area", ""},
 		{one, "sync" + settled, command.ExitOK, `name from "uid", all in area primary, state from "Status"`, `[{"area":"primary","name":"ann"}]`},
 		{two, "import --area extranet --id-column mail" + settled, command.ExitOK, `permanent id from "mail"`, "bob,extranet,No,bob@acme.example"},
 	} {

@@ -22,21 +22,27 @@ import (
 
 func accountSyncVerb() command.Verb {
 	return command.Verb{
-		Name: "sync", Usage: "update the accounts of an instance from a directory", Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
-		Flags: command.ReplaceFlags(append(slices.Concat(directoryFlags(), columnFlags()), &cli.StringFlag{Name: "block-missing", Usage: "block active accounts that are not listed, in the listed areas; refuse the sync if there are more than `N`"})...),
-		About: "FILE is a list as `licet account import` takes it; - reads standard input. With --ldap, licet reads the\n" +
-			"directory itself:\n" +
-			"  licet account sync SERIAL --ldap ldaps://dc.acme.example --base DC=acme,DC=example --area primary \\\n" +
-			"    --bind-dn DN --bind-password-file FILE\n" +
-			"Listed accounts for which no seat is free are created blocked. The next sync activates them as seats become free, the\n" +
-			"first blocked first.\n" +
-			"Accounts that are not listed stay as they are, unless you use --block-missing.",
+		Name: "sync", Usage: "synchronise the named users of an instance with a directory or a file",
+		Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
+		Flags: command.ReplaceFlags(append(slices.Concat(directoryFlags(), columnFlags()),
+			&cli.StringFlag{
+				Name: "block-missing",
+				Usage: "block active users who are missing from the list, in the areas that it covers; " +
+					"fail without changes if there are more than `N`",
+			})...),
+		About: "FILE is a user list in any format that `licet account import` accepts (- reads standard input).\n" +
+			"With --ldap, licet reads the directory itself:\n\n" +
+			"  licet account sync INSTANCE --ldap ldaps://dc.acme.example --base DC=acme,DC=example \\\n" +
+			"    --area primary --bind-dn DN --bind-password-file FILE\n\n" +
+			"If no seat is free for a listed user, the user is created as blocked. Later syncs activate such\n" +
+			"users as seats become free, starting with the one who has waited longest.\n" +
+			"Users who are not listed stay unchanged, unless you pass --block-missing.",
 	}
 }
 
 func accountSync(s *command.Session) error {
 	if !s.IsSet("ldap") && (len(s.Args) < 2 || s.Args[1] == "") {
-		return s.Usagef("FILE is missing, or --ldap URL")
+		return s.Usagef("FILE or --ldap URL is missing")
 	}
 	serial, err := serialOf(s)
 	if err != nil {
@@ -62,7 +68,7 @@ func accountSync(s *command.Session) error {
 		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
 			return a, err
 		}
-		s.Note("the node is of an earlier version, which does not recognise changed names")
+		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
 		for i := range list {
 			list[i].ExternalID = ""
 		}
@@ -88,7 +94,7 @@ func sendSync(ctx context.Context, s *command.Session, c *client.Client, serial 
 // staged sends a long list in parts, shows its progress, and uses the list. A dry run or a refusal
 // leaves nothing staged.
 func staged[T any](ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount, use func(apiv1.StagedList) (*client.Answer[T], error)) (a *client.Answer[T], err error) {
-	shown := s.ProgressOf("accounts sent", int64(len(list)), plainNumber)
+	shown := s.ProgressOf("users sent", int64(len(list)), plainNumber)
 	whole, err := c.Stage(ctx, serial, list, func(accounts int) { shown.Add(int64(accounts)) })
 	shown.Done()
 	if err == nil {
@@ -108,23 +114,23 @@ func plainNumber(n int64) string { return strconv.FormatInt(n, 10) }
 func syncedFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 	if s.IsSet("ldap") {
 		if len(s.Args) > 1 {
-			return nil, s.Usagef("--ldap: a FILE is given, too; leave one of the two out")
+			return nil, s.Usagef("pass either FILE or --ldap, not both")
 		}
 		for _, f := range columnFlags() {
 			if name := f.Names()[0]; s.IsSet(name) {
-				return nil, s.Usagef("--%s goes with a FILE, and not with --ldap", name)
+				return nil, s.Usagef("--%s applies only to a FILE, and can't be used with --ldap", name)
 			}
 		}
 		return nil, nil
 	}
 	for _, f := range directoryFlags() {
 		if name := f.Names()[0]; s.IsSet(name) && name != "area" {
-			return nil, s.Usagef("--%s goes with --ldap, which is missing", name)
+			return nil, s.Usagef("--%s requires --ldap", name)
 		}
 	}
 	area := strings.Join(s.StringSlice("area"), ",")
 	if strings.ContainsAny(area, ",=") {
-		return nil, s.Usagef("--area takes one area for a FILE; several areas and filters go with --ldap, which is missing")
+		return nil, s.Usagef("with a FILE, --area takes a single area; several areas or a filter require --ldap")
 	}
 	return readAccounts(s, serial, area)
 }
@@ -146,8 +152,9 @@ func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.
 		key := strings.ToLower(a.Name)
 		if first, again := lines[key]; again {
 			return nil, nil, &client.Error{
-				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict, Next: "List each account once, in any spelling.",
-				Detail: fmt.Sprintf("%s: line %d names an account that is in line %d, too: %s", s.Args[1], a.Line, first, a.Name),
+				Code: apiv1.CodeAccountTwice, Status: http.StatusConflict,
+				Next:   "List each user only once. Names that differ only in case count as the same user.",
+				Detail: fmt.Sprintf("%s: line %d repeats the user from line %d: %s", s.Args[1], a.Line, first, a.Name),
 			}
 		}
 		lines[key] = a.Line
@@ -165,7 +172,8 @@ func presentInFile(s *command.Session, all []accountlist.Account) (list []apiv1.
 		}
 	}
 	if left := len(all) - len(active); left > 0 && !s.IsSet("block-missing") {
-		s.Note("%d of %d people in the list are not active. licet treats them as if they were not in the list: --block-missing N blocks their accounts", left, len(all))
+		s.Note("%d of %d people in the list are not active, so licet treats them as missing from the list. "+
+			"Use --block-missing N to block them", left, len(all))
 		if len(active) > 0 {
 			emptied = nil // it is for --block-missing alone
 		}
@@ -235,13 +243,22 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 func directoryFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "ldap", Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"},
-		&cli.StringFlag{Name: "base", Usage: "`DN` below which licet searches"},
+		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
 		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
-		&cli.StringSliceFlag{Name: "area", Usage: "`AREA[=FILTER]`: put these people, or all of FILE, into the area. If you repeat it, the first match counts"},
-		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the account's name (default mail)"},
-		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to log in with (default: anonymous)"},
-		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password of that DN"},
-		&cli.StringFlag{Name: "ldap-ca", Usage: "`FILE` with the authorities of the directory's certificate (default: the system's)"},
-		&cli.BoolFlag{Name: "ldap-insecure", Usage: "use ldap:// without TLS: others on the network can read and change names and password"},
+		&cli.StringSliceFlag{
+			Name: "area",
+			Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
+				"if you repeat the flag, the first match wins",
+		},
+		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
+		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to bind as (default: anonymous)"},
+		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password for --bind-dn"},
+		&cli.StringFlag{
+			Name: "ldap-ca", Usage: "`FILE` with the CA certificates for the directory (default: the system's)",
+		},
+		&cli.BoolFlag{
+			Name:  "ldap-insecure",
+			Usage: "use ldap:// without TLS; others on the network can then read and change the names and the password",
+		},
 	}
 }

@@ -14,8 +14,10 @@ import (
 
 func contactVerb() command.Verb {
 	return command.Verb{
-		Name: "contact", Usage: "show or change the address that gets a contract's notifications", Args: []string{"CONTRACT"}, Run: contractContact, New: true,
-		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"}, &cli.BoolFlag{Name: "own", Usage: "use the address in the contract again"}),
+		Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
+		Args: []string{"CONTRACT"}, Run: contractContact, New: true,
+		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"},
+			&cli.BoolFlag{Name: "own", Usage: "go back to the address in the signed contract"}),
 		About: "Without --set or --own, the command shows the address.",
 	}
 }
@@ -30,7 +32,7 @@ func contractContact(s *command.Session) error {
 			return s.Usagef("%v", err)
 		}
 		if s.Bool("own") {
-			return s.Usagef("--set and --own exclude each other")
+			return s.Usagef("--set and --own can't be used together")
 		}
 	}
 	before, err := command.Before(s, func(c *client.Client) (*client.Answer[apiv1.Responsible], error) {
@@ -56,11 +58,11 @@ func contractContact(s *command.Session) error {
 			p.Updated("contract "+r.Contract, noun.Changes(map[string]string{"contact": before.Address}, map[string]string{"contact": r.Address}))
 			return
 		}
-		whose := "the contract's own"
+		source := "comes from the signed contract"
 		if r.Overridden {
-			whose = "set by an operator"
+			source = "was set by an operator"
 		}
 		p.Fields("contract", r.Contract, "address", r.Address)
-		p.Line("It is %s.", whose)
+		p.Line("This address %s.", source)
 	})
 }

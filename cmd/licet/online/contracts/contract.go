@@ -22,18 +22,28 @@ import (
 func Contract() *cli.Command {
 	return command.Group("contract", "load the contracts that vendors have signed, and see what they grant",
 		command.Verb{
-			Name: "apply", Usage: "import a signed contract, or a new revision of it", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: contractApply,
-			About: "FILE is the output of `licet vendor sign`; - reads standard input.\n" +
-				"--dry-run names the pools that would stop or shrink.",
+			Name: "apply", Usage: "load a signed contract, or a new revision of one", Args: []string{"FILE"},
+			Flags: command.WriteFlags(), Run: contractApply,
+			About: "FILE is the output of `licet vendor sign` (- reads standard input).\n" +
+				"Use --dry-run to see which pools would stop or shrink.",
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the contracts", Flags: command.ViewFlags(), Run: contractList}.Command(),
 		command.Verb{Name: "show", Usage: "show what a contract grants, and what is in use", Args: []string{"CONTRACT"}, Flags: command.ViewFlags(), Run: contractShow}.Command(),
-		command.Verb{Name: "totals", Usage: "count the accounts of a contract over all instances", Args: []string{"CONTRACT"}, Flags: command.ViewFlags(), Run: contractTotals}.Command(),
 		command.Verb{
-			Name: "usage", Usage: "show the seats used in a month, for a bill", Args: []string{"CONTRACT"}, Run: contractUsage,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "month", Usage: "`MONTH`, such as 2026-12 (default: the last one)"}, &cli.StringFlag{Name: "out", Usage: "also write it to `FILE`, signed by the cluster"}),
-			About: "PEAK is the highest number of seats in use at the same time, in all pools. OVERDRAFT says by how many it exceeded the\n" +
-				"contract. The page names no people. The vendor checks FILE with `licet verify`.",
+			Name: "totals", Usage: "count the named users of a contract across all instances",
+			Args: []string{"CONTRACT"}, Flags: command.ViewFlags(), Run: contractTotals,
+		}.Command(),
+		command.Verb{
+			Name: "usage", Usage: "show a month's usage of a contract, for billing", Args: []string{"CONTRACT"},
+			Run: contractUsage,
+			Flags: command.ViewFlags(&cli.StringFlag{
+				Name:  "month",
+				Usage: "`MONTH`, such as 2026-12 (default: last month)",
+			},
+				&cli.StringFlag{Name: "out", Usage: "also write a signed usage report to `FILE`"}),
+			About: "PEAK is the highest number of seats in use at the same time, across all pools. OVERDRAFT is how\n" +
+				"far the usage exceeded the contract. The report contains no user names. The vendor verifies the\n" +
+				"signed report with `licet verify`.",
 		}.Command(),
 		contactVerb().Command(), requestGroup(), quotaGroup(),
 	)
@@ -51,7 +61,8 @@ func ReadSigned(s *command.Session) (string, error) {
 	}
 	if !signed.IsContract(document) {
 		return "", command.Usagef("Sign the contract first: `licet vendor sign CONTRACT.yaml --key vendor.key --out contract.signed`.",
-			"%s: %s holds no signed contract; one starts with %q", s.Name(), s.Args[0], "licet-contract-")
+			"%s: %s contains no signed contract; a signed contract starts with %q", s.Name(), s.Args[0],
+			"licet-contract-")
 	}
 	return strings.TrimSpace(document + "\n" + binding), nil
 }
@@ -71,7 +82,8 @@ func contractApply(s *command.Session) error {
 }
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
-	p.Done("load", "contract %s. Its revision %d grants %s until %s", c.ID, c.Revision, noun.Some(noun.Grants(c)), noun.LastDay(c.Expiry))
+	p.Done("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, noun.Some(noun.Grants(c)),
+		noun.LastDay(c.Expiry))
 	for _, line := range slices.Concat(noun.ContractTerms(c), noun.Dropped(c), noun.Losses(c.Losses)) {
 		p.Line("%s", line)
 	}
@@ -125,7 +137,7 @@ func showContract(p *command.Page, c apiv1.Contract) {
 	}
 }
 
-// contractUsage shows how many seats were in use in a month, and writes it as a signed page for the vendor.
+// contractUsage shows how many seats were in use in a month, and writes a signed usage report for the vendor.
 func contractUsage(s *command.Session) error {
 	var month time.Time
 	if s.IsSet("month") {
@@ -142,7 +154,7 @@ func contractUsage(s *command.Session) error {
 	})
 	var e *client.Error
 	if errors.As(err, &e) && e.Code == apiv1.CodeBadRequest {
-		e.Next = "Name a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
+		e.Next = "Choose a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
 	}
 	if err != nil {
 		return err

@@ -22,7 +22,11 @@ func Instance() *cli.Command {
 		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
 	}
 	allocate := func() cli.Flag {
-		return &cli.StringSliceFlag{Name: "allocate", Usage: "`[AREA=]NUMBER` of named users; the area can be left out if there is only one. Repeat the flag for more areas"}
+		return &cli.StringSliceFlag{
+			Name: "allocate",
+			Usage: "`[AREA=]NUMBER` of named users; omit the area if there is only one, " +
+				"or repeat the flag for several areas",
+		}
 	}
 	return command.Group("instance", "manage the installations of an application with named users",
 		command.Verb{
@@ -31,36 +35,48 @@ func Instance() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the instances", Run: instanceList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the instances of `CONTRACT`"}),
 		}.Command(),
 		command.Verb{Name: "show", Usage: "show an instance, by name or serial number", Args: []string{"INSTANCE"}, Flags: command.ViewFlags(), Run: instanceShow}.Command(),
 		command.Verb{
 			Name: "update", New: true, Usage: "change an instance's allocation, site or note", Args: []string{"INSTANCE"}, Run: instanceUpdate,
 			Flags: command.ReplaceFlags(command.FieldFlags(noun.InstanceChangeFields, allocate(), out())...),
-			About: "Areas that you do not name stay as they are. You can always reduce an area.\n" +
-				"A new allocation makes a new license key, and the old key becomes stale.",
+			About: "Areas that you don't name keep their allocation. You can always reduce an allocation.\n" +
+				"Changing the allocation creates a new license key, and the old key becomes stale.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", New: true, Usage: "delete an instance for good", Args: []string{"INSTANCE"}, Flags: command.WriteFlags(), Run: instanceWrite("delete", "instance", (*client.Client).RemoveInstance),
-			About: "The license key stops working, and the accounts are free for other instances at once.",
+			Name: "delete", New: true, Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
+			Flags: command.WriteFlags(), Run: instanceWrite("delete", "instance", (*client.Client).RemoveInstance),
+			About: "The license key stops working, and the instance's allocation is immediately available to other\n" +
+				"instances.",
 		}.Command(),
 		command.Verb{Name: "key", Usage: "show the current license key of an instance", Args: []string{"INSTANCE"}, Flags: command.ReadFlags(out(), command.ProofFlag()), Run: instanceKey}.Command(),
 		activateVerb().Command(),
 		command.Verb{
-			Name: "forget-report", Usage: "undo a report that was sent by mistake", Args: []string{"INSTANCE"}, Flags: command.WriteFlags(), Run: instanceWrite("discard", "the report of instance", (*client.Client).ForgetReport),
-			About: "Afterwards the instance can have its accounts in the cluster. To correct a number, report again instead.",
+			Name: "forget-report", Usage: "discard the user counts that an instance reported by mistake",
+			Args: []string{"INSTANCE"}, Flags: command.WriteFlags(),
+			Run: instanceWrite("discard", "the report of instance", (*client.Client).ForgetReport),
+			About: "An instance either reports its own user counts or keeps its named users in licet. After this\n" +
+				"command, it can keep them in licet. To correct a wrong count, report it again with\n" +
+				"`licet instance activate` instead.",
 		}.Command(),
 	)
 }
 
 func activateVerb() command.Verb {
 	return command.Verb{
-		Name: "activate", Usage: "activate an instance with its license key, and report its active accounts", Run: activate,
+		Name: "activate", Usage: "activate an instance with its license key, and report its active users",
+		Run: activate,
 		Flags: command.WriteFlags(
-			&cli.StringFlag{Name: "key", Usage: "the license key, or a `FILE` with it; - reads standard input"},
-			&cli.StringSliceFlag{Name: "active", Usage: "`AREA=NUMBER` of active accounts; repeat the flag, or separate areas with commas"}),
-		About: "If an instance has more active accounts than it may have, the answer says how many must go.\n" +
-			"Areas that you do not report keep the last reported number. You need no token: the license key is enough.",
+			&cli.StringFlag{
+				Name: "key", Usage: "the license key, or a `FILE` that contains it; - reads standard input",
+			},
+			&cli.StringSliceFlag{
+				Name: "active", Usage: "`AREA=NUMBER` of active users; repeat the flag, or separate areas with commas",
+			}),
+		About: "If the instance has more active users than its allocation, the output says how many to remove.\n" +
+			"Areas that you don't report keep their last reported count.\n" +
+			"You don't need a token, because the license key authenticates the request.",
 	}
 }
 
@@ -162,7 +178,8 @@ func changeable(x apiv1.Instance) any {
 func showExcess(p *command.Page, x apiv1.Instance) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name), noun.Count(area.MustRemove, "active account"))
+			p.Line("Warning: area %s has %s too many.", command.Clean(area.Name),
+				noun.Count(area.MustRemove, "active user"))
 		}
 	}
 }
@@ -175,7 +192,9 @@ func printInstance(s *command.Session, a *client.Answer[apiv1.Instance], err err
 	file := s.String("out")
 	if file != "" && a.Value.Key != "" {
 		if err := s.Save(file, []byte(a.Value.Key+"\n"), command.SecretMode); err != nil {
-			return command.Failf(command.ExitInternal, fmt.Sprintf("The request itself was carried out. Get the key with `licet instance key %d`.", a.Value.Serial), "%v", err)
+			return command.Failf(command.ExitInternal,
+				fmt.Sprintf("The change itself succeeded. Get the key with `licet instance key %d`.", a.Value.Serial),
+				"%v", err)
 		}
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Instance) {
@@ -292,7 +311,7 @@ func activate(s *command.Session) error {
 		return c.Activate(ctx, key, active)
 	})
 	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
-		s.Note("%s holds no license key; one begins with %s", s.String("key"), signed.LicenseKeyKind)
+		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
 	}
 	if err != nil {
 		return err

@@ -30,7 +30,8 @@ func SerialOf(s *command.Session, typed string) (uint64, error) {
 	}
 	all, err := allInstances(s, "")
 	if client.CodeOf(err) == apiv1.CodeForbidden {
-		return 0, s.Usagef("INSTANCE: your role may not look up names, so give the serial number; `licet token self` shows it")
+		return 0, s.Usagef("INSTANCE: your role can't look up instances by name, so use the serial number; " +
+			"`licet token self` shows it")
 	}
 	if err != nil {
 		return 0, err
@@ -52,7 +53,8 @@ func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64
 	for _, x := range named {
 		choices = append(choices, fmt.Sprintf("%d (%s of contract %s)", x.Serial, x.Name, x.Contract))
 	}
-	return 0, s.Usagef("%d instances are called %s; give one of the serial numbers %s", len(named), name, noun.Some(choices))
+	return 0, s.Usagef("%d instances are named %s; use one of the serial numbers %s", len(named), name,
+		noun.Some(choices))
 }
 
 func allInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
@@ -73,7 +75,7 @@ func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Insta
 func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (string, error) {
 	names := slices.Sorted(maps.Keys(areas))
 	if len(names) != 1 {
-		return "", s.Usagef("%s must name an area; there are %s", flag, cmp.Or(noun.Some(names), "none"))
+		return "", s.Usagef("%s must name an area; available areas: %s", flag, cmp.Or(noun.Some(names), "none"))
 	}
 	return names[0], nil
 }

@@ -95,7 +95,7 @@ func directoryAddress(s *command.Session, d *ldapDirectory) error {
 	port := u.Port()
 	switch {
 	case d.encrypted && d.insecure:
-		return s.Usagef("ldaps:// is always encrypted; leave --ldap-insecure out, or use ldap://")
+		return s.Usagef("ldaps:// is always encrypted; omit --ldap-insecure, or use ldap://")
 	case port == "" && d.encrypted:
 		port = "636"
 	case port == "":
@@ -152,7 +152,7 @@ func directoryAreas(s *command.Session, d *ldapDirectory) error {
 		d.areas = append(d.areas, ldapArea{area, filter})
 	}
 	if len(d.areas) == 0 {
-		return s.Usagef("--area is missing; it says where the accounts belong")
+		return s.Usagef("--area is missing; it sets the area that the users belong to")
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func directoryPassword(s *command.Session, d *ldapDirectory) error {
 	d.password = text.Password(saved)
 	if d.password == "" || d.bindDN == "" {
 		// Directories take this for an anonymous login, and answer with what anybody may see.
-		return s.Usagef("--bind-dn or the file of --bind-password-file is empty")
+		return s.Usagef("--bind-dn or the --bind-password-file file is empty")
 	}
 	return nil
 }
@@ -265,25 +265,34 @@ func (d *ldapDirectory) search(conn *ldap.Conn, area ldapArea, most int) (found,
 
 // explain says what the directory's error means, and what to do about it.
 func (d *ldapDirectory) explain(ctx context.Context, what string, err error) error {
-	code, next := command.ExitUnreachable, "Nothing was changed. Check that the directory runs, and that address and port are right."
+	code, next := command.ExitUnreachable,
+		"Nothing was changed. Check that the directory server is running, and that the address and port are correct."
 	var untrusted *tls.CertificateVerificationError
 	switch {
 	case ctx.Err() != nil:
 		err = fmt.Errorf("the sync was stopped, or took more than %s", directoryTime)
 	case errors.Is(err, errTooMany):
-		return command.Failf(command.ExitRefused, "Narrow --base, --filter or the filters of --area.", "the directory %s returned more than %d entries, the most that one sync takes", d.host, fsm.MaxListed)
+		return command.Failf(command.ExitRefused, "Narrow --base, --filter or the --area filters.",
+			"the directory %s returned more than %d entries, the maximum for one sync", d.host, fsm.MaxListed)
 	case errors.As(err, &untrusted), strings.Contains(err.Error(), "x509: "):
-		code, next = command.ExitUsage, "Give the directory's certificate authority with --ldap-ca, and use the host name of its certificate in --ldap."
+		code, next = command.ExitUsage,
+			"Pass the directory's CA certificate with --ldap-ca, "+
+				"and make sure that --ldap uses a host name from the server's certificate."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultTimeLimitExceeded), ldap.IsErrorWithCode(err, ldap.ErrorNetwork) && strings.Contains(err.Error(), "timed out"):
-		return command.Failf(command.ExitRefused, "Nothing was changed. Narrow --base, --filter or the filters of --area, or let the directory index the attributes that they use. "+
-			"You can also raise the directory's limit for the DN of --bind-dn; OpenLDAP: limits dn.exact=\"DN\" time.soft=unlimited time.hard=unlimited",
-			"directory %s: licet could not %s in time; it waits for %s, and the directory may allow less", d.host, what, pageTime)
+		return command.Failf(command.ExitRefused,
+			"Nothing was changed. Narrow --base, --filter or the --area filters, or index the attributes that they "+
+				"use. You can also raise the directory's time limit for the bind DN; in OpenLDAP: "+
+				"limits dn.exact=\"DN\" time.soft=unlimited time.hard=unlimited",
+			"directory %s: licet could not %s in time; licet waits up to %s, "+
+				"and the directory's own limit may be shorter", d.host, what, pageTime)
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded):
-		code, next = command.ExitRefused, "Nothing was changed. Let the DN of --bind-dn read all pages; OpenLDAP: limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
+		code, next = command.ExitRefused,
+			"Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: "+
+				"limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials):
-		code, next = command.ExitUsage, "Check --bind-dn and the file of --bind-password-file."
+		code, next = command.ExitUsage, "Check --bind-dn and the password in --bind-password-file."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral, ldap.LDAPResultInvalidDNSyntax):
-		code, next = command.ExitUsage, "Check --base, and whether the DN of --bind-dn may read it."
+		code, next = command.ExitUsage, "Check --base, and that the bind DN is allowed to read it."
 	case ldap.IsErrorAnyOf(err, ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired, ldap.LDAPResultInsufficientAccessRights,
 		ldap.LDAPResultOperationsError, ldap.LDAPResultInappropriateAuthentication):
 		code, next = command.ExitUsage, "The directory requires a login (--bind-dn, --bind-password-file), more rights for that login, or an encrypted connection."

@@ -54,11 +54,14 @@ func askDirectory(s *command.Session) (list []apiv1.StagedAccount, emptied []str
 	slices.Sort(elsewhere)
 	noteAll(s, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
 	if l.disabled > 0 && !s.IsSet("block-missing") {
-		s.Note("%s in the directory. They get no seat; --block-missing N also blocks those who have one", noun.Count(l.disabled, "disabled account"))
+		s.Note("%s in the directory. Disabled accounts get no seat; use --block-missing N to also block those that "+
+			"already have one", noun.Count(l.disabled, "disabled account"))
 	}
 	if len(l.accounts)+len(l.emptied) == 0 {
-		return nil, nil, command.Failf(command.ExitRefused, "Nothing was changed. Check --base, --filter, --area and --name-attribute, and whether the DN of --bind-dn may read these entries; directories hide entries without an error.",
-			"the directory %s returned no accounts", d.host)
+		return nil, nil, command.Failf(command.ExitRefused,
+			"Nothing was changed. Check --base, --filter, --area and --name-attribute, and that the bind DN is "+
+				"allowed to read the entries. Directories hide unreadable entries without reporting an error.",
+			"the directory %s returned no users", d.host)
 	}
 	return l.accounts, l.emptied, nil
 }

@@ -112,9 +112,9 @@ func TestDirectoryFlags(t *testing.T) {
 	}
 	const good = "--ldap ldap://a --base dc=acme --area primary "
 	for args, want := range map[string]string{
-		"":                                                 "FILE is missing, or --ldap URL",
-		"--base dc=acme list.csv":                          "--base goes with --ldap, which is missing",
-		good + "list.csv":                                  "--ldap: a FILE is given, too",
+		"":                                                 "FILE or --ldap URL is missing",
+		"--base dc=acme list.csv":                          "--base requires --ldap",
+		good + "list.csv":                                  "pass either FILE or --ldap, not both",
 		"--ldap http://a":                                  "is not an address such as ldaps://HOST[:PORT]",
 		"--ldap ldap://":                                   "is not an address such as ldaps://HOST[:PORT]",
 		"--ldap ldap://a/dc=acme?uid":                      "contains more than an address",

@@ -16,21 +16,29 @@ import (
 
 func quotaGroup() *cli.Command {
 	site := []string{"CONTRACT", "SITE"}
-	return command.Group("quota", "limit how much of a contract each site may have",
+	return command.Group("quota", "limit how much of a contract each site can use",
 		command.Verb{
-			Name: "list", Usage: "list the quotas of a contract, and what is taken of them", Args: site[:1],
+			Name: "list", Usage: "list the quotas of a contract, and how much of each is used", Args: site[:1],
 			Flags: command.ViewFlags(), Run: quotaList,
 		}.Command(),
 		command.Verb{
 			Name: "set", Usage: "create or update the quota of a site", Args: site, Run: quotaSet, New: true,
 			Flags: command.ReplaceFlags(
-				&cli.StringSliceFlag{Name: "area", Usage: "its instances may have `AREA=NUMBER` users together; you can repeat the flag"},
-				&cli.StringSliceFlag{Name: "product", Usage: "its pools may have `PRODUCT=NUMBER` seats together; you can repeat the flag"},
+				&cli.StringSliceFlag{
+					Name:  "area",
+					Usage: "`AREA=NUMBER` of named users for all of the site's instances; you can repeat the flag",
+				},
+				&cli.StringSliceFlag{
+					Name:  "product",
+					Usage: "`PRODUCT=NUMBER` of seats for all of the site's pools; you can repeat the flag",
+				},
 				&cli.BoolFlag{Name: "replace", Usage: "remove the areas and products that you don't name"}),
-			About: "A site with a quota gets nothing of the areas and products that the quota lacks. If it has more already, it keeps that.",
+			About: "A site with a quota can use only the areas and products that the quota lists. If the site\n" +
+				"already has more than its quota, it keeps what it has.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", Usage: "let a site have any part of a contract", Args: site, Flags: command.ReplaceFlags(), Run: quotaDelete,
+			Name: "delete", Usage: "remove the quota of a site, so that it can use any part of the contract",
+			Args: site, Flags: command.ReplaceFlags(), Run: quotaDelete,
 		}.Command(),
 	)
 }
@@ -105,7 +113,7 @@ func quotaDelete(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Share) {
-		p.Line("Site %s has no limit in contract %s.", command.Clean(x.Site), command.Clean(x.Contract))
+		p.Line("Site %s has no quota in contract %s.", command.Clean(x.Site), command.Clean(x.Contract))
 	})
 }
 

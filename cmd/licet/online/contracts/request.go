@@ -13,18 +13,20 @@ import (
 )
 
 func requestGroup() *cli.Command {
-	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a line of `TEXT`"} }
-	return command.Group("request", "ask a vendor for more seats, and follow the requests",
+	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a one-line note with `TEXT`"} }
+	return command.Group("request", "ask a vendor for more seats, and track your requests",
 		command.Verb{
 			Name: "create", New: true, Usage: "ask the vendor for more seats, or to move seats between areas", Args: []string{"CONTRACT"}, Run: requestOpen,
 			Flags: command.WriteFlags(&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"}, &cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
-				&cli.StringFlag{Name: "seats", Usage: "`NUMBER` of seats, in an area at least 5 unless you move them"},
+				&cli.StringFlag{
+					Name: "seats", Usage: "`NUMBER` of seats; at least 5 for an area, unless you move them with --from",
+				},
 				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"}, note()),
 			About: "The request stays open until a new contract revision answers it, or somebody rejects or withdraws it.",
 		}.Command(),
 		command.Verb{
-			Name: "list", Usage: "list the requests, the oldest first", Run: requestList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "only those of `CONTRACT`"}),
+			Name: "list", Usage: "list the requests, oldest first", Run: requestList,
+			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the requests for `CONTRACT`"}),
 		}.Command(),
 		command.Verb{Name: "show", Usage: "show a request", Args: []string{"REQUEST"}, Flags: command.ViewFlags(), Run: requestShow}.Command(),
 		command.Verb{Name: "reject", Usage: "reject an open request", Args: []string{"REQUEST"}, Flags: command.WriteFlags(note()), Run: requestClose("rejected")}.Command(),
@@ -39,7 +41,7 @@ func requestOpen(s *command.Session) error {
 	area, product := s.String("area"), s.String("product")
 	switch err := signed.CheckName("--product", product); {
 	case s.IsSet("area") == s.IsSet("product"):
-		return s.Usagef("name either --area or --product")
+		return s.Usagef("pass either --area or --product")
 	case s.IsSet("area"):
 		if _, err := areaFlag(s); err != nil {
 			return err

@@ -17,14 +17,16 @@ import (
 func vendorKeyGroup() *cli.Command {
 	return command.Group("key", "list and rotate the vendor keys that the cluster accepts",
 		command.Verb{
-			Name: "list", Usage: "list the vendor keys, the most senior first", Flags: command.ViewFlags(), Run: vendorKeyList,
-			About: "A key can revoke the later keys of its vendor.",
+			Name: "list", Usage: "list the vendor keys in order of rank", Flags: command.ViewFlags(),
+			Run:   vendorKeyList,
+			About: "A key can revoke the same vendor's keys that are listed after it.",
 		}.Command(),
 		command.Verb{
 			Name: "apply", Usage: "add, revoke or replace a vendor key", Args: []string{"FILE"}, Flags: command.WriteFlags(), Run: vendorKeyApply,
-			About: "FILE is the output of `licet vendor endorse`; - reads standard input. You need the role vendor.\n" +
-				"The cluster then refuses new contracts from a revoked key. Contracts in force go on, and `licet contract list` marks\n" +
-				"them.",
+			About: "FILE is a key rotation record from `licet vendor endorse` (- reads standard input). You need\n" +
+				"the vendor role.\n" +
+				"Once a key is revoked, the cluster rejects new contracts signed with it. Current contracts stay\n" +
+				"valid, and `licet contract list` flags them.",
 		}.Command(),
 	)
 }
@@ -35,8 +37,9 @@ func vendorKeyApply(s *command.Session) error {
 		return err
 	}
 	if !strings.HasPrefix(document, signed.StatementKind+".") && !strings.HasPrefix(document, signed.LimitedKind+".") {
-		return command.Usagef("Have the vendor make one: `licet vendor endorse`.",
-			"%s: %s holds no signed statement; one starts with %q", s.Name(), s.Args[0], signed.StatementKind+".")
+		return command.Usagef("Ask the vendor to create one with `licet vendor endorse`.",
+			"%s: %s contains no key rotation record; a record starts with %q", s.Name(), s.Args[0],
+			signed.StatementKind+".")
 	}
 	a, err := command.Change(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.VendorKeyChange], error) {
 		return c.ChangeVendorKeys(ctx, document)
@@ -53,7 +56,7 @@ func vendorKeyApply(s *command.Session) error {
 			p.Line("The cluster accepts contracts from key %s (%s)%s.", k.ID, command.Clean(k.Name), within)
 		}
 		if k := changed.Revoked; k != nil {
-			p.Line("Every contract that key %s signs is refused.", k.ID)
+			p.Line("The cluster rejects new contracts signed with key %s.", k.ID)
 		}
 		for _, line := range noun.DroppedWithKey(changed) {
 			p.Line("%s", line)
@@ -71,11 +74,16 @@ func vendorKeyList(s *command.Session) error {
 	return command.PrintAnswer(s, a, func(p *command.Page, list apiv1.VendorKeyList) {
 		var rows [][]string
 		ranks := map[string]int{}
+		// Scripts parse the values that earlier releases printed into a pipe.
+		active, atStart := "in force", "founding"
+		if p.Brief {
+			active, atStart = "active", "the start"
+		}
 		for _, k := range list.VendorKeys {
 			ranks[k.Vendor]++
-			state, since, by, with := "in force", "founding", "", ""
+			state, since, by, with := active, atStart, "", ""
 			if k.Limits != nil {
-				state = "in force, with limits"
+				state = active + ", with limits"
 			}
 			if k.Added != nil {
 				since, by, with = noun.When(*k.Added), k.AddedBy, k.AddedWith

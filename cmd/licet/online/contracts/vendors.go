@@ -18,21 +18,25 @@ import (
 func Vendors() *cli.Command {
 	return command.Group("vendors", "manage the vendors that you buy from",
 		command.Verb{
-			Name: "add", Usage: "accept the contracts of a vendor", Args: []string{"NAME", "FILE..."}, Flags: command.WriteFlags(), Run: vendorsAdd,
-			About: "Each FILE has public keys of the vendor; - reads standard input. Give the most senior key first: it can revoke the\n" +
-				"others. From then on only the vendor changes its keys. A removed vendor comes back with its keys and contracts.\n" +
-				"Its contracts are called NAME:ID, in at most 64 bytes, so keep NAME short. You can leave NAME out as long as no other\n" +
-				"vendor uses the same id.",
+			Name: "add", Usage: "add a vendor, so that the cluster accepts its contracts",
+			Args: []string{"NAME", "FILE..."}, Flags: command.WriteFlags(), Run: vendorsAdd,
+			About: "Each FILE contains public keys of the vendor (- reads standard input). List the vendor's main\n" +
+				"key first, because a key can revoke the keys after it. From then on, only the vendor can change\n" +
+				"its keys. If you add a vendor that was removed, its keys and contracts are restored.\n\n" +
+				"The vendor's contracts are named NAME:ID, which can be at most 64 bytes long, so keep NAME\n" +
+				"short. You can refer to a contract by its ID alone as long as no other vendor uses the same ID.",
 		}.Command(),
 		command.Verb{Name: "list", Usage: "list the vendors", Flags: command.ViewFlags(), Run: vendorsList}.Command(),
 		command.Verb{
 			Name: "rename", Usage: "give the cluster's first vendor a name", Args: []string{"NAME", "NEW"}, Flags: command.ReplaceFlags(), Run: vendorsRename,
-			About: "The vendor of cluster.vendor_keys is called first. That name keeps working.",
+			About: "The vendor whose keys are in the cluster.vendor_keys setting is initially named \"first\". That\n" +
+				"name keeps working after you rename it.",
 		}.Command(),
 		command.Verb{
 			Name: "remove", Usage: "remove a vendor", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: vendorsRemove,
-			About: "Delete its pools and remove its instances first. Its tokens are revoked, and its license requests and quotas are\n" +
-				"deleted. Its contracts leave all lists, but `licet contract usage` still works for the last bill.",
+			About: "Delete the vendor's pools and instances first. licet revokes the vendor's tokens, and deletes\n" +
+				"its license requests and quotas. Its contracts no longer appear in lists, but\n" +
+				"`licet contract usage` still works for the final bill.",
 		}.Command(),
 		vendorKeyGroup(),
 	)

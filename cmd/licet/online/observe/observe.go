@@ -27,12 +27,14 @@ func Command() *cli.Command {
 		Name: "observe", Usage: "monitor a FlexNet or RLM server",
 		Args: []string{"NAME", "[FILE]"}, Run: observe,
 		Flags: command.WriteFlags(&cli.StringFlag{
-			Name: "valid-for", Usage: "the pools are stale after `DURATION` without another observation (default 5m)",
+			Name: "valid-for", Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
 		}),
-		About: "Reads what `lmutil lmstat -a` or `rlmutil rlmstat -a` prints, from FILE or from a pipe. Run it each minute:\n\n" +
+		About: "Reads the output of `lmutil lmstat -a` or `rlmutil rlmstat -a` from FILE or from a pipe, and\n" +
+			"sends it to the cluster. Run it once a minute:\n\n" +
 			"  lmutil lmstat -a | licet observe ansys\n\n" +
-			"Each counted feature becomes a pool NAME.FEATURE. If the server is down, the command fails and the pools are stale:\n" +
-			"they give out no seats until the next observation. docs/watching.md has the rest.",
+			"Each counted feature becomes a monitored pool named NAME.FEATURE. If the server is down, the\n" +
+			"command fails and the pools become stale: they grant no seats until the next successful\n" +
+			"observation. See docs/watching.md for details.",
 	}.Command()
 }
 
@@ -79,7 +81,7 @@ func observe(s *command.Session) error {
 
 func checkCall(s *command.Session) (validFor uint32, err error) {
 	if len(s.Args) > 2 {
-		return 0, s.Usagef("it reads one FILE, and got %d", len(s.Args)-1)
+		return 0, s.Usagef("expected one FILE, but got %d", len(s.Args)-1)
 	}
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return 0, s.Usagef("%v", err)
@@ -96,7 +98,8 @@ func send(ctx context.Context, c *client.Client, parts []apiv1.Observation, requ
 		}
 		a, err := c.Observe(own, part)
 		if client.CodeOf(err) == apiv1.CodeRouteNotFound {
-			return nil, command.Failf(command.ExitRefused, "Upgrade all nodes first.", "this version of the cluster can't watch servers")
+			return nil, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
+				"this version of the cluster can't monitor license servers")
 		} else if err != nil {
 			return nil, err
 		}
@@ -104,7 +107,7 @@ func send(ctx context.Context, c *client.Client, parts []apiv1.Observation, requ
 		for _, f := range part.Features {
 			switch pool := fsm.WatchedPool(part.Server, f.Name); {
 			case slices.Contains(a.Value.Ended, pool):
-				sum.Skipped = append(sum.Skipped, f.Name+": its pool has ended")
+				sum.Skipped = append(sum.Skipped, f.Name+": its pool has expired")
 			case !slices.Contains(a.Value.Foreign, pool):
 				sum.Pools, sum.Issued, sum.InUse = sum.Pools+1, sum.Issued+f.Issued, sum.InUse+f.InUse
 			}
@@ -118,7 +121,8 @@ func (x summary) effect(s *command.Session) string {
 	if x.Stale == 0 || s.Bool("dry-run") {
 		return "Nothing has changed."
 	}
-	return fmt.Sprintf("Server %s now has %s, where jobs wait until an observation succeeds.", x.Server, noun.Count(x.Stale, "stale pool"))
+	return fmt.Sprintf("Server %s now has %s. Jobs that need those seats wait until an observation succeeds.", x.Server,
+		noun.Count(x.Stale, "stale pool"))
 }
 
 // report prints what was skipped with the result and not as a warning, so that cron need not mail it each minute.
@@ -127,7 +131,8 @@ func report(s *command.Session, x summary, skipped []serverstatus.Skipped) error
 		x.Skipped = append(x.Skipped, fmt.Sprintf("%.100s: %s", f.Name, f.Why))
 	}
 	if x.Pools+len(x.Foreign) == 0 {
-		return command.Failf(command.ExitRefused, x.effect(s), "the status has no feature that licet can watch (%s)", noun.Some(x.Skipped))
+		return command.Failf(command.ExitRefused, x.effect(s),
+			"the status output has no feature that licet can monitor (%s)", noun.Some(x.Skipped))
 	}
 	err := s.PrintOwn(x, func(p *command.Page) {
 		fields := []string{"server", x.Server, "pools", fmt.Sprint(x.Pools), "in use", fmt.Sprintf("%d of %s", x.InUse, noun.Count(x.Issued, "seat"))}
@@ -145,6 +150,9 @@ func report(s *command.Session, x summary, skipped []serverstatus.Skipped) error
 	if len(x.Foreign) == 0 {
 		return err
 	}
-	return cmp.Or(err, command.Failf(command.ExitRefused, "Observe the server under another NAME, or delete what is in the way.",
-		"licet left alone %s that server %s did not make: %s", noun.Count(len(x.Foreign), "pool"), x.Server, noun.Some(x.Foreign)))
+	return cmp.Or(err,
+		command.Failf(command.ExitRefused,
+			"Monitor the server under a different NAME, or delete the conflicting pools.",
+			"licet skipped %s not created by monitoring server %s: %s", noun.Count(len(x.Foreign), "pool"), x.Server,
+			noun.Some(x.Foreign)))
 }
