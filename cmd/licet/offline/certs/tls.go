@@ -26,69 +26,90 @@ const (
 )
 
 // certificateNeeds says what `licet cluster tls check` asks of certificates from elsewhere.
-const certificateNeeds = "A node's certificate has exactly one URI licet:node:ID as subject alternative name, and the extended key usages\n" +
-	"serverAuth and clientAuth. With a URI licet-site:SITE, it is valid only at that site.\n" +
-	"A client's certificate has the URI licet:client:NAME and the usage clientAuth. With a URI licet-role:ROLE, it opens\n" +
-	"the API without a token.\n" +
-	"Host names and addresses matter only if the API uses the certificate, too."
+const certificateNeeds = "A node certificate needs exactly one subject alternative name of the form\n" +
+	"licet:node:ID (a URI), and the extended key usages serverAuth and clientAuth. If it also has\n" +
+	"the URI licet-site:SITE, it is valid only at that site.\n" +
+	"A client certificate needs the URI licet:client:NAME and the extended key usage clientAuth. If\n" +
+	"it also has the URI licet-role:ROLE, it gives access to the API without a token.\n" +
+	"Host names and IP addresses matter only if the certificate also serves the API."
 
 // TLS is `licet cluster tls`.
 func TLS() *cli.Command {
 	dir := func() cli.Flag {
-		return &cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the authority and the certificates (default: here)"}
+		return &cli.StringFlag{
+			Name: "dir", Usage: "`DIRECTORY` with the CA and the certificates (default: the current directory)",
+		}
 	}
 	hosts := func() cli.Flag {
-		return &cli.StringFlag{Name: "hosts", Usage: "comma-separated `LIST` of host names and IP addresses in the certificates; clients of the API check them, nodes don't"}
+		return &cli.StringFlag{
+			Name: "hosts",
+			Usage: "comma-separated `LIST` of host names and IP addresses to put in the certificates; " +
+				"API clients verify them, other nodes don't",
+		}
 	}
 	days := func() cli.Flag {
-		return &cli.StringFlag{Name: "days", Usage: "`NUMBER` of days for which the certificates are valid (default 825, for the authority 3650)"}
+		return &cli.StringFlag{
+			Name: "days", Usage: "`NUMBER` of days the certificates are valid (default 825; the CA is valid for 3650)",
+		}
 	}
 	client := func() cli.Flag {
 		return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
 	}
 	return command.Group("tls", "create and check the certificates of nodes and clients",
 		command.Verb{
-			Name: "init", Usage: "create an authority, certificates, and the gossip key", Run: tlsInit,
+			Name: "init", Usage: "create a certificate authority (CA), certificates and the gossip key", Run: tlsInit,
 			Flags: []cli.Flag{
 				dir(), hosts(), days(),
 				&cli.StringFlag{Name: "nodes", Usage: "comma-separated `LIST` of node ids; ID@SITE makes a certificate valid only at that site"},
-				&cli.StringFlag{Name: "clients", Usage: "comma-separated `LIST` of clients"},
+				&cli.StringFlag{Name: "clients", Usage: "comma-separated `LIST` of client names"},
 			},
-			About: "The command creates ca.pem, ca-key.pem and gossip.key, for each node ID.pem and ID-key.pem, and for each client\n" +
-				"client-NAME.pem and client-NAME-key.pem. It overwrites no file.\n" +
-				"Give each node ca.pem, gossip.key, its own ID.pem and ID-key.pem. Keep ca-key.pem away from the nodes: with it,\n" +
-				"anybody can create nodes.",
+			About: "Creates ca.pem, ca-key.pem and gossip.key, plus ID.pem and ID-key.pem for each node, and\n" +
+				"client-NAME.pem and client-NAME-key.pem for each client. Existing files are never overwritten.\n" +
+				"Copy ca.pem, gossip.key and the node's own ID.pem and ID-key.pem to each node. Keep ca-key.pem\n" +
+				"off the nodes, because anybody who has it can create node certificates.",
 		}.Command(),
 		command.Verb{
-			Name: "node", Usage: "create the certificate of one more node", Args: []string{"ID[@SITE]"}, Flags: []cli.Flag{dir(), hosts(), days()},
+			Name: "node", Usage: "create a certificate for another node", Args: []string{"ID[@SITE]"},
+			Flags: []cli.Flag{dir(), hosts(), days()},
 			Run:   func(s *command.Session) error { return tlsIssue(s, false) },
-			About: "The directory must have ca.pem and ca-key.pem. To renew a certificate, move the old files away first.",
+			About: "The directory must contain ca.pem and ca-key.pem. To renew a certificate, move the old files\n" +
+				"out of the directory first.",
 		}.Command(),
 		command.Verb{
-			Name: "client", Usage: "create the certificate of a client", Args: []string{"NAME"}, Flags: role.Flags(dir(), days()),
-			Run: func(s *command.Session) error { return tlsIssue(s, true) },
-			About: "The directory must have ca.pem and ca-key.pem. A client can't act as a node.\n" +
-				"With --role, the certificate opens the API without a token, if http.client_ca names its authority.\n" + role.Help,
+			Name: "client", Usage: "create a client certificate", Args: []string{"NAME"},
+			Flags: role.Flags(dir(), days()),
+			Run:   func(s *command.Session) error { return tlsIssue(s, true) },
+			About: "The directory must contain ca.pem and ca-key.pem. A client certificate can't be used for a\n" +
+				"node. With --role, the certificate gives access to the API without a token, provided that the\n" +
+				"nodes trust its CA in http.client_ca.\n" + role.Help,
 		}.Command(),
 		command.Verb{
-			Name: "request", Usage: "create a key, and a certificate request for your own authority", Args: []string{"ID[@SITE]"},
+			Name: "request", Usage: "create a private key and a certificate signing request (CSR) for your own CA",
+			Args:  []string{"ID[@SITE]"},
 			Flags: []cli.Flag{dir(), hosts(), client()}, Run: tlsRequest,
-			About: "The command writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\nThe request has all of this. `licet cluster tls check` shows whether your authority kept it.",
+			About: "Writes ID.csr and ID-key.pem.\n" + certificateNeeds + "\n" +
+				"The CSR asks for all of these fields. Run `licet cluster tls check` on the signed certificate\n" +
+				"to verify that your CA kept them.",
 		}.Command(),
 		command.Verb{
-			Name: "sign", Usage: "sign a certificate request with the authority of `licet cluster tls init`", Args: []string{"ID[@SITE]", "FILE"},
+			Name: "sign", Usage: "sign a CSR with the CA from `licet cluster tls init`",
+			Args:  []string{"ID[@SITE]", "FILE"},
 			Flags: []cli.Flag{dir(), days(), client()}, Run: tlsSign,
-			About: "ID must be the node or client that you want to certify; licet refuses requests for others. The private key stays where\n" +
-				"it is.\n" +
-				"The directory must have ca.pem and ca-key.pem.",
+			About: "ID is the node or client that the certificate is for; licet rejects a CSR for any other. The\n" +
+				"private key never has to leave its machine.\n" +
+				"The directory must contain ca.pem and ca-key.pem.",
 		}.Command(),
 		command.Verb{
 			Name: "check", Usage: "check whether nodes will accept a certificate", Args: []string{"FILE"}, Run: tlsCheck,
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "authority", Usage: "`FILE` with the authorities of the nodes, tls.ca in the configuration (default: ca.pem)", Value: caFile},
+				&cli.StringFlag{
+					Name: "authority",
+					Usage: "`FILE` with the CA certificates that the nodes trust, " +
+						"as in their tls.ca setting (default: ca.pem)", Value: caFile,
+				},
 				&cli.StringFlag{Name: "key", Usage: "`FILE` with the private key, to check that it matches"},
 			},
-			About: certificateNeeds + "\nExit code 3: nodes will refuse the certificate.",
+			About: certificateNeeds + "\nExits with status 3 if nodes would reject the certificate.",
 		}.Command(),
 	)
 }
@@ -101,9 +122,11 @@ func identityOf(s *command.Session, text string, client bool) (transport.Identit
 	id, site, sited := strings.Cut(text, "@")
 	switch {
 	case !command.IsNodeID(id):
-		return transport.Identity{}, s.Usagef("%.80q is not a node id: use a-z, 0-9 and, inside, -", id)
+		return transport.Identity{},
+			s.Usagef("%.80q is not a valid node id: use a-z, 0-9 and hyphens, with no hyphen at either end", id)
 	case sited && !command.IsNodeID(site):
-		return transport.Identity{}, s.Usagef("%.80q is not a site: use a-z, 0-9 and, inside, -", site)
+		return transport.Identity{},
+			s.Usagef("%.80q is not a valid site name: use a-z, 0-9 and hyphens, with no hyphen at either end", site)
 	}
 	return transport.Identity{Role: transport.RoleNode, Name: id, Site: site}, nil
 }
@@ -184,7 +207,8 @@ func readAuthority(s *command.Session) (*transport.Authority, error) {
 	dir := s.String("dir")
 	authority, err := transport.LoadAuthority(filepath.Join(dir, caFile), filepath.Join(dir, caKeyFile))
 	if err != nil {
-		return nil, command.Usagef("Make an authority with `licet cluster tls init`, or name its directory with --dir.", "%s: %v", s.Name(), err)
+		return nil, command.Usagef("Create a CA with `licet cluster tls init`, "+
+			"or pass the directory of an existing one with --dir.", "%s: %v", s.Name(), err)
 	}
 	return authority, nil
 }

@@ -93,8 +93,10 @@ func tlsCheck(s *command.Session) error {
 	var refused *transport.CertificateError
 	switch {
 	case errors.As(err, &refused):
-		return command.Failf(command.ExitRefused, "`licet help cluster tls check` says what a certificate must contain; `licet cluster tls request` makes a request that asks for it.",
-			"Nodes will refuse this certificate: %v", err)
+		return command.Failf(command.ExitRefused,
+			"`licet help cluster tls check` lists what a certificate must contain. "+
+				"`licet cluster tls request` creates a CSR with those fields.",
+			"Nodes will reject this certificate: %v", err)
 	case err != nil:
 		return s.Usagef("%v", command.PathError(err))
 	}
@@ -111,6 +113,6 @@ func tlsCheck(s *command.Session) error {
 		p.Line("subject   %s", command.Clean(e.Subject))
 		p.Line("issuer    %s", command.Clean(e.Issuer))
 		p.Line("valid     %s to %s", e.ValidFrom.Format(time.RFC3339), e.ValidUntil.Format(time.RFC3339))
-		p.Line("hosts     %s", cmp.Or(command.Clean(strings.Join(e.Hosts, ", ")), "none: not for serving the API"))
+		p.Line("hosts     %s", cmp.Or(command.Clean(strings.Join(e.Hosts, ", ")), "none, so it can't serve the API"))
 	})
 }

@@ -90,7 +90,7 @@ func TestTLSFromElsewhere(t *testing.T) {
 	check(command.ExitRefused, "certificate carries no licet role", "pki/ca.pem")
 	check(command.ExitUsage, "holds no certificate", "lyon/lyon.csr")
 	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--dir", "other")
-	refused := check(command.ExitRefused, "Nodes will refuse this certificate: other/paris.pem: certificate does not lead to the cluster's authority", "other/paris.pem")
+	refused := check(command.ExitRefused, "Nodes will reject this certificate: other/paris.pem: certificate does not lead to the cluster's authority", "other/paris.pem")
 	if !strings.Contains(refused.Err, "next: ") {
 		t.Errorf("%+v", refused)
 	}

@@ -50,7 +50,8 @@ func OpenBackup(s *command.Session, name string, source io.Reader) (*backup.Back
 		return nil, err
 	}
 	if err := b.Verify(keys); err != nil {
-		return nil, command.Failf(command.ExitRefused, "Do not restore it unless you know where it comes from.", "%.200s: %v", name, err)
+		return nil, command.Failf(command.ExitRefused,
+			"Do not restore this backup unless you know where it comes from.", "%.200s: %v", name, err)
 	}
 	return b, nil
 }

@@ -23,17 +23,24 @@ import (
 
 // Debug is `licet cluster debug`.
 func Debug() *cli.Command {
-	return command.Group("debug", "look into files without a cluster, and change nothing",
+	return command.Group("debug", "inspect a backup or a data directory offline, without changing it",
 		command.Verb{
-			Name: "backup", Usage: "check a backup, and show what it has", Args: []string{"FILE"}, Run: debugBackup,
-			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Usage: "check that a key in `FILE` sealed the backup (`licet cluster keys --out FILE`)"}},
-			About: "Exit code 3: the backup is damaged, from a newer version, or not sealed by one of the keys.",
+			Name: "backup", Usage: "verify a backup and show what it contains", Args: []string{"FILE"},
+			Run: debugBackup,
+			Flags: []cli.Flag{&cli.StringFlag{
+				Name:  "public-key",
+				Usage: "verify that the backup was signed by a key in `FILE` (from `licet cluster keys --out FILE`)",
+			}},
+			About: "Exits with status 3 if the backup is damaged, comes from a newer version of licet, or was not\n" +
+				"signed by one of the keys in --public-key.",
 		}.Command(),
 		command.Verb{
-			Name: "data", Usage: "show what the data directory of a stopped node has", Args: []string{"DIRECTORY"}, Run: debugData,
+			Name: "data", Usage: "show what a stopped node's data directory contains", Args: []string{"DIRECTORY"},
+			Run:   debugData,
 			Flags: []cli.Flag{&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"}},
-			About: "You see its identity, members, snapshots, state and last log entries. The command changes nothing, and refuses a\n" +
-				"directory that a node uses. The last entries may not have been committed.",
+			About: "Shows the node's identity, the cluster's members, the snapshots, the state and the last log\n" +
+				"entries, which may not have been committed. The command changes nothing, and fails if a running\n" +
+				"node is using the directory.",
 		}.Command(),
 	)
 }
@@ -55,7 +62,10 @@ func debugBackup(s *command.Session) error {
 	return s.PrintOwn(summary, func(p *command.Page) {
 		p.Fields("cluster", b.Cluster, "written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version), "at", noun.When(b.Created),
 			"index", noun.Number(b.Index), "term", noun.Number(b.Term), "state's clock", noun.When(summary.Clock), "digest", b.Digest, "sha256", b.SHA256,
-			"seal", map[string]string{"own": "fits; name --public-key to see whose it is", "verified": "by one of the keys named"}[summary.Seal])
+			"seal", map[string]string{
+				"own":      "intact; pass --public-key to check who signed it",
+				"verified": "signed by one of the keys in --public-key",
+			}[summary.Seal])
 		showCounts(p, summary.Counts)
 	})
 }
@@ -129,7 +139,9 @@ func debugData(s *command.Session) error {
 	}
 	i, err := cluster.Inspect(s.Args[0], int(last))
 	if err != nil {
-		return badData(err, "If the node can't use it either, wipe it, start the node and run `licet cluster replace` with its id.")
+		return badData(err,
+			"If the node can't read the directory either, empty it, "+
+				"start the node and run `licet cluster replace` with the node's id.")
 	}
 	d := summarise(s.Args[0], i)
 	return s.PrintOwn(d, func(p *command.Page) { showData(p, d) })
@@ -139,9 +151,11 @@ func debugData(s *command.Session) error {
 func badData(err error, next string) error {
 	switch {
 	case errors.Is(err, cluster.ErrInUse):
-		return command.Failf(command.ExitRefused, "Stop the node, or ask it while it runs: `licet status`.", "%v", err)
+		return command.Failf(command.ExitRefused, "Stop the node first, or query the running node with `licet status`.",
+			"%v", err)
 	case errors.Is(err, cluster.ErrNoData):
-		return command.Failf(command.ExitUsage, "Name the directory that node.data_dir names.", "%.400s", err.Error())
+		return command.Failf(command.ExitUsage,
+			"Pass the directory that is set as node.data_dir in the node's configuration.", "%.400s", err.Error())
 	}
 	return command.Failf(command.ExitInternal, next, "%v", err)
 }
@@ -221,7 +235,7 @@ func showData(p *command.Page, d dataSummary) {
 	}
 	p.Line("")
 	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
-	showBroken(p, d, "Entry %d (%s) hits a bug in this version. `licet cluster recover` leaves it out.")
+	showBroken(p, d, "Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
 }
 
 func showBroken(p *command.Page, d dataSummary, format string) {
@@ -253,15 +267,22 @@ func entryText(e entrySummary) string {
 // Recover is `licet cluster recover`.
 func Recover() *cli.Command {
 	return command.Verb{
-		Name: "recover", Usage: "rebuild the cluster from one stopped node, if most nodes are lost for good", Run: clusterRecover,
+		Name: "recover", Usage: "rebuild the cluster from one stopped node after a permanent loss of quorum",
+		Run: clusterRecover,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration", Required: true},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "recover the cluster; without this flag, the command only shows what the node has and what may be lost"},
+			&cli.BoolFlag{
+				Name:  "accept-loss",
+				Usage: "perform the recovery; without this flag, only show the node's state and what may be lost",
+			},
 		},
-		About: "Choose the node with the highest term, and among equals with the highest index. Writes that only the lost nodes had\n" +
-			"are lost, even confirmed ones.\n" +
-			"Without --accept-loss, the command changes nothing and ends with exit code 3. Keep the other nodes stopped. Afterwards\n" +
-			"empty the data directory of each, start it and run `licet cluster replace` with its id.",
+		About: "Use this command when so many nodes are permanently lost that the rest can't form a quorum (a\n" +
+			"majority of the nodes). Run it on the node with the highest term; if several have the same\n" +
+			"term, choose the one with the highest index. Writes that reached only the lost nodes are lost,\n" +
+			"even if they were acknowledged.\n\n" +
+			"Without --accept-loss, the command changes nothing and exits with status 3.\n" +
+			"Keep the other nodes stopped during the recovery. Afterwards, for each of them, empty its data\n" +
+			"directory, start it and run `licet cluster replace` with its id.",
 	}.Command()
 }
 
@@ -275,28 +296,37 @@ func clusterRecover(s *command.Session) error {
 		return badData(err, "Choose another node to recover from, or restore a backup into a new cluster.")
 	}
 	if leader := leaderOf(s.Ctx(), c, i); leader != "" {
-		return command.Failf(command.ExitRefused, "To bring this node back, empty its data directory, start it and run `licet cluster replace "+i.Node+"`. To recover from it all the same, stop the others first.",
-			"cluster %s needs no recovery: node %s leads it", i.Cluster, leader)
+		return command.Failf(command.ExitRefused,
+			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+i.Node+"`. "+
+				"To recover from this node anyway, stop the other nodes first.",
+			"cluster %s needs no recovery: node %s is its leader", i.Cluster, leader)
 	}
 	d := summarise(c.Node.DataDir, i)
 	if !s.Bool("accept-loss") {
 		if err := s.PrintOwn(d, func(p *command.Page) { showLoss(p, d) }); err != nil {
 			return err
 		}
-		return command.Failf(command.ExitRefused, "Compare with `licet cluster debug data` on the other nodes that can still be read; then run it again with --accept-loss on the best one.", "nothing was changed")
+		return command.Failf(command.ExitRefused,
+			"Compare this with the output of `licet cluster debug data` on every other node that is still readable. "+
+				"Then run this command with --accept-loss on the most up-to-date node.", "nothing was changed")
 	}
 	if err := becomeOwner(c.Node.DataDir); err != nil {
-		return command.Failf(command.ExitInternal, "Run it as the user to whom the node's data belong.", "%v", err)
+		return command.Failf(command.ExitInternal, "Run the command as the user who owns the node's data directory.",
+			"%v", err)
 	}
 	dropped, err := cluster.Recover(recoverOptions(c, hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, Output: s.Err})))
 	if err != nil {
-		return command.Failf(command.ExitInternal, "Remove the cause, and run the command again.", "the node could not be recovered: %v", err)
+		return command.Failf(command.ExitInternal, "Fix the cause, and run the command again.",
+			"the node could not be recovered: %v", err)
 	}
 	return s.PrintOwn(map[string]any{"node": d.Node, "cluster": d.Cluster, "dropped": dropped}, func(p *command.Page) {
-		showBroken(p, d, "Entry %d (%s) hits a bug in this version and was left out. Keep its sender from repeating it.")
+		showBroken(p, d,
+			"Entry %d (%s) triggers a bug in this version of licet and was skipped. "+
+				"Make sure that its sender doesn't repeat the request.")
 		p.Line("Node %s is now the only member of cluster %s. Start it.", d.Node, d.Cluster)
 		for _, id := range dropped {
-			p.Line("Node %s was left behind: wipe its data directory before it starts again, then run `licet cluster replace %s`.", id, id)
+			p.Line("Node %s is no longer a member. Empty its data directory before you start it again, "+
+				"then run `licet cluster replace %s`.", id, id)
 		}
 	})
 }
@@ -342,18 +372,21 @@ func showLoss(p *command.Page, d dataSummary) {
 	}
 	p.Fields("node", d.Node, "cluster", d.Cluster, "term", noun.Number(d.Term), "log up to", noun.Number(d.Last), "state", fmt.Sprintf("index %d at %s", d.Index, noun.When(d.Clock)))
 	p.Line("")
-	p.Line("If this node is recovered:")
-	p.Line("- Writes that only %s had are lost, also those that were acknowledged: this node has nothing after index %d, %s.", orNobody(others), d.Last, noun.When(d.Clock))
-	p.Line("- If its directory is a copy, the original must never start again.")
-	p.Line("- Its last entries are taken as decided, also if no majority had them.")
-	showBroken(p, d, "- Entry %d (%s) hits a bug in this version, and is left out.")
-	p.Line("- Seats that the others gave out after that are free here, and may be out twice until their leases and borrows end.")
-	p.Line("- %s must not start again before their data directories are wiped; `licet cluster replace` brings each back.", orNobody(others))
+	p.Line("If you recover from this node:")
+	p.Line("- Writes that reached only %s are lost, even if they were acknowledged. "+
+		"This node has nothing after index %d (%s).", orNobody(others), d.Last, noun.When(d.Clock))
+	p.Line("- If this data directory is a copy, never start a node from the original again.")
+	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
+	showBroken(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
+	p.Line("- Seats that other nodes granted after that index count as free here. " +
+		"They may be in use twice until those leases and borrowed seats expire.")
+	p.Line("- Don't start %s again before you have emptied their data directories. "+
+		"Then add each node back with `licet cluster replace`.", orNobody(others))
 }
 
 func orNobody(ids []string) string {
 	if len(ids) == 0 {
-		return "no other member"
+		return "other nodes"
 	}
 	return strings.Join(ids, " and ")
 }

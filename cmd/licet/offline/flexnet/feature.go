@@ -68,7 +68,7 @@ func (f *flexnet) product(line int, name string) string {
 	}
 	switch {
 	case product != "" && product != name:
-		f.fault(line, "%s and %s differ only in capitals, so licet treats them as one product", name, product)
+		f.fault(line, "%s and %s differ only in case, so licet treats them as one product", name, product)
 	case product == "" && signed.CheckName("feature", name) != nil:
 		product = f.products.similar(line, name)
 		f.fault(line, "%.80q contains characters that a product name cannot have; the pool calls it %s, and the contract must use that name, too", name, product)

@@ -168,7 +168,8 @@ func (f *flexnet) take(l flexnetLine) {
 	case !known:
 		f.fault(l.number, "FlexNet options files have no keyword %.40q", l.words[0])
 	case len(l.words) != len(strings.Fields(k.form)):
-		f.fault(l.number, "the line has %d words, and this option needs %d: %s", len(l.words), len(strings.Fields(k.form)), k.form)
+		f.fault(l.number, "the line has %d words, but this option needs %d: %s", len(l.words),
+			len(strings.Fields(k.form)), k.form)
 		// Some are let in, and so not all.
 		if keyword == "INCLUDEALL" {
 			f.all.use.include.lines = append(f.all.use.include.lines, l.number)
@@ -192,7 +193,7 @@ func (f *flexnet) note(format string, args ...any) {
 
 func (f *flexnet) takeOverdraft(l flexnetLine) {
 	f.feature(l, l.words[1])
-	f.fault(l.number, "MAX_OVERDRAFT: only the contract allows overdraft, and the vendor signs it")
+	f.fault(l.number, "MAX_OVERDRAFT: in licet, only the vendor can allow overdraft, in the signed contract")
 }
 
 // listOf returns the list that an INCLUDE or EXCLUDE of any kind adds to.
@@ -249,7 +250,8 @@ func (f *flexnet) takeReserve(l flexnetLine) {
 		share.name = fmt.Sprint("line-", l.number)
 	}
 	if line := x.reserved[share.name]; line != 0 {
-		f.fault(l.number, "line %d already reserves seats for %s; if you want both, add the seats up", line, share.name)
+		f.fault(l.number, "line %d already reserves seats for %s; to keep both, combine them into one reservation",
+			line, share.name)
 		return
 	}
 	x.reserved[share.name] = l.number
@@ -265,7 +267,9 @@ func (f *flexnet) takeMax(l flexnetLine) {
 	}
 	kind, name := strings.ToUpper(l.words[3]), l.words[4]
 	if line := x.mostOf[groupKey{kind, "ALL_" + kind + "S"}]; line != 0 {
-		f.fault(l.number, "FlexNet ignores this limit, because it stands after line %d for all; it is left out", line)
+		f.fault(l.number,
+			"FlexNet ignores this limit because it comes after the limit for everybody on line %d, so it is left out",
+			line)
 		return
 	}
 	if line := x.mostOf[groupKey{kind, name}]; line != 0 {
@@ -335,7 +339,7 @@ func (f *flexnet) takeNumber(l flexnetLine) {
 		"LINGER": &x.linger, "MAX_BORROW_HOURS": &x.borrowHours, "BORROW_LOWWATER": &x.lowWater, "TIMEOUT": &x.timeout, "TIMEOUTALL": &x.timeout,
 	}[l.keyword()]
 	if number.line != 0 {
-		f.fault(number.line, "line %d sets the same option again, and that value counts", l.number)
+		f.fault(number.line, "line %d sets the same option again and overrides this value", l.number)
 	}
 	*number = flexnetNumber{n, l.number}
 }

@@ -23,18 +23,29 @@ import (
 // Import is `licet pool from-flexnet`.
 func Import() *cli.Command {
 	return command.Verb{
-		Name: "from-flexnet", Usage: "turn a FlexNet options file into a pool file", Args: []string{"FILE"}, Run: importFlexnet,
+		Name: "from-flexnet", Usage: "convert a FlexNet options file to a pool file", Args: []string{"FILE"},
+		Run: importFlexnet,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
 			&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
 			&cli.StringFlag{Name: "size", Usage: "`N` seats of each feature, as in your FlexNet license file"},
-			&cli.StringSliceFlag{Name: "product", Usage: "`PRODUCT[=SEATS]` that has another count, or that the options file does not name; repeat the flag, or separate products with commas"},
-			&cli.StringFlag{Name: "groups", Usage: "write the groups to `FILE`, for `licet group import`, and name them in the pool instead of listing their members"},
+			&cli.StringSliceFlag{
+				Name: "product",
+				Usage: "`PRODUCT[=SEATS]` for a feature with a different seat count, " +
+					"or one that the options file doesn't mention; repeat the flag or separate products with commas",
+			},
+			&cli.StringFlag{
+				Name: "groups",
+				Usage: "write the groups to `FILE` for `licet group import`, " +
+					"and refer to them by name in the pool instead of listing their members",
+			},
 			&cli.StringFlag{Name: "domain", Usage: "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"},
 		},
-		About: "The command prints a file for `licet pool apply`, and changes nothing in the cluster. Comments name the lines of the\n" +
-			"options file. FILE - reads standard input.\n" +
-			"Exit code 10: licet has no equivalent for some lines. Standard error lists them with the reason.",
+		About: "Prints a pool file for `licet pool apply`, and changes nothing in the cluster. Comments in the\n" +
+			"output show which line of the options file each setting comes from. If FILE is -, licet reads\n" +
+			"standard input.\n" +
+			"Exits with status 10 if licet has no exact equivalent for some lines. Those lines are listed on\n" +
+			"standard error, each with the reason.",
 	}.Command()
 }
 
@@ -68,7 +79,9 @@ func importFlexnet(s *command.Session) error {
 	if len(f.faults) == 0 {
 		return nil
 	}
-	return command.Failf(command.ExitNotAll, "Check each line before you create the pool; docs/migration.md says what licet offers instead.", "%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], f.leftOut())
+	return command.Failf(command.ExitNotAll,
+		"Review these lines before you create the pool. See docs/migration.md for what licet offers instead.",
+		"%s: licet has no exact equivalent for some lines:\n%v", s.Args[0], f.leftOut())
 }
 
 // noteFlexnet says what went without a loss.
@@ -80,7 +93,8 @@ func noteFlexnet(s *command.Session, f *flexnet) {
 		s.Note("%s", note)
 	}
 	if f.windows != "" {
-		s.Note("the pool leaves Windows domains out of names, as licet-seat does: %s. If a program sends the domain too, add that name to the pool", f.windows)
+		s.Note("the pool omits Windows domains from user names, as licet-seat does: %s. "+
+			"If a program sends the domain too, add that name to the pool", f.windows)
 	}
 }
 
@@ -121,7 +135,7 @@ func (f *flexnet) pool(name string, base *apiv1.PoolDefinition) ([]byte, error) 
 		return nil, errors.Join(fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}
 	if !reflect.DeepEqual(read, meant) {
-		return nil, errors.New("licet wrote a pool file that it does not understand itself; please report this error")
+		return nil, errors.New("licet generated a pool file that it can't read back; please report this bug")
 	}
 	return text, nil
 }
@@ -131,16 +145,19 @@ func (f *flexnet) noteUnsaid(base, d *apiv1.PoolDefinition) {
 	products := slices.Sorted(maps.Keys(d.Products))
 	f.note("the pool has only %s; FlexNet also serves the other features of the license file, so add them with --product", strings.Join(products, ", "))
 	if len(products) > 1 && slices.ContainsFunc(products, func(name string) bool { return base.Products[name].Cap == 0 }) {
-		f.note("each feature has its own %s; --product NAME=SEATS gives one another count", noun.Count(base.Size, "seat"))
+		f.note("each feature has its own %s; to give a feature a different count, use --product NAME=SEATS",
+			noun.Count(base.Size, "seat"))
 	}
-	f.note("the import does not see PACKAGE, BORROW or DUP_GROUP in the license file; docs/migration.md says what to do if yours has them")
+	f.note("the conversion doesn't read PACKAGE, BORROW or DUP_GROUP from the license file; if yours uses them, " +
+		"see docs/migration.md")
 	if d.Linger > 0 {
 		f.note("LINGER: FlexNet kept a seat for longer than %d seconds if the vendor's minimum is higher", d.Linger)
 	}
 	if f.named[aNetwork] {
-		f.note("licet takes the IP address that its node sees, which behind a proxy or NAT is not the machine's own")
+		f.note("licet uses the IP address that the node sees, " +
+			"which is not the host's own address behind a proxy or NAT")
 	}
-	const lenient = "licet ignores capitals in the names of machines, and takes ws1 and ws1.example.com for the same one"
+	const lenient = "licet ignores case in host names, and treats ws1 and ws1.example.com as the same host"
 	switch how := f.matching.words; {
 	case !f.named[aMachine] || len(how) == 2 && strings.EqualFold(how[1], "lenient"):
 	case len(how) > 0:
@@ -151,7 +168,7 @@ func (f *flexnet) noteUnsaid(base, d *apiv1.PoolDefinition) {
 }
 
 func (f *flexnet) tooLong() error {
-	advice := "have the cluster keep the groups with --groups FILE, or split the options file"
+	advice := "store the groups in the cluster with --groups FILE, or split the options file"
 	if f.keepsGroups {
 		advice = "split the options file"
 	}
@@ -159,7 +176,8 @@ func (f *flexnet) tooLong() error {
 }
 
 func tooManyProducts(n int) error {
-	return fmt.Errorf("the file has %d products, and a pool has %d at most; split the options file", n, fsm.MaxPoolProducts)
+	return fmt.Errorf("the file has %d products, but a pool can have at most %d; split the options file", n,
+		fsm.MaxPoolProducts)
 }
 
 // maxPoolList is how many entries a restriction or reservation may list.
@@ -171,9 +189,11 @@ func (f *flexnet) checkLengths(d *apiv1.PoolDefinition) error {
 	case len(d.Products) > fsm.MaxPoolProducts:
 		return tooManyProducts(len(d.Products))
 	case len(d.Limits) > fsm.MaxLimits:
-		return fmt.Errorf("the file makes %d limits, and a pool has %d at most; split the options file", len(d.Limits), fsm.MaxLimits)
+		return fmt.Errorf("the file defines %d limits, but a pool can have at most %d; split the options file",
+			len(d.Limits), fsm.MaxLimits)
 	case d.Size > signed.MaxQuantity:
-		return fmt.Errorf("the features have %d seats together, and a pool has %d at most", d.Size, signed.MaxQuantity)
+		return fmt.Errorf("the features have %d seats in total, but a pool can have at most %d", d.Size,
+			signed.MaxQuantity)
 	}
 	errs := []error{f.all.checkLength("all products")}
 	for _, name := range slices.Sorted(maps.Keys(d.Products)) {
@@ -181,7 +201,9 @@ func (f *flexnet) checkLengths(d *apiv1.PoolDefinition) error {
 	}
 	for _, g := range f.allGroups {
 		if f.keepsGroups && len(g.entries) > fsm.MaxMembers {
-			errs = append(errs, fmt.Errorf("%.80s: the group has %d members, and licet allows %d", g.name, len(g.entries), fsm.MaxMembers))
+			errs = append(errs,
+				fmt.Errorf("%.80s: the group has %d members, but licet allows at most %d", g.name, len(g.entries),
+					fsm.MaxMembers))
 		}
 	}
 	return errors.Join(errs...)
@@ -194,7 +216,8 @@ func (x *flexnetFeature) checkLength(what string) error {
 	}
 	for _, w := range all {
 		if n := max(len(w.list(aUser)), len(w.list(aMachine)), len(w.list(aNetwork))); n > maxPoolList {
-			return fmt.Errorf("%s: the list has %d entries, and licet allows %d; put them into a GROUP, and have the cluster keep that with --groups FILE", what, n, maxPoolList)
+			return fmt.Errorf("%s: the list has %d entries, but licet allows at most %d; put them into a GROUP, "+
+				"and store it in the cluster with --groups FILE", what, n, maxPoolList)
 		}
 	}
 	return nil
@@ -202,10 +225,10 @@ func (x *flexnetFeature) checkLength(what string) error {
 
 func checkFlags(s *command.Session, base *apiv1.PoolDefinition) error {
 	if base.Name == "" || base.Contract == "" || base.Size == 0 {
-		return s.Usagef("some of --name, --contract and --size are missing")
+		return s.Usagef("--name, --contract and --size are all required")
 	}
 	if s.IsSet("groups") && (s.String("groups") == "" || s.String("groups") == "-") {
-		return s.Usagef("--groups: name a file; standard output has the pool")
+		return s.Usagef("--groups needs a file name, because the pool file goes to standard output")
 	}
 	if s.IsSet("domain") && signed.CheckEmail("--domain", "joe@"+s.String("domain")) != nil {
 		return s.Usagef("--domain: %.80q is not a domain, such as acme.example", s.String("domain"))

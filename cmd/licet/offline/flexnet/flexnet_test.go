@@ -64,7 +64,7 @@ func imported(t *testing.T, text string) (pool, errs string, code int) {
 	for range 2 {
 		pool = regexp.MustCompile(`(?m)^(  \S+:)(\n(?:  \S|limits|\z))`).ReplaceAllString(pool, "$1 {}$2")
 	}
-	return pool, regexp.MustCompile(`note: (each feature|the pool has only|the import does not see|LINGER:|licet ignores capitals|licet takes the IP) .*\n`).ReplaceAllString(got.Err, ""), got.Code
+	return pool, regexp.MustCompile(`note: (each feature|the pool has only|the conversion doesn't read|LINGER:|licet ignores case|licet uses the IP) .*\n`).ReplaceAllString(got.Err, ""), got.Code
 }
 
 func manyUsers(n int) (names []string) {
@@ -95,17 +95,17 @@ func TestFlexnetOptions(t *testing.T) {
 		"all are excluded":           {"INCLUDE f1 USER a\nEXCLUDE f1 USER a\nLINGER f2 0", "products:\n  f2: {}\n", "line 1: f1 is left out", command.ExitNotAll},
 		"nobody":                     {"INCLUDEALL DISPLAY h\nLINGER f1 5", "", "nobody could use any product of this pool\n       line 1: licet has no rules by DISPLAY", command.ExitRefused},
 		"nothing":                    {"# nothing", "", "the file names no feature; list the products of the pool with --product", command.ExitRefused},
-		"too many users":             {"GROUP g " + strings.Join(manyUsers(50_000), " ") + "\nINCLUDE f1 GROUP g", "", "f1: the list has 50000 entries, and licet allows 1000", command.ExitRefused},
+		"too many users":             {"GROUP g " + strings.Join(manyUsers(50_000), " ") + "\nINCLUDE f1 GROUP g", "", "f1: the list has 50000 entries, but licet allows at most 1000", command.ExitRefused},
 		"borrowing":                  {"MAX_BORROW_HOURS f1 30\nBORROW_LOWWATER f1 2", "products:\n  f1:\n    max_checkout_days: 1\n    low_water: 2\n", "line 1: licet counts whole days, up to 3650; the pool turns 30 hours into 1", command.ExitNotAll},
 		"who may borrow":             {"BORROW_LOWWATER f1 2\nINCLUDE_BORROW f1 HOST lap*\nEXCLUDE_BORROW f1 USER a", "products:\n  f1:\n    max_checkout_days: 7\n    low_water: 2\n    borrow_restriction:\n      include_machines: [lap*]\n      exclude_emails: [a@x.example]\n", "note: f1 can be borrowed for 7 days", command.ExitOK},
 		"nobody may borrow":          {"MAX_BORROW_HOURS f1 24\nINCLUDE_BORROW f1 DISPLAY d", "products:\n  f1: {}\n", "line 2: borrowing f1 is left out", command.ExitNotAll},
 		"a license file":             {"SERVER h ANY\nVENDOR v\nINCREMENT cad v 1.0 permanent 5 \\\n SIGN=0", "", "line 1: this is a FlexNet license file", command.ExitRefused},
-		"a license file of RLM":      {"HOST h ANY\nISV v\nLICENSE v cad 1.0 permanent 5", "", "line 1: this is a license file of RLM", command.ExitRefused},
-		"options of RLM":             {"INCLUDE cad user a\nTIMEOUT 3600 cad", "", "line 2: this is an options file of RLM", command.ExitRefused},
+		"a license file of RLM":      {"HOST h ANY\nISV v\nLICENSE v cad 1.0 permanent 5", "", "line 1: this is an RLM license file", command.ExitRefused},
+		"options of RLM":             {"INCLUDE cad user a\nTIMEOUT 3600 cad", "", "line 2: this is an RLM options file", command.ExitRefused},
 		"idle people":                {"TIMEOUT f1 900\nTIMEOUTALL 7200", "idle_after: 7200\nidle_always: true\nproducts:\n  f1:\n    idle_after: 900\n", "note: TIMEOUTALL (line 2)", command.ExitOK},
 		"said anew":                  {"LINGER f1 5\nLINGER f1 7", "linger: 7\nproducts:\n  f1: {}\n", "line 1: line 2 sets the same option again", command.ExitNotAll},
-		"not understood":             {"LINGER f1 0\nRESERVE 1 f1 USER\nFROB x\nMAX x f1 USER a\nEXCLUDE f1 GROUP g\nEXCLUDE f1 COLOUR red", "products:\n  f1: {}\n", "line 2: the line has 4 words, and this option needs 5: RESERVE NUMBER FEATURE TYPE NAME\n       line 3: FlexNet options files have no keyword \"FROB\"", command.ExitNotAll},
-		"not understood, and closed": {"LINGER f1 0\nLINGER f2 0\nINCLUDE f1 USER John Smith", "products:\n  f2: {}\n", "line 3: the line has 5 words, and this option needs 4: INCLUDE FEATURE TYPE NAME", command.ExitNotAll},
+		"not understood":             {"LINGER f1 0\nRESERVE 1 f1 USER\nFROB x\nMAX x f1 USER a\nEXCLUDE f1 GROUP g\nEXCLUDE f1 COLOUR red", "products:\n  f1: {}\n", "line 2: the line has 4 words, but this option needs 5: RESERVE NUMBER FEATURE TYPE NAME\n       line 3: FlexNet options files have no keyword \"FROB\"", command.ExitNotAll},
+		"not understood, and closed": {"LINGER f1 0\nLINGER f2 0\nINCLUDE f1 USER John Smith", "products:\n  f2: {}\n", "line 3: the line has 5 words, but this option needs 4: INCLUDE FEATURE TYPE NAME", command.ExitNotAll},
 		"all closed":                 {"LINGER f1 0\nINCLUDEALL ann", "", "nobody could use any product of this pool", command.ExitRefused},
 		"the server's":               {"DEBUGLOG x\nLINGER f1 0", "products:\n  f1: {}\n", "note: licet does not need these settings of the FlexNet server: DEBUGLOG (line 1)", command.ExitOK},
 	} {
@@ -140,7 +140,7 @@ func TestFlexnetOptionsAsTheyAre(t *testing.T) {
 		"INTERNET, HOST_GROUP": {
 			"HOST_GROUP lab PC1 10.2.0.7\nEXCLUDE cad INTERNET 10.1.*.*\nRESERVE 2 cad HOST_GROUP lab\nEXCLUDE cad HOST p?",
 			"products:\n  cad:\n    restriction:\n      exclude_networks: [10.1.0.0/16]\n    reservations:\n      - {name: lab, seats: 2, machines: [pc1], networks: [10.2.0.7]}\n",
-			[]string{"line 4: p?: licet takes a machine's name"},
+			[]string{"line 4: p?: licet accepts a host name"},
 		},
 		"Windows domains":       {"GROUP g ACME\\ann bob\nINCLUDE cad GROUP g\nRESERVE 1 cad USER acme\\Ann", "", []string{"line 3: FlexNet has two users ACME\\ann and acme\\Ann"}},
 		"two Windows domains":   {"INCLUDE cad USER LYON\\ann\nINCLUDE cad USER PARIS\\ann", "products:\n" + only("cad", "ann"), []string{`line 2: FlexNet has two users LYON\ann and PARIS\ann, but licet treats them as one`}},
@@ -148,7 +148,7 @@ func TestFlexnetOptionsAsTheyAre(t *testing.T) {
 		"comments in a group":   {"GROUP g ann \\ # first\n  # bob \\\n cid \\\n#dan\nINCLUDE cad GROUP g", "products:\n" + only("cad", "ann", "cid"), nil},
 		"a backslash too many":  {"GROUP g ann \\\n max \\\n max bob \\\nINCLUDE cad GROUP g", "products:\n" + only("cad", "ann", "max", "bob"), []string{"line 3: the line ends with a backslash"}},
 		"a group over lines":    {"USER_GROUP g ann\ngroup g bob\r\n\tGroup\tg\tcid\ninclude cad group g", "products:\n" + only("cad", "ann", "bob", "cid"), nil},
-		"a group's capitals":    {"GROUP Team ann\nINCLUDE cad GROUP team", "products:\n" + only("cad", "ann"), []string{"line 2: the file has no GROUP team; licet uses Team, which differs only in capitals"}},
+		"a group's capitals":    {"GROUP Team ann\nINCLUDE cad GROUP team", "products:\n" + only("cad", "ann"), []string{"line 2: the file has no GROUP team; licet uses Team, which differs only in case"}},
 		"Word's quotes":         {"INCLUDE “cad” USER „ann“\nINCLUDE 'cad' USER ‘bob’\nINCLUDE cad USER “cid", "products:\n" + only("cad", "ann", "bob", "cid"), nil},
 		"Word's spaces":         {"INCLUDE\u00a0cad USER\u00a0ann–marie\u200b", "products:\n" + only("cad", "ann-marie"), nil},
 		"lines of an old Mac":   {"INCLUDE cad USER ann\rINCLUDE cad USER bob\r", "products:\n" + only("cad", "ann", "bob"), nil},
@@ -156,7 +156,7 @@ func TestFlexnetOptionsAsTheyAre(t *testing.T) {
 		"Latin letters":         {"INCLUDE cad USER ren\xe9", "products:\n" + only("cad", "rené"), nil},
 		"a slash":               {"INCLUDE PRO/II USER ann", "products:\n" + only("PRO_II", "ann"), []string{`line 1: "PRO/II" contains characters that a product name cannot have; the pool calls it PRO_II`}},
 		"a slash, and its like": {"INCLUDE a/b USER ann\nINCLUDE a_b USER bob", "products:\n" + only("a-b", "ann") + only("a_b", "bob"), []string{`line 1: "a/b" contains characters that a product name cannot have`}},
-		"a feature's capitals":  {"INCLUDE cad USER ann\nINCLUDE CAD USER bob", "products:\n" + only("cad", "ann", "bob"), []string{"line 2: CAD and cad differ only in capitals"}},
+		"a feature's capitals":  {"INCLUDE cad USER ann\nINCLUDE CAD USER bob", "products:\n" + only("cad", "ann", "bob"), []string{"line 2: CAD and cad differ only in case"}},
 		"a version":             {"INCLUDE cad:VERSION=2.0 USER ann\nINCLUDE \"cad version=2.0\" USER bob\nLINGER cad 0", "products:\n" + only("cad", "ann", "bob"), []string{"line 1: cad: FlexNet applies this option to some licenses only (VERSION=2.0)"}},
 		"a notice":              {"INCLUDE cad:NOTICE=\"ACME of Lyon\" USER ann", "products:\n" + only("cad", "ann"), []string{"line 1: cad: FlexNet applies this option to some licenses only (NOTICE=ACME of Lyon)"}},
 		// Whoever may have the old one is not to have the new one.
@@ -232,10 +232,10 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 		{"TIMEOUT cad 900", "if the vendor's minimum is higher", command.ExitOK, "LINGER cad 0"},
 		{"LINGER cad 5", "longer than 5 seconds if the vendor's minimum", command.ExitOK, "LINGER cad 0"},
 		{"MAX_BORROW_HOURS cad 8", "turns 8 hours into 0 days", command.ExitNotAll, "MAX_BORROW_HOURS cad 24"},
-		{"INCLUDE cad HOST ws1", "note: licet ignores capitals in the names of machines", command.ExitOK, "INCLUDE cad HOST ws1\nFQDN_MATCHING exact\nFQDN_MATCHING lenient"},
+		{"INCLUDE cad HOST ws1", "note: licet ignores case in host names", command.ExitOK, "INCLUDE cad HOST ws1\nFQDN_MATCHING exact\nFQDN_MATCHING lenient"},
 		{"HOST_GROUP g ws1\nINCLUDE cad HOST_GROUP g\nFQDN_MATCHING exact", "line 3: FQDN_MATCHING: licet", command.ExitNotAll, "INCLUDE cad USER ann\nFQDN_MATCHING exact"},
-		{"INCLUDE cad INTERNET 10.1.*.*", "the IP address that its node sees", command.ExitOK, "INCLUDE cad HOST ws1"},
-		{"RESERVE 1 cad USER ann\nRESERVE 1 cad HOST ws1", "RESERVE (line 2): a person on a machine", command.ExitOK, "RESERVE 1 cad USER ann\nRESERVE 1 cad USER bob"},
+		{"INCLUDE cad INTERNET 10.1.*.*", "the IP address that the node sees", command.ExitOK, "INCLUDE cad HOST ws1"},
+		{"RESERVE 1 cad USER ann\nRESERVE 1 cad HOST ws1", "RESERVE (line 2): a user on a host", command.ExitOK, "RESERVE 1 cad USER ann\nRESERVE 1 cad USER bob"},
 		{
 			"GROUP g ann bob\nGROUP h cid bob\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h", "line 6: bob already belongs to the reservation g", command.ExitNotAll,
 			"GROUP g ann bob\nGROUP h cid\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
@@ -285,7 +285,7 @@ func TestFlexnetCostGrowsWithTheFile(t *testing.T) {
 		// refusal is empty if the file makes a pool.
 		refusal string
 	}{
-		"too many features":       {everybody + each(2000, "INCLUDE f%d GROUP all"), false, "2000 products, and a pool has 256 at most"},
+		"too many features":       {everybody + each(2000, "INCLUDE f%d GROUP all"), false, "2000 products, but a pool can have at most 256"},
 		"a group in each feature": {everybody + each(256, "INCLUDE f%d GROUP all"), false, "--groups FILE"},
 		"a group that is kept":    {everybody + each(256, "INCLUDE f%d GROUP all"), true, ""},
 		"reserved for groups":     {everybody + each(10_000, "GROUP more v%d") + each(256, "RESERVE 1 f%d GROUP all\nRESERVE 1 f%[1]d GROUP more"), true, ""},
@@ -325,8 +325,8 @@ func TestFlexnetNetworks(t *testing.T) {
 
 func TestFlexnetCalls(t *testing.T) {
 	for args, want := range map[string]string{
-		"--name p --contract c":                            "--name, --contract and --size are missing",
-		"--name p --contract c --size 1 --groups -":        "--groups: name a file",
+		"--name p --contract c":                            "--name, --contract and --size are all required",
+		"--name p --contract c --size 1 --groups -":        "--groups needs a file name",
 		"--name p --contract c --size 1 --domain @x":       "is not a domain",
 		"--name p --contract c --size 1 --product a+b":     `"a+b" is not a valid name`,
 		"--name p --contract c --size 1 --domain x.y none": "one argument too many",

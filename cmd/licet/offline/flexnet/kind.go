@@ -32,17 +32,20 @@ func otherKind(lines []flexnetLine) error {
 	}
 	options, _ := count(func(l flexnetLine) bool { return beginsOption(l.words) })
 	if n, line := count(begins(rlmLicenseKeywords)); n > options {
-		return fmt.Errorf("line %d: this is a license file of RLM; the command reads only FlexNet's options files, and the vendor signs a contract for the seats", line)
+		return fmt.Errorf("line %d: this is an RLM license file, but this command reads only FlexNet options files; "+
+			"in licet, seat counts come from a contract that the vendor signs", line)
 	}
 	if n, line := count(begins(licenseKeywords)); n > options {
-		return fmt.Errorf("line %d: this is a FlexNet license file; give the options file, which its VENDOR line names, or which lies beside it as VENDOR.opt", line)
+		return fmt.Errorf("line %d: this is a FlexNet license file; pass the options file instead, "+
+			"which is named on the VENDOR line or is in the same directory as VENDOR.opt", line)
 	}
 	// RLM has the seconds of TIMEOUT before the product.
 	swapped := func(l flexnetLine) bool {
 		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && noun.IsDigits(l.words[1]) && !noun.IsDigits(l.words[2])
 	}
 	if n, line := count(func(l flexnetLine) bool { return begins(rlmKeywords)(l) || swapped(l) }); n > 0 {
-		return fmt.Errorf("line %d: this is an options file of RLM, whose lines look like FlexNet's but mean other things; write the pool's file from `licet pool example`", line)
+		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+
+			"meanings; write the pool file by hand, starting from `licet pool example`", line)
 	}
 	return nil
 }

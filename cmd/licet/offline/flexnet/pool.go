@@ -74,7 +74,9 @@ func (f *flexnet) restriction(x *flexnetAccess, what string) (r *apiv1.Restricti
 	in, out := &x.include, &x.exclude
 	in.entries = slices.DeleteFunc(in.entries, func(e entry) bool { return out.has[e] || f.all.use.exclude.has[e] })
 	if len(in.lines) > 0 && len(in.entries) == 0 {
-		f.fault(in.lines[0], "%s is left out: nobody of its INCLUDE lines remains, and without a restriction it would be open to everybody", what)
+		f.fault(in.lines[0],
+			"%s is left out: everybody on its INCLUDE lines is excluded or can't be converted, "+
+				"and without a restriction it would be open to everybody", what)
 		return nil, false
 	}
 	if len(in.entries)+len(out.entries) == 0 {
@@ -96,10 +98,12 @@ func (f *flexnet) reserve(x *flexnetFeature, product *apiv1.PoolProduct) {
 	for _, r := range x.reserve {
 		switch {
 		case left == 0 || len(product.Reservations) == fsm.MaxReservations:
-			f.fault(r.lines[0], "the reservation is left out: earlier ones take all seats, or are the %d that a product can have", fsm.MaxReservations)
+			f.fault(r.lines[0],
+				"the reservation is left out: earlier reservations already take all seats, "+
+					"or reach the limit of %d per product", fsm.MaxReservations)
 			continue
 		case r.seats > left:
-			f.fault(r.lines[0], "only %d seats are left to reserve, so the reservation has these", left)
+			f.fault(r.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number", left)
 		}
 		// A request has seats of its first reservation alone.
 		for _, earlier := range made {
@@ -117,7 +121,8 @@ func (f *flexnet) reserve(x *flexnetFeature, product *apiv1.PoolProduct) {
 	}
 	x.reserve = made
 	if at := slices.IndexFunc(made, func(r flexnetShare) bool { return r.located }); at >= 0 && len(made) > 1 {
-		f.note("RESERVE (line %d): a person on a machine can match several reservations, and licet uses only the first of them", made[at].lines[0])
+		f.note("RESERVE (line %d): a user on a host can match several reservations, "+
+			"and licet uses only the first of them", made[at].lines[0])
 	}
 }
 
@@ -151,11 +156,15 @@ func (f *flexnet) timeout(x *flexnetFeature, keyword string) uint32 {
 		f.fault(t.line, "%s: a time of 0 is left out", keyword)
 		return 0
 	case seconds > t.n:
-		f.fault(t.line, "%s: FlexNet raises %d seconds to the vendor's minimum, which is usually %d or more, so the pool has %[3]d; lower idle_after if you want less", keyword, t.n, seconds)
+		f.fault(t.line,
+			"%s: FlexNet raises %d seconds to the vendor's minimum, which is usually %d or more, "+
+				"so the pool uses %[3]d; lower idle_after for a shorter time", keyword, t.n, seconds)
 	case seconds < t.n:
-		f.fault(t.line, "%s: the pool turns %d seconds into %d, the nearest that it allows", keyword, t.n, seconds)
+		f.fault(t.line, "%s: the pool turns %d seconds into %d, the nearest value that licet allows", keyword, t.n,
+			seconds)
 	}
-	f.note("%s (line %d): a seat goes back only if its program, or `licet run`, reports that it is idle; FlexNet waited longer if the vendor's minimum is higher", keyword, t.line)
+	f.note("%s (line %d): licet releases a seat only if its program, or `licet run`, reports that it is idle; "+
+		"FlexNet waited longer if the vendor's minimum is higher", keyword, t.line)
 	return uint32(seconds)
 }
 
@@ -197,7 +206,8 @@ func (f *flexnet) linger(d *apiv1.PoolDefinition) uint32 {
 		case x.line == 0:
 			continue
 		case len(said) == 1:
-			f.fault(x.line, "%d seconds are too long; a pool allows a linger time of %d seconds", x.n, fsm.MaxLinger)
+			f.fault(x.line, "%d seconds is too long; a pool's linger time can be at most %d seconds", x.n,
+				fsm.MaxLinger)
 		default:
 			f.fault(x.line, "the file sets different linger times, but a pool has one for all products; create a separate pool for products that differ")
 		}

@@ -111,9 +111,9 @@ func (f *flexnet) who(line int, kind, name string) []entry {
 	switch kind = strings.ToUpper(kind); {
 	case f.room < 0:
 	case name == "ALL_USERS" || name == "ALL_GROUPS":
-		f.fault(line, "FlexNet knows %s only in MAX, after USER or GROUP", name)
+		f.fault(line, "FlexNet allows %s only in MAX, after USER or GROUP", name)
 	case name == "ALL_HOSTS":
-		f.fault(line, "ALL_HOSTS is left out; a pool's limit can count each machine, with `each: machine`")
+		f.fault(line, "ALL_HOSTS is left out; for a limit per host, add a limit with `each: machine` to the pool")
 	case kind == "USER":
 		if user := f.user(line, name); user != "" {
 			return []entry{{aUser, user}}
@@ -123,7 +123,7 @@ func (f *flexnet) who(line int, kind, name string) []entry {
 	case kind == "HOST" || kind == "INTERNET":
 		return f.machine(line, name, kind == "HOST")
 	case kind == "DISPLAY" || kind == "PROJECT":
-		f.fault(line, "licet has no rules by %s; name users, groups, machines or networks", kind)
+		f.fault(line, "licet has no rules by %s; use users, groups, hosts or networks instead", kind)
 	default:
 		f.fault(line, "FlexNet has no type %.40q; use USER, GROUP, HOST, HOST_GROUP, DISPLAY, INTERNET or PROJECT", kind)
 	}
@@ -138,14 +138,15 @@ func (f *flexnet) machine(line int, name string, named bool) (list []entry) {
 			f.named[aMachine] = true
 			return []entry{{aMachine, strings.ToLower(name)}}
 		}
-		f.fault(line, "%.80s: licet takes a machine's name, its beginning (lab-*) or its domain (*.lab.example)", name)
+		f.fault(line, "%.80s: licet accepts a host name, a prefix (lab-*) or a domain (*.lab.example)", name)
 		return nil
 	}
 	for _, network := range networksOf(name) {
 		list = append(list, entry{aNetwork, network})
 	}
 	if list == nil {
-		f.fault(line, "%.80q is not an IP address, or its wildcards make more than %d networks", name, mostNetworks)
+		f.fault(line, "%.80q is not an IP address, or its wildcards expand to more than %d networks", name,
+			mostNetworks)
 		return nil
 	}
 	f.named[aNetwork] = true
@@ -157,7 +158,8 @@ func (f *flexnet) machine(line int, name string, named bool) (list []entry) {
 func (f *flexnet) group(line int, key groupKey) []entry {
 	g := f.groups[key]
 	if like := f.likeGroup[groupKey{key.keyword, names.Key(key.name)}]; g == nil && like != nil {
-		f.fault(line, "the file has no %s %.80s; licet uses %.80s, which differs only in capitals", key.keyword, key.name, like.name)
+		f.fault(line, "the file has no %s %.80s; licet uses %.80s, which differs only in case", key.keyword, key.name,
+			like.name)
 		g = like
 	}
 	if g == nil {
@@ -250,9 +252,12 @@ func (f *flexnet) user(line int, user string) string {
 func (f *flexnet) isPerson(line int, user, email string) bool {
 	switch people, err := accountlist.Entry(email); {
 	case strings.ContainsAny(user, "*?"):
-		f.fault(line, "%.80s stands for several users, but licet needs each name; a restriction can name a whole domain instead", user)
+		f.fault(line,
+			"%.80s matches several users, but licet needs each name; a restriction can name a whole domain instead",
+			user)
 	case strings.ContainsAny(user, ",;"):
-		f.fault(line, "%.80s is one name for FlexNet, and can't be anybody's; part names with spaces", user)
+		f.fault(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
+			user)
 	case err != nil, len(people) != 1, email == "", strings.Contains(email, "@") && signed.CheckEmail("user", email) != nil:
 		f.fault(line, "%.80q is not a login or an e-mail address", email)
 	default:

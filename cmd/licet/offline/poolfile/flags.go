@@ -36,7 +36,9 @@ func Flags() []cli.Flag {
 	}
 	return slices.Concat(flags, []cli.Flag{
 		&cli.StringSliceFlag{Name: "product", Usage: "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag"},
-		&cli.StringFlag{Name: "limit-each", Usage: "one user may have `N` seats (or units) at a time; 0 removes the limit"},
+		&cli.StringFlag{
+			Name: "limit-each", Usage: "limit each user to `N` seats (or units) at a time; 0 removes the limit",
+		},
 	}, ruleFlags())
 }
 
@@ -89,7 +91,8 @@ func flagProducts(s *command.Session, d *apiv1.PoolDefinition) error {
 
 func capOf(s *command.Session, product, typed string) (uint64, error) {
 	if one, rest, two := strings.Cut(typed, ","); two {
-		return 0, s.Usagef("--product: %s=%s can be a cap of %s, or one of %s and a product %s; write the number without commas, or repeat --product",
+		return 0, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+
+			"or a cap of %s and a product %s; write the number without commas, or repeat --product",
 			product, typed, noun.Ungrouped(typed), one, rest)
 	}
 	most, err := noun.Whole(typed, 0, signed.MaxQuantity)

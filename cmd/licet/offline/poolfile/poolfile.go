@@ -33,7 +33,7 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), func(f noun.Field) bool { return s.IsSet(command.FlagOf(&f)) })
 	d, err := format.Read(name, text)
 	if err != nil {
-		return nil, command.Usagef("`licet pool example` prints a pool's file with every field.", "%v", err)
+		return nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
 	}
 	return d, nil
 }

@@ -20,14 +20,22 @@ import (
 
 func ruleFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "reserve-user", Usage: "reserve N seats for a user, as `USER=N`; 0 ends the reservation"},
-		&cli.StringSliceFlag{Name: "reserve-group", Usage: "reserve N seats for a group of licet group create, as `GROUP=N`"},
-		&cli.StringSliceFlag{Name: "allow-user", Usage: "add `USER` to the allow list; once that has an entry, all others are denied"},
+		&cli.StringSliceFlag{
+			Name: "reserve-user", Usage: "reserve N seats for a user, as `USER=N`; 0 removes the reservation",
+		},
+		&cli.StringSliceFlag{
+			Name:  "reserve-group",
+			Usage: "reserve N seats for a group, as `GROUP=N`; create the group with licet group create",
+		},
+		&cli.StringSliceFlag{
+			Name:  "allow-user",
+			Usage: "add `USER` to the allow list; if the list has any entries, everybody else is denied",
+		},
 		&cli.StringSliceFlag{Name: "allow-group", Usage: "add `GROUP` to the allow list"},
 		&cli.StringSliceFlag{Name: "deny-user", Usage: "exclude `USER`"},
 		&cli.StringSliceFlag{Name: "deny-group", Usage: "exclude `GROUP`"},
-		&cli.StringSliceFlag{Name: "clear-user", Usage: "take `USER` off the allow and deny lists"},
-		&cli.StringSliceFlag{Name: "clear-group", Usage: "take `GROUP` off the allow and deny lists"},
+		&cli.StringSliceFlag{Name: "clear-user", Usage: "remove `USER` from the allow and deny lists"},
+		&cli.StringSliceFlag{Name: "clear-group", Usage: "remove `GROUP` from the allow and deny lists"},
 		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
 	}
 }
@@ -68,7 +76,7 @@ func applyRule(d *apiv1.PoolDefinition, product, action string, isGroup bool, te
 	case who.name == "":
 		return errors.New("the name is missing")
 	case action == "reserve" && !hasSeats:
-		return fmt.Errorf("say how many seats, as in %.80s=2", name)
+		return fmt.Errorf("the number of seats is missing; write it as in %.80s=2", name)
 	case action == "reserve":
 		return reserve(d, product, who, seats)
 	case hasSeats:
@@ -97,13 +105,15 @@ func restrict(lists **apiv1.Restriction, action string, who party) error {
 		return nil
 	}
 	if target == nil && !slices.ContainsFunc(slices.Concat(allowed, denied), has) {
-		return fmt.Errorf("%.80s is on neither list; the lists of one product need --for-product", who.name)
+		return fmt.Errorf("%.80s is on neither the allow list nor the deny list; to change a product's lists, "+
+			"add --for-product", who.name)
 	}
 	for _, list := range slices.Concat(allowed, denied) {
 		*list = slices.DeleteFunc(slices.Clone(*list), who.is)
 	}
 	if action == "deny" && hadAllowList && len(noun.Included(&r)) == 0 {
-		return fmt.Errorf("%.80s is the allow list's only entry, and without it everybody else would get seats; allow somebody else too", who.name)
+		return fmt.Errorf("%.80s is the allow list's only entry, and removing it would let everybody else get seats; "+
+			"allow somebody else too", who.name)
 	}
 	if target != nil {
 		list := target[0]
@@ -134,7 +144,8 @@ func reserve(d *apiv1.PoolDefinition, product string, who party, typed string) e
 	case i >= 0:
 		list[i].Seats = seats
 	case seats == 0:
-		return fmt.Errorf("no reservation is for %.80s alone; `licet pool edit %s` changes the others", who.name, d.Name)
+		return fmt.Errorf("no reservation is for %.80s alone; use `licet pool edit %s` to change other reservations",
+			who.name, d.Name)
 	case who.isGroup:
 		list = append(list, apiv1.Reservation{Name: reservationName(who, list), Seats: seats, Groups: []string{who.name}})
 	default:

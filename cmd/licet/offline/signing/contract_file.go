@@ -11,41 +11,45 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-const contractFileHelp = `CONTRACT.yaml looks like this; - reads standard input:
+const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard input). For example:
 
   id: acme-2026
-  revision: 1             # a higher one replaces a lower one
+  revision: 1             # a higher revision replaces a lower one
   customer: Acme SA
   email: licenses@acme.example
   start: 2026-01-01       # from the beginning of that day
   expiry: 2026-12-31      # through the end of that day, or never
-  grace_days: 14          # everything still works for so long (default 0)
-  users:                  # accounts per area
+  grace_days: 14          # everything keeps working for this many days after the expiry (default 0)
+  users:                  # named users per area (a class of users)
     primary: 30
   products:               # seats per product
-    editor: {model: floating, quantity: 10, overdraft: 2}   # or mono, team
+    editor: {model: floating, quantity: 10, overdraft: 2}   # model: floating, mono or team
     units: {quantity: 100}
-    solver:               # with terms, all optional
-      uses: units         # a seat takes 42 of these; a quantity of its own caps the seats
-      cost: 42
-      seat: person        # what takes one seat: session (default), person_machine, person or machine
-      sessions: 4         # the most that share the seat (default: any number)
-      idle_minutes: 30    # the least idle time after which the customer may take a seat back
-      borrow:             # without it, the customer decides
-        days: 14          # the longest borrow; 0 forbids borrowing
-        early_return: true                      # a borrow can be returned or revoked (default: false)
-        moves: 3          # instead: so many moves or early returns in 12 months; borrows must be locked to a machine
-      values: {edition: pro, order: 4711}       # your own; your program gets them with its seat
-  extra:                  # more seats for a time
+    solver:               # a product with license terms, which are all optional
+      uses: units         # seats draw on the product "units"; add a quantity to cap the seats too
+      cost: 42            # units per seat
+      seat: person        # what counts as one seat: session (default), person_machine, person or machine
+      sessions: 4         # how many sessions can share one seat (default: no limit)
+      idle_minutes: 30    # a seat must be idle for at least this long before the customer can reclaim it
+      borrow:             # if omitted, the customer sets the borrowing rules
+        days: 14          # the longest time a seat can be borrowed; 0 forbids borrowing
+        early_return: true  # a borrowed seat can be returned early or revoked (default: false)
+        moves: 3          # instead of early_return: allow this many moves or early returns in
+                          # 12 months; borrowed seats must then be locked to a machine
+      values: {edition: pro, order: 4711}       # custom values, passed to your program with its seat
+  extra:                  # additional seats for a limited period
     - {product: editor, quantity: 10, start: 2026-07-01, expiry: 2026-07-14}
-  updates:                # releases up to this day are covered, of products not named here all
+  updates:                # covers releases up to this date; for products not listed, all releases
     editor: 2026-12-31
-  trial_days: 30          # a trial: it lasts for so many days once the customer has loaded it
+  trial_days: 30          # makes this a trial, which expires this many days after the customer loads it
   answers: [3, 7]         # the license requests that this revision answers
-  cluster_key: MCowBQ...  # the only cluster that it is for; the customer gets the key from ` + "`licet cluster keys`" + `
+  cluster_key: MCowBQ...  # binds the contract to one cluster; the customer gets the key
+                          # from ` + "`licet cluster keys`" + `
 
-You need the fields up to expiry, and users or products. Dates are in UTC. You can also write a time: 2026-12-31T18:00:00+01:00.
-Unknown or repeated fields are errors, and so are aliases. licet lists all errors with their lines.`
+The fields from id to expiry are required, and so is at least one of users and products.
+Dates are in UTC. You can also give a time, such as 2026-12-31T18:00:00+01:00.
+Unknown fields, repeated fields and YAML aliases are errors. licet reports all errors with their
+line numbers.`
 
 // contractFile is a contract as its vendor writes it.
 type contractFile struct {
@@ -109,7 +113,8 @@ func (f *contractFile) cluster() (ed25519.PublicKey, error) {
 	}
 	key, err := signed.ParsePublicKey([]byte("-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"))
 	if err != nil {
-		return nil, fmt.Errorf("cluster_key: %.80q is not a key as `licet cluster keys` prints it", f.ClusterKey)
+		return nil, fmt.Errorf("cluster_key: %.80q is not a key in the format that `licet cluster keys` prints",
+			f.ClusterKey)
 	}
 	return key, nil
 }

@@ -46,7 +46,7 @@ func TestContractFaults(t *testing.T) {
 		{"a day that is none", "2026-12-31", "2026-02-30", `c.yaml:6: expiry: "2026-02-30" is neither a date`},
 		{"a fraction of a second", "2026-12-31", "2026-12-31T00:00:00.5Z", "c.yaml:6: expiry: 2026-12-31T00:00:00.5Z is not in UTC and whole seconds"},
 		{"an end before the start", "2026-12-31", "2025-12-31", "c.yaml:6: expiry: 2026-01-01T00:00:00Z is not after start 2026-01-01T00:00:00Z"},
-		{"a cluster's key that is none", "{primary: 30}", "{primary: 30}\ncluster_key: MCow", `c.yaml:9: cluster_key: "MCow" is not a key as`},
+		{"a cluster's key that is none", "{primary: 30}", "{primary: 30}\ncluster_key: MCow", `c.yaml:9: cluster_key: "MCow" is not a key in the format`},
 		{"no users", "{primary: 30}", "30", "c.yaml:8: users: a number instead of names with values"},
 		{"an unknown model", "model: floating", "model: sinking", `c.yaml:10: products.editor.model: "sinking" is not one of floating, mono, team`},
 		{"no quantity", "quantity: 10, ", "", "c.yaml:10: products.editor.quantity: the value is missing"},

@@ -13,39 +13,48 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// statementDays is for how long a statement is good if nobody says.
+// statementDays is how long a key rotation record is valid by default.
 const statementDays = 30
 
-// endorseVerb makes statements, which needs no node.
+// endorseVerb signs key rotation records, which needs no node.
 func endorseVerb() command.Verb {
 	return command.Verb{
-		Name: "endorse", Usage: "sign a statement that adds, revokes or replaces a vendor key", Run: vendorEndorse,
+		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
+		Run: vendorEndorse,
 		Flags: signerFlags(
 			&cli.StringFlag{Name: "adds", Usage: "`FILE` with the public key to add"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the added key"},
 			&cli.StringFlag{Name: "limits", Usage: "`FILE` that limits what the added key can sign"},
-			&cli.BoolFlag{Name: "older-programs", Usage: "let programs built with the client of b008f8e follow this statement, too"},
+			&cli.BoolFlag{
+				Name:  "older-programs",
+				Usage: "make programs built with the 0.2.0 client library accept the added key too",
+			},
 			&cli.StringFlag{Name: "revokes", Usage: "`ID` of the key to revoke; with --adds, the new key replaces it"},
-			&cli.StringFlag{Name: "cluster", Usage: "`ID` of the only cluster that may accept it (default: any)"},
-			&cli.StringFlag{Name: "days", Usage: "`DAYS` for which the statement is valid, 1 to 366"},
-			&cli.StringFlag{Name: "out", Usage: "write the statement to `FILE`"},
+			&cli.StringFlag{
+				Name: "cluster", Usage: "`ID` of the only cluster that may accept the record (default: any)",
+			},
+			&cli.StringFlag{Name: "days", Usage: "number of `DAYS` the record is valid, 1 to 366 (default 30)"},
+			&cli.StringFlag{Name: "out", Usage: "write the record to `FILE`"},
 		),
-		About: "A key can revoke itself and the keys after it in `licet vendors key list`. A new key comes last in that list, or takes\n" +
-			"the place of the key that it replaces.\n" +
-			"`licet vendors key apply` brings the statement to a cluster. Programs that have the signing key built in then accept\n" +
-			"the added key. Those built with the client of b008f8e need --older-programs, and then accept it only if they have\n" +
-			"the key that signs this statement. The cluster must be later than b008f8e.\n\n" + limitsHelp + "\n\n" + signerHelp,
+		About: "A key can revoke itself and the keys listed after it in `licet vendors key list`. A new key\n" +
+			"goes to the end of that list, or takes the position of the key that it replaces.\n\n" +
+			"Apply the record to a cluster with `licet vendors key apply`. Programs that have the signing\n" +
+			"key built in then accept the added key too. Programs built with the 0.2.0 client library need\n" +
+			"--older-programs, and accept the added key only if they have the key that signs this record\n" +
+			"built in. The cluster must run a release later than 0.2.0.\n\n" + limitsHelp + "\n\n" + signerHelp,
 	}
 }
 
-const limitsHelp = `A reseller's key can have limits. It then signs contracts within them, and nothing else. FILE looks like this:
+const limitsHelp = `You can limit a key, for example a reseller's. A limited key can sign only contracts, and only
+within its limits. The --limits file looks like this:
 
-  customers: [Acme SA]     # as in the contracts (default: anybody)
-  users: {primary: 50}     # accounts per area, in each contract
-  products: {editor: 100}  # seats per product, in each contract
-  until: 2027-12-31        # the latest end of a contract, grace included
+  customers: [Acme SA]     # as named in the contracts (default: any customer)
+  users: {primary: 50}     # maximum named users per area, in each contract
+  products: {editor: 100}  # maximum seats per product, in each contract
+  until: 2027-12-31        # latest expiry of a contract, including its grace period
 
-Terms grant no more: a product counts with the sessions that its seats or units allow, and such a key signs no values.`
+License terms can't get around the limits: each product counts as the number of sessions that
+its seats or units allow, and a limited key can't sign custom values.`
 
 // limitsOf reads what an added key can sign.
 func limitsOf(s *command.Session, name string) (*signed.Limits, error) {
@@ -56,7 +65,10 @@ func limitsOf(s *command.Session, name string) (*signed.Limits, error) {
 	// A forgotten value must not lift a limit.
 	l, err := command.Format[signed.Limits]{What: "a key", NoBlanks: true}.Read(name, text)
 	if err != nil {
-		return nil, &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: err.Error(), Next: "Correct the limits; `licet help vendor endorse` shows their form."}
+		return nil, &command.Failure{
+			Exit: command.ExitUsage, Code: "usage", Detail: err.Error(),
+			Next: "Fix the limits file; `licet help vendor endorse` shows the format.",
+		}
 	}
 	return l, nil
 }
@@ -94,7 +106,8 @@ func vendorEndorse(s *command.Session) error {
 		return s.Usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
 	if statement.Adds != "" && statement.Limits == nil {
-		s.Note("programs built with the client of b008f8e accept the new key only after a statement with --older-programs")
+		s.Note("programs built with the 0.2.0 client library accept the new key only from a key rotation record " +
+			"signed with --older-programs")
 	}
 	if s.IsSet("out") {
 		return s.Save(s.String("out"), []byte(document+"\n"), command.PublicMode)
@@ -111,7 +124,8 @@ func limitKey(s *command.Session, statement *signed.Statement) (err error) {
 	}
 	switch older := s.Bool("older-programs"); {
 	case older && (statement.Adds == "" || statement.Revokes != "" || statement.Limits != nil):
-		return s.Usagef("--older-programs needs --adds, and goes with neither --revokes nor --limits: add the key first, and revoke with a second statement")
+		return s.Usagef("--older-programs needs --adds, and can't be combined with --revokes or --limits: " +
+			"add the key first, then revoke the old one with a second record")
 	case older:
 		statement.Limits = signed.NominalLimits()
 	}

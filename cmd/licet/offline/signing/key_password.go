@@ -100,7 +100,8 @@ func lock(key []byte, password string) ([]byte, error) {
 }
 
 var (
-	errLocked   = errors.New("it is protected in a way that licet does not know: `openssl pkcs8 -topk8 -v2 aes-256-cbc` writes it anew")
+	errLocked = errors.New("the key is encrypted in a format that licet doesn't support; " +
+		"re-encrypt it with `openssl pkcs8 -topk8 -v2 aes-256-cbc`")
 	errPassword = errors.New("the password is wrong")
 )
 
@@ -129,7 +130,7 @@ func unlockKey(s *command.Session, name string, text []byte) ([]byte, error) {
 	if block == nil || block.Type != lockedBlock {
 		return text, nil
 	}
-	password, err := s.AskPassword("Password of " + name)
+	password, err := s.AskPassword("Password for " + name)
 	if err != nil {
 		return nil, err
 	}

@@ -24,12 +24,19 @@ import (
 func Vendor() *cli.Command {
 	return command.Group("vendor", "sign and renew contracts as a vendor; needs no cluster",
 		command.Verb{
-			Name: "keygen", Usage: "create a key pair to sign contracts", Run: vendorKeygen,
+			Name: "keygen", Usage: "generate a key pair for signing contracts", Run: vendorKeygen,
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: here)"},
-				&cli.BoolFlag{Name: "password", Usage: "protect vendor.key with a password, which licet asks for, or takes from " + command.PasswordVariable},
+				&cli.StringFlag{
+					Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: the current directory)",
+				},
+				&cli.BoolFlag{
+					Name: "password",
+					Usage: "encrypt vendor.key with a password, " +
+						"which licet prompts for or reads from " + command.PasswordVariable,
+				},
 			},
-			About: "Keep vendor.key secret. Customers admit vendor.pub with `licet vendors add`. The command overwrites no file.",
+			About: "Keep vendor.key secret. Send vendor.pub to your customers, who add it to their cluster with\n" +
+				"`licet vendors add`. Existing files are never overwritten.",
 		}.Command(),
 		command.Verb{
 			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: vendorSign,
@@ -37,19 +44,27 @@ func Vendor() *cli.Command {
 			About: contractFileHelp + "\n\n" + signerHelp,
 		}.Command(),
 		command.Verb{
-			Name: "verify", Usage: "check a signed contract, and show it", Args: []string{"FILE"}, Run: vendorVerify,
+			Name: "verify", Usage: "verify a signed contract and show its contents", Args: []string{"FILE"},
+			Run:   vendorVerify,
 			Flags: []cli.Flag{&cli.StringFlag{Name: "public-key", Aliases: []string{"key"}, Usage: "`FILE` with the vendor's public key"}},
-			About: "Exit code 3: the contract is not genuine.",
+			About: "Exits with status 3 if the contract is not genuine.",
 		}.Command(),
 		command.Verb{
-			Name: "list", Usage: "list a directory's signed contracts by their end", Args: []string{"[DIRECTORY]"}, Run: vendorList,
-			About: "The command reads the files that end in .contract, here or in DIRECTORY, and does not check their signatures.\n" +
-				"UPDATES is the first day on which a product's updates end. That counts as an end, too.\n" +
-				"STATE says if a revision has not begun, or which one follows it. One that is followed stands beside that one.",
+			Name: "list", Usage: "list the signed contracts in a directory, ordered by expiry",
+			Args: []string{"[DIRECTORY]"}, Run: vendorList,
+			About: "Reads the .contract files in DIRECTORY, or in the current directory, without verifying their\n" +
+				"signatures.\n" +
+				"UPDATES is the earliest date on which updates expire for one of the products. A contract is\n" +
+				"sorted by that date if it comes before the contract's own end.\n" +
+				"STATE shows whether a revision has not begun yet, or which revision follows it. A revision that\n" +
+				"is followed by another is listed next to it.",
 		}.Command(),
 		command.Verb{
-			Name: "renew", Usage: "renew many contracts", Args: []string{"LIST"}, Run: vendorRenew,
-			Flags: signerFlags(&cli.StringFlag{Name: "dir", Usage: "`DIRECTORY` with the contracts (default: here)"}),
+			Name: "renew", Usage: "renew contracts in bulk", Args: []string{"LIST"}, Run: vendorRenew,
+			Flags: signerFlags(&cli.StringFlag{
+				Name:  "dir",
+				Usage: "`DIRECTORY` with the contracts (default: the current directory)",
+			}),
 			About: renewHelp + signerHelp,
 		}.Command(),
 		endorseVerb().Command(),
@@ -125,7 +140,10 @@ func vendorSign(s *command.Session) error {
 	}
 	contract, cluster, faults := parseContract(s.Args[0], text)
 	if faults != nil {
-		return &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(), Next: "Correct the contract; `licet help vendor sign` shows its form."}
+		return &command.Failure{
+			Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(),
+			Next: "Fix the contract file; `licet help vendor sign` shows the format.",
+		}
 	}
 	key, err := signerOf(s)
 	if err != nil {
@@ -152,18 +170,20 @@ func vendorSign(s *command.Session) error {
 // noteTerms says what a vendor may not expect of a contract's terms, also in clusters and programs of the release before them.
 func noteTerms(s *command.Session, c *signed.Contract) {
 	if len(c.Terms) > 0 {
-		s.Note("contract %s has terms, so a cluster with nodes of release b008f8e or earlier refuses it", c.ID)
+		s.Note("contract %s has license terms, so a cluster with nodes of release 0.2.0 or earlier rejects it", c.ID)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
 		if len(c.Terms[name].Values) > 0 {
-			s.Note("programs built with the client of b008f8e get seats of %s, but not its values", name)
+			s.Note("programs built with the 0.2.0 client library get seats of %s, but not its custom values", name)
 		}
 		switch b := c.Terms[name].Borrow; {
 		case b == nil:
 		case b.Moves != nil:
-			s.Note("%s has `moves`, so clusters and licet-seat of release a773668 or earlier can't borrow it", name)
+			s.Note("%s has `moves`, so it can't be borrowed with a cluster or licet-seat of release 0.4.0 or earlier",
+				name)
 		case b.Days > 0 && !b.EarlyReturn:
-			s.Note("a borrow of %s can't be returned early or revoked; `early_return: true` allows that", name)
+			s.Note("borrowed seats of %s can't be returned early or revoked; set `early_return: true` to allow that",
+				name)
 		}
 	}
 }

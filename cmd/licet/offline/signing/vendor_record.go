@@ -70,12 +70,14 @@ func mayReplace(s *command.Session, name string, c *signed.Contract, document st
 	if err != nil || before == nil || before.ID != c.ID {
 		return err
 	}
-	next := fmt.Sprintf("Set `revision: %d`, or move the file away if nobody has that contract.", before.Revision+1)
+	next := fmt.Sprintf("Set `revision: %d`, or move the file away if you haven't sent that revision to anybody.",
+		before.Revision+1)
 	switch {
 	case c.Revision < before.Revision:
 		return command.Usagef(next, "%s: %s already has revision %d of contract %s; revision %d is older", s.Name(), name, before.Revision, c.ID, c.Revision)
 	case c.Revision == before.Revision && !extends(text, document):
-		return command.Usagef(next, "%s: %s already has a revision %d of contract %s, with other content", s.Name(), name, c.Revision, c.ID)
+		return command.Usagef(next, "%s: %s already has revision %d of contract %s, with different content", s.Name(),
+			name, c.Revision, c.ID)
 	}
 	return nil
 }
@@ -95,7 +97,8 @@ func saveSigned(s *command.Session, name string, c *signed.Contract, document st
 		if err := s.Save(kept, []byte(text+"\n"), command.PublicMode); err != nil {
 			return err
 		}
-		s.Note("revision %d of contract %s begins on %s, and is now in %s; delete that file if the renewal is off", before.Revision, c.ID, noun.When(before.Start), kept)
+		s.Note("revision %d of contract %s begins on %s, and was moved to %s; "+
+			"delete that file if the renewal is cancelled", before.Revision, c.ID, noun.When(before.Start), kept)
 	}
 	return s.Save(name, []byte(document+"\n"), command.PublicMode)
 }
@@ -166,7 +169,7 @@ func vendorList(s *command.Session) error {
 			return err
 		}
 		if c == nil {
-			s.Note("%s has no signed contract", name)
+			s.Note("%s contains no signed contract", name)
 			continue
 		}
 		list = append(list, listed{
@@ -237,10 +240,13 @@ func readRecord(s *command.Session, dir string) (map[string]recorded, error) {
 		}
 		c, cluster, faults := parseContract(name, text)
 		if faults != nil {
-			return nil, &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(), Next: "Correct the contract; `licet help vendor sign` shows its form."}
+			return nil, &command.Failure{
+				Exit: command.ExitUsage, Code: "usage", Detail: faults.Error(),
+				Next: "Fix the contract file; `licet help vendor sign` shows the format.",
+			}
 		}
 		if other, twice := record[c.ID]; twice {
-			return nil, s.Usagef("%s and %s both have contract %s", other.file, name, c.ID)
+			return nil, s.Usagef("%s and %s both define contract %s", other.file, name, c.ID)
 		}
 		record[c.ID] = recorded{name, text, c, cluster}
 	}

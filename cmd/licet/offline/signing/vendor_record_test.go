@@ -22,7 +22,7 @@ func TestVendorRecord(t *testing.T) {
 	run.Want(t, command.ExitOK, "", sign...)
 	run.Want(t, command.ExitOK, "", sign...)
 	commandtest.Write(t, "a.yaml", text("a", "3", "2026-11-30"))
-	run.Want(t, command.ExitUsage, "already has a revision 3 of contract a, with other content", sign...)
+	run.Want(t, command.ExitUsage, "already has revision 3 of contract a, with different content", sign...)
 	commandtest.Write(t, "a.yaml", text("a", "2", "2026-12-31"))
 	run.Want(t, command.ExitUsage, "already has revision 3 of contract a; revision 2 is older", sign...)
 
@@ -34,7 +34,7 @@ func TestVendorRecord(t *testing.T) {
 
 	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
 	commandtest.Write(t, "list.csv", "id;expiry\r\na;2027-12-31\r\nnobody;2027-12-31\r\n")
-	run.Want(t, command.ExitUsage, "list.csv:3: no file of the directory has contract nobody", renew...)
+	run.Want(t, command.ExitUsage, "list.csv:3: no file in the directory defines contract nobody", renew...)
 	commandtest.Write(t, "list.csv", "a,2027-12-31\nb,tomorrow\n")
 	run.Want(t, command.ExitUsage, `expiry: "tomorrow" is neither a date`, renew...)
 	run.Want(t, command.ExitOK, "\na   3 ", "vendor", "list")
@@ -44,7 +44,7 @@ func TestVendorRecord(t *testing.T) {
 		t.Errorf("%v\n%s", err, a)
 	}
 	run.Want(t, command.ExitOK, "genuine", "vendor", "verify", "a.contract", "--public-key", "vendor.pub")
-	run.Want(t, command.ExitUsage, "contract a already lasts until", renew...)
+	run.Want(t, command.ExitUsage, "contract a is already valid until", renew...)
 }
 
 // A contract for one cluster can be signed again as it is, and one for any cluster can get its key; none loses it unseen.
@@ -58,7 +58,7 @@ func TestBoundContractIsSignedAgain(t *testing.T) {
 		run.Want(t, command.ExitOK, "", sign...)
 	}
 	commandtest.Write(t, "contract.yaml", commandtest.ContractYAML)
-	run.Want(t, command.ExitUsage, "already has a revision 2 of contract themis, with other content", sign...)
+	run.Want(t, command.ExitUsage, "already has revision 2 of contract themis, with different content", sign...)
 }
 
 // Perpetual licenses renew their updates, and the list shows whose end first.
@@ -80,7 +80,7 @@ func TestVendorRenewsUpdates(t *testing.T) {
 	}
 	renew := []string{"vendor", "renew", "list.csv", "--key", "vendor.key"}
 	for list, says := range map[string]string{
-		"b,2032-06-30": "name the products after the date", "b,2032-06-30,cae": `no end of updates for "cae"`, "a,2030-06-30": "already has updates of cad until",
+		"b,2032-06-30": "list the products after the date", "b,2032-06-30,cae": `no updates date for "cae"`, "a,2030-06-30": "already has updates of cad until",
 	} {
 		commandtest.Write(t, "list.csv", list)
 		run.Want(t, command.ExitUsage, says, renew...)
@@ -106,8 +106,8 @@ func TestVendorSignsTerms(t *testing.T) {
 	}
 	sign(command.ExitUsage, "a.yaml:9: products.solver.cost: the value is missing", "{uses: units}")
 	sign(command.ExitUsage, "a.yaml:9: products.solver.borrow.days: the value is missing", "{uses: units, cost: 1, borrow: {early_return: true}}")
-	if said := sign(command.ExitOK, "", "{uses: units, cost: 42, seat: person, sessions: 4, idle_minutes: 30, borrow: {days: 14}, values: {order: 0042}}"); !strings.Contains(said, "get seats of solver, but not its values") ||
-		!strings.Contains(said, "a borrow of solver can't be returned early") {
+	if said := sign(command.ExitOK, "", "{uses: units, cost: 42, seat: person, sessions: 4, idle_minutes: 30, borrow: {days: 14}, values: {order: 0042}}"); !strings.Contains(said, "get seats of solver, but not its custom values") ||
+		!strings.Contains(said, "borrowed seats of solver can't be returned early") {
 		t.Errorf("it says: %s", said)
 	}
 	run.Want(t, command.ExitOK, `each person takes one seat of solver, with at most 4 sessions

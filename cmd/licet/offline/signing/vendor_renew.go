@@ -17,12 +17,15 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-const renewHelp = `Each line of LIST has the id of a contract and its new expiry, such as acme-2026,2027-12-31. Updates that ended with the
-contract move with it. If the contract never expires, the date is the new end of its updates. With products after the
-date, only their updates move: acme,2027-12-31,editor,viewer.
-The directory has the contracts' texts in files that end in .yaml. licet changes revision and dates there, and writes each
-signed contract beside its text, into a file that ends in .contract. If one can't be renewed, none is.
-To turn a trial into a purchase, first remove trial_days from its text.
+const renewHelp = `LIST is a file in which each line has a contract id and its new expiry date, such as
+acme-2026,2027-12-31. Updates that expire together with the contract are extended too. If the
+contract never expires, the date extends only its updates. To extend only the updates of certain
+products, list them after the date: acme,2027-12-31,editor,viewer.
+
+The directory holds a .yaml file for each contract. licet updates the revision and the dates in
+that file, and writes the signed contract next to it as a .contract file. If any contract can't
+be renewed, none is. To turn a trial into a purchase, first remove trial_days from its file.
+
 `
 
 func vendorRenew(s *command.Session) error {
@@ -44,7 +47,8 @@ func vendorRenew(s *command.Session) error {
 	for _, w := range wanted {
 		old, ok := record[w.id]
 		if !ok {
-			faults = append(faults, fmt.Sprintf("%s:%d: no file of the directory has contract %.80s", s.Args[0], w.line, w.id))
+			faults = append(faults,
+				fmt.Sprintf("%s:%d: no file in the directory defines contract %.80s", s.Args[0], w.line, w.id))
 			continue
 		}
 		next, document, err := old.renew(w, key)
@@ -55,7 +59,8 @@ func vendorRenew(s *command.Session) error {
 		renewed, documents = append(renewed, next), append(documents, document)
 	}
 	if len(faults) > 0 {
-		return command.Usagef("Nothing was signed. Correct the list or the contracts, and run the command again.", "%s", strings.Join(faults, "\n"))
+		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",
+			strings.Join(faults, "\n"))
 	}
 	for i, x := range renewed {
 		if err := errors.Join(saveSigned(s, x.signedFile(), x.contract, documents[i]), s.Save(x.file, x.text, command.PublicMode)); err != nil {
@@ -92,15 +97,15 @@ func renewalsOf(s *command.Session, name string) (list []renewal, err error) {
 		case len(cells) == 0, i == 0 && strings.EqualFold(cells[0], "id"):
 			continue
 		case len(cells) < 2:
-			return nil, s.Usagef("%s:%d: a line has an id and a date, such as acme-2026,2027-12-31", name, i+1)
+			return nil, s.Usagef("%s:%d: each line needs an id and a date, such as acme-2026,2027-12-31", name, i+1)
 		case seen[cells[0]] != 0:
-			return nil, s.Usagef("%s:%d: contract %.80s is in line %d, too", name, i+1, cells[0], seen[cells[0]])
+			return nil, s.Usagef("%s:%d: contract %.80s is already on line %d", name, i+1, cells[0], seen[cells[0]])
 		}
 		seen[cells[0]] = i + 1
 		list = append(list, renewal{i + 1, cells[0], cells[1], cells[2:]})
 	}
 	if len(list) == 0 {
-		return nil, s.Usagef("%s: there is no contract in it", name)
+		return nil, s.Usagef("%s: the list contains no contracts", name)
 	}
 	return list, nil
 }
@@ -118,8 +123,8 @@ func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document s
 		return next, "", err
 	}
 	if days := r.contract.TrialDays; expiry && days > 0 {
-		return next, "", fmt.Errorf("contract %s is a trial, which ends after %s whatever its expiry is; to make it a "+
-			"purchase, remove trial_days from %s", r.contract.ID, noun.Count(days, "day"), r.file)
+		return next, "", fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
+			"to turn it into a purchase, remove trial_days from %s", r.contract.ID, noun.Count(days, "day"), r.file)
 	}
 	text := withField(r.text, "revision", strconv.FormatUint(revision+1, 10))
 	if expiry {
@@ -133,7 +138,7 @@ func (r recorded) renew(w renewal, key crypto.Signer) (next recorded, document s
 		return next, "", faults
 	}
 	if expiry && !c.Expiry.After(r.contract.Expiry) {
-		return next, "", fmt.Errorf("contract %s already lasts until %s", c.ID, noun.When(r.contract.Expiry))
+		return next, "", fmt.Errorf("contract %s is already valid until %s", c.ID, noun.When(r.contract.Expiry))
 	}
 	for _, name := range products {
 		if had := r.contract.Updates[name]; !c.Updates[name].After(had) {
@@ -154,7 +159,8 @@ func (w renewal) moves(c *signed.Contract) (expiry bool, products []string, err 
 	}
 	for _, name := range w.products {
 		if !slices.Contains(all, name) {
-			return false, nil, fmt.Errorf("contract %s has no end of updates for %.80q; a line has an id, a date and perhaps products", c.ID, name)
+			return false, nil, fmt.Errorf("contract %s has no updates date for %.80q; each line has an id, "+
+				"a date and optionally products", c.ID, name)
 		}
 	}
 	switch {
@@ -165,7 +171,8 @@ func (w renewal) moves(c *signed.Contract) (expiry bool, products []string, err 
 	case c.Expiry.Before(signed.Never) || len(all) == 0:
 		return true, endingAt(c.Expiry), nil
 	case len(endingAt(c.Updates[all[0]])) < len(all):
-		return false, nil, fmt.Errorf("the updates of contract %s end on different days; name the products after the date, such as %s,%s,%s", c.ID, c.ID, w.until, all[0])
+		return false, nil, fmt.Errorf("the updates of contract %s expire on different dates; "+
+			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, w.until, all[0])
 	}
 	return false, all, nil
 }

@@ -21,13 +21,18 @@ import (
 func signerFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "key", Usage: "`FILE` with the vendor's private key; with --sign-with, the public key"},
-		&cli.StringFlag{Name: "sign-with", Usage: "have `COMMAND` sign, for a key in a hardware token or a key service"},
+		&cli.StringFlag{
+			Name:  "sign-with",
+			Usage: "run `COMMAND` to sign, for a key in a hardware token or a key management service",
+		},
 	}, more...)
 }
 
 // signerHelp explains signerFlags.
-const signerHelp = "If the key has a password, licet asks for it, or takes it from " + command.PasswordVariable + ".\n" +
-	"COMMAND reads the text to sign from standard input, and prints the 64 bytes of its Ed25519 signature, plain or in base64."
+const signerHelp = "If the key has a password, licet prompts for it or reads it from " +
+	command.PasswordVariable + ".\n" +
+	"With --sign-with, COMMAND must read the text to sign from standard input, and print the\n" +
+	"64-byte Ed25519 signature, either raw or in base64."
 
 // signerOf is the vendor's key.
 func signerOf(s *command.Session) (crypto.Signer, error) {
@@ -42,7 +47,7 @@ func signerOf(s *command.Session) (crypto.Signer, error) {
 	if command := s.String("sign-with"); s.IsSet("sign-with") {
 		public, err := signed.ParsePublicKey(text)
 		if err != nil {
-			return nil, s.Usagef("--key: %s: %v; with --sign-with, it has the public key", name, err)
+			return nil, s.Usagef("--key: %s: %v; with --sign-with, --key must be the public key", name, err)
 		}
 		return outsideKey{s, command, public}, nil
 	}
@@ -93,7 +98,7 @@ func (k outsideKey) Sign(_ io.Reader, message []byte, _ crypto.SignerOpts) ([]by
 		}
 	}
 	if !ed25519.Verify(k.public, message, signature) {
-		return nil, fmt.Errorf("--sign-with: the signature is not by the key %s", signed.KeyID(k.public))
+		return nil, fmt.Errorf("--sign-with: the signature doesn't match the key %s", signed.KeyID(k.public))
 	}
 	return signature, nil
 }

@@ -163,7 +163,7 @@ func TestVerifyWithAMark(t *testing.T) {
 	later := append([]string{"verify", borrow(now.Add(time.Hour))}, whole[2:]...)
 	for _, args := range [][]string{later, whole, {"verify", license, "--public-key", "vendor.pub", "--mark", "mark"}} {
 		got := run.Want(t, command.ExitRefused, "the clock was turned back: it shows ", args...)
-		if !strings.Contains(got.Err, "next: Set the clock right.") {
+		if !strings.Contains(got.Err, "next: Correct the clock.") {
 			t.Errorf("%s", got.Err)
 		}
 	}

@@ -21,18 +21,34 @@ import (
 // Verify is `licet verify`.
 func Verify() *cli.Command {
 	return command.Verb{
-		Name: "verify", Usage: "check a license key, a borrow token or a signed usage report offline", Args: []string{"KEY"}, Run: verifySigned,
+		Name: "verify", Usage: "verify a license key, a borrow token or a signed usage report offline",
+		Args: []string{"KEY"}, Run: verifySigned,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "public-key", Usage: "`FILE` with the cluster's public keys (`licet cluster keys --out FILE`), or with the vendor's if KEY has a proof"},
-			&cli.StringFlag{Name: "user", Usage: "`USER` of the borrowed seats; a borrow token needs it"},
-			&cli.StringFlag{Name: "client", Usage: "`CLIENT` (host or device) of the borrowed seats; a borrow token needs it"},
-			&cli.StringFlag{Name: "mark", Usage: "keep the latest time in `FILE`, to notice a clock that was turned back by more than five minutes"},
-			&cli.StringFlag{Name: "at", Usage: "check for `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31"},
+			&cli.StringFlag{
+				Name: "public-key",
+				Usage: "`FILE` with the cluster's public keys (from `licet cluster keys --out FILE`), " +
+					"or with the vendor's public key if KEY includes a proof",
+			},
+			&cli.StringFlag{Name: "user", Usage: "`USER` who borrowed the seats; required for a borrow token"},
+			&cli.StringFlag{
+				Name: "client", Usage: "`HOST` or device that borrowed the seats; required for a borrow token",
+			},
+			&cli.StringFlag{
+				Name: "mark",
+				Usage: "record the latest time seen in `FILE`, " +
+					"to detect a clock that was turned back by more than five minutes",
+			},
+			&cli.StringFlag{
+				Name: "at", Usage: "verify as of `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31",
+			},
 		},
-		About: "KEY is the license key or the token, or a file with it; - reads standard input. The answer is valid, in grace or\n" +
+		About: "KEY is the license key, token or report itself, or a file that contains it (- reads standard\n" +
+			"input). A license key is reported as valid, in grace (expired, but within its grace period) or\n" +
 			"ended.\n" +
-			"Exit code 3: the key is not genuine, has ended, belongs to another user or client, or the clock was turned back.\n" +
-			"Only the cluster knows whether there is a newer key, or whether borrowed seats were returned.",
+			"Exits with status 3 if KEY is not genuine, has expired or belongs to another user or host, or\n" +
+			"if the clock was turned back.\n" +
+			"An offline check can't tell whether there is a newer key, or whether a borrowed seat was\n" +
+			"returned. Only the cluster knows that.",
 	}.Command()
 }
 
@@ -76,7 +92,7 @@ func verifySigned(s *command.Session) error {
 	case strings.HasPrefix(key, signed.UsageKind+"."):
 		return verifyUsage(s, text, v)
 	case key == "":
-		return command.Failf(command.ExitRefused, "Have it sent again.", "%s is empty", s.Args[0])
+		return command.Failf(command.ExitRefused, "Ask the sender for a new copy.", "%s is empty", s.Args[0])
 	}
 	return verifyKey(s, text, v, at)
 }
@@ -142,7 +158,8 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 		}
 	})
 	if err == nil && fault != nil {
-		return command.Failf(command.ExitRefused, nextFor(fault, "Check out again."), "lease %d: %s", b.Lease, faultText(fault))
+		return command.Failf(command.ExitRefused, nextFor(fault, "Borrow the seat again."), "lease %d: %s", b.Lease,
+			faultText(fault))
 	}
 	return err
 }
@@ -150,7 +167,9 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.
 func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 	u, err := v.VerifyUsage(text)
 	if err != nil {
-		return command.Failf(command.ExitRefused, "Ask the customer for the page, and for the cluster's public keys: `licet contract usage`, `licet cluster keys --out FILE`.", "the page is not genuine: %v", err)
+		return command.Failf(command.ExitRefused,
+			"Ask the customer for the signed usage report (`licet contract usage`) and the cluster's public keys "+
+				"(`licet cluster keys --out FILE`).", "the usage report is not genuine: %v", err)
 	}
 	return s.PrintOwn(u, func(p *command.Page) {
 		page := apiv1.ContractUsage{Contract: u.Contract, From: u.From, Until: u.Until, SetBack: u.SetBack, DetailedFrom: u.DetailedFrom}
@@ -184,9 +203,10 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 func nextFor(fault error, otherwise string) string {
 	switch {
 	case errors.Is(fault, client.ErrClockTurnedBack):
-		return "Set the clock right. If it was once ahead by mistake, remove the mark."
+		return "Correct the clock. If it was once set ahead by mistake, delete the --mark file."
 	case errors.Is(fault, client.ErrMarkUnreadable), errors.Is(fault, client.ErrMarkNotKept):
-		return "Look at the file of --mark and its directory. A mark that is damaged is begun anew once it is removed."
+		return "Check the --mark file and its directory. If the file is damaged, delete it, " +
+			"and licet creates a new one."
 	}
 	return otherwise
 }
@@ -222,24 +242,27 @@ func ShowUsage(p *command.Page, u apiv1.ContractUsage, more ...string) {
 	showPeaks(p, []string{"AREA", "MOST ACCOUNTS", "OVERDRAFT"}, u.Areas)
 	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
 		if x := u.Products[name]; x.EarlyReturns > 0 {
-			p.Line("Early returns of %s: %s with %.1f days left in all. Copies of the tokens work until they expire.",
+			p.Line("Early returns of %s: %s with %.1f days left in total. "+
+				"Copies of their tokens keep working until they expire.",
 				name, noun.Count(x.EarlyReturns, "borrowed seat"), float64(x.ReturnedSeconds)/86400)
 		}
 		if n := u.Products[name].FreedDark; n > 0 {
-			p.Line("An operator declared a site dark, and so freed %s of %s. Programs there may have gone on using them.", noun.Count(n, "seat"), name)
+			p.Line("An operator marked a site as down, which freed %s of %s. "+
+				"Programs at that site may have kept using them.", noun.Count(n, "seat"), name)
 		}
 	}
 	switch {
 	case u.DetailedFrom == nil:
-		p.Line("This page has no seat hours and no accounts. It does not show early returns either.")
+		p.Line("This report doesn't include seat hours, named users or early returns.")
 	case u.DetailedFrom.After(u.From):
-		p.Line("Seat hours and accounts are counted from %s.", noun.When(*u.DetailedFrom))
+		p.Line("Seat hours and named users are counted from %s.", noun.When(*u.DetailedFrom))
 	}
 	if u.SetBack != nil {
-		p.Line("On %s, the cluster's time was set back, or a program noticed that the cluster had gone on from an older copy of its data. More seats may have been in use.", noun.When(*u.SetBack))
+		p.Line("On %s, the cluster's clock was set back, or a program detected that the cluster was running from an "+
+			"older copy of its data. More seats may have been in use than this report shows.", noun.When(*u.SetBack))
 	}
 	for _, x := range u.ClockSetbacks {
-		p.Line("The time was set back from %s to %s (row %d of the audit trail).", noun.When(x.From), noun.When(x.To), x.Row)
+		p.Line("The clock was set back from %s to %s (audit entry %d).", noun.When(x.From), noun.When(x.To), x.Row)
 	}
 }
 
@@ -257,7 +280,8 @@ func showPeaks(p *command.Page, titles []string, lines map[string]apiv1.PeakUsag
 	}
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		if x := lines[name]; x.PeakUnits > 0 {
-			p.Line("The seats of %s took at most %s, and %.1f unit hours.", name, noun.Count(x.PeakUnits, "unit"), float64(x.UnitSeconds)/3600)
+			p.Line("The seats of %s used a peak of %s, and %.1f unit hours.", name, noun.Count(x.PeakUnits, "unit"),
+				float64(x.UnitSeconds)/3600)
 		}
 	}
 }
