@@ -50,7 +50,8 @@ func browserFlow(ctx context.Context, s *command.Session, config *oauth2.Config)
 
 	config.RedirectURL = "http://" + listener.Addr().String() + "/callback"
 	link := config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier))
-	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If none opens, use this link:\n  %s\n", command.Clean(link))
+	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If no browser opens, use this link:\n  %s\n",
+		command.Clean(link))
 	openBrowser(ctx, s, link)
 	select {
 	case <-ctx.Done():
@@ -68,7 +69,7 @@ func callback(state string, returned chan<- url.Values) http.HandlerFunc {
 	const page = "You can close this page, and go back to the terminal.\n"
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("state") != state {
-			http.Error(w, "This page belongs to another sign-in.", http.StatusBadRequest)
+			http.Error(w, "This page belongs to a different sign-in attempt.", http.StatusBadRequest)
 			return
 		}
 		// The page must be complete before the server closes.

@@ -23,11 +23,12 @@ func Login() *cli.Command {
 	return command.Verb{
 		Name: "login", Usage: "save the address of a cluster and your credentials", Args: []string{"[URL|FILE]"}, Run: login, New: true,
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "device", Usage: "sign in with a code on another device, instead of a browser on this one"}},
-		About: "Give the URL of a node, or of several with commas between them, or a connection file. Without either, you log in to the\n" +
-			"same cluster again. licet checks the credentials, and saves them in a file that only you can read.\n" +
-			"It takes the token from --token-file (- is standard input), the connection file or LICET_TOKEN. Without one, you sign in\n" +
-			"with your company account if the cluster has an OpenID Connect provider, or else licet asks for a token.\n" +
-			"It also saves --ca, --client-cert and --client-key.",
+		About: "Pass the URL of a node, a comma-separated list of URLs, or a connection file. Without an\n" +
+			"argument, you log in to the same cluster again. licet checks your credentials and saves them in\n" +
+			"a file that only you can read, together with --ca, --client-cert and --client-key.\n\n" +
+			"The token comes from --token-file (- reads standard input), the connection file or LICET_TOKEN.\n" +
+			"If there is no token, you sign in with your company account through the cluster's identity\n" +
+			"provider (OpenID Connect). If the cluster has no identity provider, licet prompts for a token.",
 	}.Command()
 }
 
@@ -35,7 +36,7 @@ func Login() *cli.Command {
 func Logout() *cli.Command {
 	return command.Verb{
 		Name: "logout", Usage: "delete the saved address and credentials", Run: logout, New: true,
-		About: "The token itself stays valid. `licet token revoke` revokes it.",
+		About: "The token itself stays valid. To revoke it, run `licet token revoke`.",
 	}.Command()
 }
 
@@ -93,8 +94,9 @@ func target(s *command.Session) (*saved, error) {
 		if err != nil {
 			return nil, err
 		}
-		if x.CA = connection.New(nil, nil, pem, "").CA; x.CA == "" {
-			return nil, s.Usagef("%s: %s has no certificate", source, name)
+		x.CA = connection.New(nil, nil, pem, "").CA
+		if x.CA == "" {
+			return nil, s.Usagef("%s: %s contains no certificate", source, name)
 		}
 	}
 	cert, _ := s.Setting("client-cert", "LICET_CLIENT_CERT")
@@ -115,12 +117,13 @@ func clusterAt(s *command.Session, given string) (*saved, error) {
 	case given == "":
 		before, err := load(s)
 		if err != nil || before == nil {
-			return nil, s.Usagef("the URL of a node, or a connection file, is missing")
+			return nil, s.Usagef("the URL of a node or a connection file is missing")
 		}
 		x.Login = before.Login
 		x.Token = ""
 	case strings.HasPrefix(given, "licet_"):
-		return nil, s.Usagef("this is a token, not a URL. Other users of this machine can see it now: revoke it")
+		return nil, s.Usagef("this is a token, not a URL. " +
+			"Other users of this machine may have seen it on the command line, so revoke it")
 	case isFile(given):
 		file, err := connection.Read(given)
 		if err != nil {
@@ -129,7 +132,8 @@ func clusterAt(s *command.Session, given string) (*saved, error) {
 		x.File = file
 	default:
 		for address := range strings.SplitSeq(given, ",") {
-			if address = strings.TrimRight(strings.TrimSpace(address), "/"); !strings.Contains(address, "://") {
+			address = strings.TrimRight(strings.TrimSpace(address), "/")
+			if !strings.Contains(address, "://") {
 				address = "https://" + address
 			}
 			x.Endpoints = append(x.Endpoints, address)
@@ -149,8 +153,12 @@ func (x *saved) findCredentials(s *command.Session) error {
 		return nil
 	}
 	token, err := s.Token()
-	if x.Token = token; err != nil || token != "" && !s.Bool("device") {
+	if err != nil {
 		return err
+	}
+	x.Token = token
+	if token != "" && !s.Bool("device") {
+		return nil
 	}
 	named, err := x.askForProvider(s)
 	switch {
@@ -159,13 +167,13 @@ func (x *saved) findCredentials(s *command.Session) error {
 	case named.Issuer != "":
 		return x.signIn(s, named)
 	case s.Bool("device"):
-		return s.Usagef("--device: the cluster names no OpenID Connect provider; log in with a token")
+		return s.Usagef("--device: the cluster has no OpenID Connect provider; log in with a token")
 	case x.ClientCert != "":
 		return nil
 	}
 	typed, err := s.AskSecret("Token")
 	if errors.Is(err, command.ErrNoTerminal) {
-		return s.Usagef("a token is missing; give it with --token-file FILE, or with --token-file - on standard input")
+		return s.Usagef("a token is missing; pass it with --token-file FILE, or with --token-file - on standard input")
 	}
 	x.Token = text.Word([]byte(typed))
 	return err

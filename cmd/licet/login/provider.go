@@ -45,13 +45,16 @@ func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
 	defer cancel()
 	config, err := discover(ctx, named)
 	if err != nil {
-		return command.Failf(command.ExitUnreachable, "If its CA is private, add it to the file of --ca. You can also log in with a token.",
-			"the OpenID Connect provider %s can't be used: %.300v", named.Issuer, err)
+		return command.Failf(command.ExitUnreachable,
+			"If the provider uses a private CA, add the CA certificate to the --ca file. "+
+				"You can also log in with a token.",
+			"can't use the OpenID Connect provider %s: %.300v", named.Issuer, err)
 	}
 	flow := browserFlow
 	switch hasDevice := strings.HasPrefix(config.Endpoint.DeviceAuthURL, "https://"); {
 	case s.Bool("device") && !hasDevice:
-		return s.Usagef("--device: the provider %s has no device flow; leave the flag out", named.Issuer)
+		return s.Usagef("--device: the identity provider %s doesn't support the device flow; omit the flag",
+			named.Issuer)
 	case hasDevice && (s.Bool("device") || browserOf(s) == ""):
 		flow = deviceFlow
 	}
@@ -62,18 +65,20 @@ func (x *saved) signIn(s *command.Session, named apiv1.LoginProvider) error {
 		answer, err = flow(ctx, s, config)
 	}
 	if err != nil {
-		return signInFailed(err, "Try again. If it keeps failing, an operator should check the provider's client "+named.ClientID+" (docs/roles.md).")
+		return signInFailed(err, "Try again. If it keeps failing, "+
+			"ask an operator to check the identity provider's client "+named.ClientID+" (docs/roles.md).")
 	}
 	x.Provider = &provider{Issuer: named.Issuer, ClientID: named.ClientID, TokenURL: config.Endpoint.TokenURL, Session: rand.Text()}
 	if answer.RefreshToken == "" {
-		s.Note("the provider gave no refresh token, so you have to log in again when this token expires")
+		s.Note("the identity provider issued no refresh token, " +
+			"so you will have to log in again when this token expires")
 	}
 	return x.take(answer)
 }
 
 func discover(ctx context.Context, named apiv1.LoginProvider) (*oauth2.Config, error) {
 	if !strings.HasPrefix(named.Issuer, "https://") {
-		return nil, errors.New("it has no https address")
+		return nil, errors.New("its URL doesn't use https")
 	}
 	found, err := gooidc.NewProvider(ctx, named.Issuer)
 	if err != nil {
@@ -82,7 +87,7 @@ func discover(ctx context.Context, named apiv1.LoginProvider) (*oauth2.Config, e
 	config := &oauth2.Config{ClientID: named.ClientID, Endpoint: found.Endpoint(), Scopes: []string{gooidc.ScopeOpenID, "email", "profile"}}
 	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client has no secret
 	if !strings.HasPrefix(config.Endpoint.AuthURL, "https://") || !strings.HasPrefix(config.Endpoint.TokenURL, "https://") {
-		return nil, errors.New("it names no https addresses for signing in")
+		return nil, errors.New("its authorization and token endpoints must use https")
 	}
 	var document struct {
 		Scopes []string `json:"scopes_supported"`
@@ -104,8 +109,10 @@ func (x *saved) withClient(ctx context.Context) context.Context {
 	}
 	roots.AppendCertsFromPEM(x.Authority())
 	return gooidc.ClientContext(ctx, &http.Client{
-		Timeout:       refreshTime,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("it redirects") },
+		Timeout: refreshTime,
+		CheckRedirect: func(*http.Request, []*http.Request) error {
+			return errors.New("the identity provider sent a redirect, which licet doesn't follow")
+		},
 		Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true,
 			TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
@@ -121,8 +128,9 @@ func (x *saved) take(answer *oauth2.Token) error {
 	text, _ := base64.RawURLEncoding.DecodeString(payload) // what is left of it is no JSON
 	var claims jwt.Claims
 	if json.Unmarshal(text, &claims) != nil || claims.Expiry == nil {
-		return command.Usagef("Run `licet login` again. If that doesn't help, an operator should allow the client the scope openid.",
-			"the answer of %s has no ID token", x.Provider.Issuer)
+		return command.Usagef("Run `licet login` again. If that doesn't help, "+
+			"ask an operator to allow the scope openid for licet's client at the identity provider.",
+			"the response from %s contains no ID token", x.Provider.Issuer)
 	}
 	x.Token, x.Provider.Expires = token, claims.Expiry.Time()
 	x.Provider.RefreshToken = cmp.Or(answer.RefreshToken, x.Provider.RefreshToken)
@@ -152,9 +160,9 @@ func errorCode(err error) string {
 		return ""
 	}
 	if refused.ErrorCode == "" {
-		// The library leaves the answer of the device endpoint unparsed.
+		// The library leaves the response of the device endpoint unparsed.
 		var body struct{ Error string }
-		_ = json.Unmarshal(refused.Body, &body)
+		_ = json.Unmarshal(refused.Body, &body) // a body that isn't JSON, such as a proxy's error page, has no code
 		return body.Error
 	}
 	return refused.ErrorCode
@@ -172,7 +180,7 @@ func signInFailed(err error, next string) error {
 	case errors.Is(err, context.Canceled):
 		return command.Failf(command.ExitInternal, "", "the sign-in was interrupted")
 	case errors.Is(err, context.DeadlineExceeded):
-		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in was not finished in time")
+		return command.Failf(command.ExitUnreachable, "Run the command again.", "the sign-in timed out")
 	}
 	return command.Failf(command.ExitRefused, next, "the sign-in failed: %s", reason(err))
 }

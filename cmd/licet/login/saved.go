@@ -30,7 +30,7 @@ type saved struct {
 func pathOf(s *command.Session) (string, error) {
 	dir := connection.UserDirectory(s.Getenv)
 	if dir == "" {
-		return "", s.Usagef("there is no directory for the login; set HOME or XDG_CONFIG_HOME")
+		return "", s.Usagef("there is no directory to save the login in; set HOME or XDG_CONFIG_HOME")
 	}
 	return filepath.Join(dir, fileName), nil
 }
@@ -140,7 +140,8 @@ func (r *refresher) refresh() error {
 	// Another command may have refreshed the token, or the user may have logged out or in elsewhere.
 	latest, _ := load(r.s)
 	if latest == nil || latest.Provider == nil || latest.Provider.Session != r.login.Provider.Session {
-		return command.Usagef("Run `licet login` again.", "the login has ended")
+		return command.Usagef("Run `licet login` again.",
+			"the saved login was removed or replaced while this command was running")
 	}
 	if latest.Token == r.login.Token || time.Until(latest.Provider.Expires) <= refreshEarly {
 		if err := latest.refresh(ctx); err != nil {

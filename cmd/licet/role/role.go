@@ -19,15 +19,25 @@ import (
 // Flags say which role somebody gets, and how far it reaches.
 func Flags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "role", Usage: "`ROLE`, see above"},
-		&cli.StringFlag{Name: "site", Usage: "`SITE` of a site-operator, or of who only reads reports"},
-		&cli.StringFlag{Name: "customer", Usage: "only what belongs to `CUSTOMER`, as its contracts name it"},
-		&cli.StringFlag{Name: "only", Usage: "cut the role down to a `TASK`: reports for an auditor, help-desk for a site-operator, observe for an operator"},
-		&cli.BoolFlag{Name: "names", Usage: "for a site-operator, or with --only reports: may see names in reports"},
-		&cli.StringFlag{Name: "instance", Usage: "`SERIAL` number of the instance; for a token, its name works too"},
-		&cli.StringFlag{Name: "pools", Usage: "comma-separated `LIST` of a client's pools; '*' is all, and 'VENDOR:*' all of a vendor, later ones included"},
-		&cli.StringFlag{Name: "vendor", Usage: "`NAME` of the vendor for the role vendor, if the cluster has several"},
-		&cli.StringFlag{Name: "user", Usage: "the only `USER` of a client (default: any)"},
+		&cli.StringFlag{Name: "role", Usage: "`ROLE` to assign, from the list above"},
+		&cli.StringFlag{Name: "site", Usage: "limit a site-operator, or --only reports, to `SITE`"},
+		&cli.StringFlag{Name: "customer", Usage: "limit access to `CUSTOMER`, as named in the customer's contracts"},
+		&cli.StringFlag{
+			Name: "only",
+			Usage: "restrict the role to one `TASK`: reports (auditor), " +
+				"help-desk (site-operator) or observe (operator)",
+		},
+		&cli.BoolFlag{Name: "names", Usage: "allow a site-operator, or --only reports, to see user names in reports"},
+		&cli.StringFlag{
+			Name: "instance", Usage: "`SERIAL` number of the instance; for a token, the instance's name also works",
+		},
+		&cli.StringFlag{
+			Name: "pools",
+			Usage: "comma-separated `LIST` of the pools a client may use; " +
+				"'*' means all pools and 'VENDOR:*' all of one vendor's, including future ones",
+		},
+		&cli.StringFlag{Name: "vendor", Usage: "vendor `NAME` for the vendor role, if the cluster has several vendors"},
+		&cli.StringFlag{Name: "user", Usage: "limit a client to one `USER` (default: any user)"},
 	}, more...)
 }
 
@@ -40,7 +50,8 @@ func Read(s *command.Session) (role fsm.Role, x fsm.Scope, err error) {
 	}
 	role, x.Site, x.User = fsm.Role(s.String("role")), s.String("site"), s.String("user")
 	x.Customer, x.Only, x.Names = s.String("customer"), s.String("only"), s.Bool("names")
-	if x.Vendor = s.String("vendor"); role == "" {
+	x.Vendor = s.String("vendor")
+	if role == "" {
 		role = fsm.RoleOfTask(x.Only)
 	}
 	if x.Pools, err = s.List("pools"); err != nil {
@@ -102,7 +113,7 @@ func Parse(text string) (role fsm.Role, x fsm.Scope, err error) {
 	}
 	role = fsm.Role(name)
 	if err := fsm.CheckRole(role, x); err != nil {
-		return "", x, fmt.Errorf("its role is not one that there is (%w)", err)
+		return "", x, fmt.Errorf("its role is invalid (%w)", err)
 	}
 	if Text(role, x) != text {
 		return "", x, errors.New("its role is malformed")
@@ -112,10 +123,13 @@ func Parse(text string) (role fsm.Role, x fsm.Scope, err error) {
 
 // Help lists the roles.
 const Help = `The roles are:
-  operator       does everything except change vendor keys; --only observe: runs licet observe
-  site-operator  changes the instances and pools of --site or --customer; --only help-desk: finds and ends seats
-  auditor        reads everything, changes nothing; --only reports: reads reports, without names
-  instance       manages the accounts of --instance and activates it
-  client         uses seats of --pools, for --user or for any user
-  vendor         loads the contracts of one --vendor, and answers its license requests
-docs/roles.md explains them.`
+  operator       can do everything except change vendor keys
+                 (with --only observe: can only run licet observe)
+  site-operator  manages the instances and pools of one --site or --customer
+                 (with --only help-desk: can only find users, explain denials and revoke seats)
+  auditor        can read everything except credentials, and can change nothing
+                 (with --only reports: can only read reports, without user names)
+  instance       activates one --instance and manages its named users
+  client         checks out seats from --pools, for one --user or for any user
+  vendor         loads the contracts of one --vendor and answers its license requests
+See docs/roles.md for details.`
