@@ -7,17 +7,23 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Curve has a column for each number of seats that a verdict has tried in a pool. It shows the missed needs, or how
-// long jobs wait if no person misses any.
+// Curve has a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
+// requests, or how long jobs wait if all people's requests are served.
 func Curve(pool report.PoolVerdict, target report.Target, measure string) *Figure {
 	const top, bottom = 22.0, 130.0
 	points := pool.Trial.Curve
-	f := &Figure{Kind: "curve", Label: "Missed needs, by " + measure + "s", Height: bottom + 24, Legend: []Key{{"today", "today"}, {"mean", "advised"}, {"limit", "target"}}}
-	unit := " missed"
+	f := &Figure{
+		Kind:   "curve",
+		Label:  "Unserved requests, by number of " + measure + "s",
+		Height: bottom + 24,
+		Legend: []Key{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
+	}
+	unit := " unserved"
 	height := func(x report.Scenario) float64 { return float64(x.Unmet) }
 	allowed := float64(target.MissedPerThousand*(points[0].Needs-points[0].Jobs-points[0].Held)) / 1000
 	if points[0].Unmet == 0 && points[0].Jobs > 0 {
-		f.Label, unit, allowed = "Minutes that a job waits, by "+measure+"s", " minutes", float64(target.JobWaitMinutes)
+		f.Label, unit, allowed = "Average job wait in minutes, by number of "+
+			measure+"s", " minutes", float64(target.JobWaitMinutes)
 		height = func(x report.Scenario) float64 { return x.JobWait / 60 }
 	}
 	most := allowed

@@ -56,7 +56,7 @@ func TestTimelineSumsTheReadersDays(t *testing.T) {
 		hours[i].Size = 12
 	}
 	f := Timeline(slices.Delete(hours, 3*24, 4*24), zone(t, "Europe/Paris"), "unit")
-	if got := strings.Join(f.Spots[1].Words, "|"); got != "Tue 3 Mar 2026|at most 10 of 10|2.5 on average|3 refusals" || len(f.Spots) != 6 {
+	if got := strings.Join(f.Spots[1].Words, "|"); got != "Tue 3 Mar 2026|peak 10 of 10|2.5 on average|3 denials" || len(f.Spots) != 6 {
 		t.Errorf("%d days, the second with %s", len(f.Spots), got)
 	}
 	if len(f.Lines) != 4 || f.Lines[0].X2 >= f.Lines[1].X1 || f.Lines[3].Y1 >= f.Lines[1].Y1 {
@@ -85,7 +85,7 @@ func TestWeekLeavesUnknownHoursEmpty(t *testing.T) {
 func TestBarsMarkTheirLimits(t *testing.T) {
 	f := Busiest([]report.Point{{Pool: "lyon", Peak: 5, Size: 5}, {Pool: "paris", Peak: 2, Size: 10}}).Figure()
 	full := slices.DeleteFunc(slices.Clone(f.Boxes), func(x Box) bool { return x.Class != "refused" })
-	if len(full) != 1 || full[0].Width != 50 || f.Lines[1].X1 != 100 || f.Spots[1].Words[1] != "at most: 2 of 10" {
+	if len(full) != 1 || full[0].Width != 50 || f.Lines[1].X1 != 100 || f.Spots[1].Words[1] != "peak: 2 of 10" {
 		t.Errorf("%+v", f)
 	}
 }

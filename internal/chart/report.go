@@ -11,7 +11,11 @@ import (
 
 // Denials has the requests of each group that got no seat at once.
 func Denials(counts []*report.DenialCount, by string) *Bars {
-	c := &Bars{Label: "Requests that got no seat at once, by " + by, Unit: "requests", inTime: by == "hour" || by == "day"}
+	c := &Bars{
+		Label:  "Requests that were denied or had to wait, by " + by,
+		Unit:   "requests",
+		inTime: by == "hour" || by == "day",
+	}
 	name := func(x *report.DenialCount) string { return cmp.Or(x.Of, noun.Spoken(x.Reason)) }
 	var requests uint64
 	for i, x := range counts {
@@ -37,7 +41,7 @@ func Denied(pool string, list []report.Scenario) *Bars {
 
 // Unmet compares how many would have gone without a seat. Unlike Denied, it counts somebody who asks again only once.
 func Unmet(list []report.Scenario) *Bars {
-	c := &Bars{Label: "Missed needs", Unit: "needs"}
+	c := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, x := range list {
 		c.Add(noun.Count(x.Size, "seat"), x.Unmet, 0)
 	}
@@ -46,7 +50,7 @@ func Unmet(list []report.Scenario) *Bars {
 
 // Held compares for how long seats have been held at a time.
 func Held(list []report.Holder, at time.Time) *Bars {
-	c := &Bars{Label: "Hours for which the seat is held", Unit: "hours"}
+	c := &Bars{Label: "Hours since checkout", Unit: "hours"}
 	for _, x := range list {
 		c.Add(x.User, uint64(max(0, at.Sub(x.Since).Hours())), 0)
 	}
@@ -55,7 +59,7 @@ func Held(list []report.Holder, at time.Time) *Bars {
 
 // Busiest compares the peaks of pools with their sizes.
 func Busiest(pools []report.Point) *Bars {
-	c := &Bars{Label: "Most in use at once", Unit: "at most"}
+	c := &Bars{Label: "Peak usage", Unit: "peak"}
 	for _, x := range pools {
 		c.Add(x.Pool, x.Peak, x.Size)
 	}
@@ -64,7 +68,7 @@ func Busiest(pools []report.Point) *Bars {
 
 // Peaks compares how full pools have been lately.
 func Peaks(list []report.Forecast) *Bars {
-	c := &Bars{Label: "Most seats in use in the last four weeks", Unit: "seats"}
+	c := &Bars{Label: "Peak usage in the last four weeks", Unit: "seats"}
 	for _, x := range list {
 		c.Add(x.Pool, x.Peak, x.Size)
 	}

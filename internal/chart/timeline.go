@@ -110,10 +110,10 @@ func Timeline(hours []report.Point, zone *time.Location, measure string) *Figure
 	for _, x := range sums {
 		t.top, t.refusals = max(t.top, x.Peak, x.Size), max(t.refusals, x.Denials)
 	}
-	t.Kind, t.Label = "timeline", fmt.Sprintf("Use in %ss, for each %s", measure, t.step)
-	t.Legend = []Key{{"peak", "most at once"}, {"mean", "average"}, {"limit", "capacity"}}
+	t.Kind, t.Label = "timeline", fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
+	t.Legend = []Key{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
 	if t.refusals > 0 {
-		t.Legend, t.bottom = append(t.Legend, Key{"refused", "refusals"}), stripBottom
+		t.Legend, t.bottom = append(t.Legend, Key{"refused", "denials"}), stripBottom
 	}
 	t.Height = t.bottom + 24
 	t.countAxis()
@@ -209,10 +209,12 @@ func (t *timeline) column(i int, x report.Point) {
 	}
 	bar("peak", t.y(float64(x.Peak)), plotBottom)
 	bar("mean", t.y(x.Average), plotBottom)
-	words := []string{t.step.title(x.From), fmt.Sprintf("at most %d of %d", x.Peak, x.Size), decimal(x.Average, 1) + " on average"}
+	words := []string{
+		t.step.title(x.From), fmt.Sprintf("peak %d of %d", x.Peak, x.Size), decimal(x.Average, 1) + " on average",
+	}
 	if x.Denials > 0 {
 		bar("refused", rounded(stripBottom-max(2, (stripBottom-stripTop)*float64(x.Denials)/float64(t.refusals)), 1), stripBottom)
-		words = append(words, noun.Count(x.Denials, "refusal"))
+		words = append(words, noun.Count(x.Denials, "denial"))
 	}
 	t.limit(left, right, t.y(float64(x.Size)))
 	t.spot(Box{X: left, Width: right - left, Y: plotTop, Height: t.bottom - plotTop}, plotTop+12, words...)

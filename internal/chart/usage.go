@@ -17,7 +17,9 @@ const mostLines = 6
 
 // Usage has the peaks over time, with the size as a line and a dot where checkouts were denied; of several pools the busiest.
 func Usage(points []report.Point, step time.Duration, split report.Split) Picture {
-	c := &chartdraw.Chart{Title: "Seats in use, the peak of each " + map[time.Duration]string{time.Hour: "hour", 24 * time.Hour: "day"}[step]}
+	c := &chartdraw.Chart{
+		Title: "Seats in use, peak per " + map[time.Duration]string{time.Hour: "hour", 24 * time.Hour: "day"}[step],
+	}
 	lines := linesOf(points)
 	var most uint64
 	for i, line := range lines[:min(len(lines), mostLines)] {
@@ -62,7 +64,10 @@ func stairs(name string, style chartdraw.Style, line []report.Point, step time.D
 
 // denialDots mark when checkouts were denied.
 func denialDots(line []report.Point, step time.Duration) []chartdraw.Series {
-	dots := chartdraw.ContinuousSeries{Name: "somebody was denied", Style: chartdraw.Style{StrokeColor: vermilion.WithAlpha(1), StrokeWidth: 0.01, DotColor: vermilion, DotWidth: 4}}
+	dots := chartdraw.ContinuousSeries{
+		Name:  "denials",
+		Style: chartdraw.Style{StrokeColor: vermilion.WithAlpha(1), StrokeWidth: 0.01, DotColor: vermilion, DotWidth: 4},
+	}
 	for _, p := range line {
 		if p.Denials > 0 {
 			dots.XValues, dots.YValues = append(dots.XValues, float64(p.From.Add(step/2).Unix())), append(dots.YValues, float64(p.Peak))
@@ -102,7 +107,8 @@ func Forecast(days []report.Point, list []report.Forecast, split report.Split) P
 	}
 	days = slices.DeleteFunc(slices.Clone(days), func(p report.Point) bool { return p.Pool != next.Pool || p.Product != next.Product })
 	c := Usage(days, 24*time.Hour, split).chart
-	c.Title = reportnoun.Whose(split, days[0]) + ": all seats will be in use about " + next.Exhausted.Format(time.DateOnly)
+	c.Title = reportnoun.Whose(split, days[0]) + ": all seats will be in use around " +
+		next.Exhausted.Format(time.DateOnly)
 	c.XAxis = timeAxis(append(days, report.Point{From: *next.Exhausted}), 24*time.Hour)
 	last := days[len(days)-1].From
 	ahead := []float64{float64(last.Unix()), float64(next.Exhausted.Unix())}
@@ -110,7 +116,8 @@ func Forecast(days []report.Point, list []report.Forecast, split report.Split) P
 	c.Series = append(c.Series,
 		chartdraw.ContinuousSeries{Style: chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}, XValues: ahead, YValues: []float64{size, size}},
 		chartdraw.ContinuousSeries{
-			Name: "busiest day of the week, if use goes on to grow", Style: chartdraw.Style{StrokeColor: vermilion, StrokeWidth: 2},
+			Name:    "busiest day of the week, if usage keeps growing",
+			Style:   chartdraw.Style{StrokeColor: vermilion, StrokeWidth: 2},
 			XValues: ahead, YValues: []float64{size - next.PerWeek/7*next.Exhausted.Sub(last).Hours()/24, size},
 		})
 	return Picture{c}

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// Week draws a heat map of the 168 hours of a week, with a dot where people were refused. Hours that
+// Week draws a heat map of the 168 hours of a week, with a dot where people were denied. Hours that
 // the report doesn't cover stay empty. It returns nil if it covers none.
 func Week(week []report.WeekHour, measure string) *Figure {
 	if !slices.ContainsFunc(week, func(x report.WeekHour) bool { return x.Hours > 0 }) {
@@ -20,9 +20,14 @@ func Week(week []report.WeekHour, measure string) *Figure {
 	for _, x := range week {
 		busiest, refusals = max(busiest, x.Average), max(refusals, x.Denials)
 	}
-	f := &Figure{Kind: "week", Label: "Average use in " + measure + "s", Height: 7*row + 20, Legend: []Key{{"idle", "0"}, {"mean", decimal(busiest, 1)}}}
+	f := &Figure{
+		Kind:   "week",
+		Label:  "Average usage in " + measure + "s",
+		Height: 7*row + 20,
+		Legend: []Key{{"idle", "0"}, {"mean", decimal(busiest, 1)}},
+	}
 	if refusals > 0 {
-		f.Legend = append(f.Legend, Key{"dot", "refusals"})
+		f.Legend = append(f.Legend, Key{"dot", "denials"})
 	}
 	for i, x := range week {
 		area := Box{X: Percent(x.Hour) * width, Width: width, Y: float64(i/24) * row, Height: row}
@@ -39,10 +44,14 @@ func Week(week []report.WeekHour, measure string) *Figure {
 		}
 		cell.Class, cell.Shade = "cell mean", rounded(0.1+0.9*x.Average/max(busiest, 1e-9), 2)
 		f.Boxes = append(f.Boxes, cell)
-		words := []string{fmt.Sprintf("%s %02d:00", x.Weekday, x.Hour), decimal(x.Average, 1) + " on average", fmt.Sprint("at most ", x.Peak)}
+		words := []string{
+			fmt.Sprintf("%s %02d:00", x.Weekday, x.Hour),
+			decimal(x.Average, 1) + " on average",
+			fmt.Sprint("peak ", x.Peak),
+		}
 		if x.Denials > 0 {
 			f.Dots = append(f.Dots, Dot{area.X + width/2, area.Y + row/2, rounded(1.5+3.5*math.Sqrt(float64(x.Denials)/float64(refusals)), 1)})
-			words = append(words, noun.Count(x.Denials, "refusal"))
+			words = append(words, noun.Count(x.Denials, "denial"))
 		}
 		f.spot(area, area.Y, words...)
 	}
