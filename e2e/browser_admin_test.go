@@ -15,35 +15,41 @@ func administration(t *testing.T, w *week) {
 	twoAdministrators(t, w)
 	rolesForColleagues(w)
 
-	b := w.dana().click("Contracts", "Vendors", "first", "Shares of sites: alpha", "Give a site a share")
-	b.fill("Site", "paris", "Users in staff", "10", "Seats of solver", "5").click("Save").sees("more than a share of 10").click("Confirm: Save").sees("Site paris", "It keeps them")
-	b.click("Give a site a share").fill("Site", "paris").click("Save").complains("Site", "has a share already").click("Cancel")
-	b.click("Remove: paris", "Remove the share").sees("No site has a share")
+	b := w.dana().click("Contracts", "Vendors", "first", "Site quotas: alpha", "Add a quota")
+	b.fill("Site", "paris", "Users in staff", "10", "Seats of solver", "5").
+		click("Save").sees("more than its quota of 10").click("Confirm: Save").sees("Site paris", "The site keeps them")
+	b.click("Add a quota").fill("Site", "paris").click("Save").complains("Site", "already has a quota").click("Cancel")
+	b.click("Remove: paris", "Remove the quota").sees("No site has a quota")
 
-	page := string(b.click("Back to the contract", "Usage for the vendor: alpha").sees("solver", "Seat hours").download("Download it, signed for the vendor"))
+	page := string(b.click("Back to the contract", "Signed usage report: alpha").
+		sees("solver", "Seat hours").download("Download the signed usage report"))
 	if !strings.HasPrefix(page, signed.UsageKind) {
-		t.Errorf("the page of usage is %.60q", page)
+		t.Errorf("the usage report is %.60q", page)
 	}
 
 	// The node sends this webhook's messages to itself, and has no certificate for that.
 	address := "https://" + strings.TrimPrefix(w.url("/hook/secret"), "http://")
-	b.click("Cluster", "Webhooks", "Add a webhook").fill("Name", "chat", "Address", "ftp://chat", "A server is lost", "on").click("Add the webhook").complains("Address", "https://")
-	b.fill("Address", address).click("Add the webhook").sees("A server is lost.", "not secret")
-	b.click("Test: chat", "Send the test").sees("The test is on its way", "chat")
-	b.click("Webhooks", "Remove: chat", "Remove the webhook").sees("There is no webhook yet")
+	b.click("Cluster", "Webhooks", "Add a webhook").
+		fill("Name", "chat", "URL", "ftp://chat", "A node is unreachable", "on").
+		click("Add the webhook").complains("URL", "https://")
+	b.fill("URL", address).click("Add the webhook").sees("A node is unreachable.", "not secret")
+	b.click("Test: chat", "Send the test").sees("The test notification is queued", "chat")
+	b.click("Webhooks", "Remove: chat", "Remove the webhook").sees("There are no webhooks yet")
 
 	b.open(w.url("/groups")).click("Create a group").fill("Name", "leavers", "People", "leaver@acme.example").click("Create the group").sees("1 member")
-	b.click("leaver@acme.example", "Forget this person").sees("1 other place").click("Confirm: Forget this person").sees("The person is forgotten")
-	b.open(w.url("/groups/leavers")).sees("The group is empty").click("Delete", "Confirm: Delete").sees("is deleted")
+	b.click("leaver@acme.example", "Erase personal data").
+		sees("1 other place").click("Confirm: Erase personal data").sees("The personal data was erased")
+	b.open(w.url("/groups/leavers")).sees("The group is empty").click("Delete", "Confirm: Delete").sees("was deleted")
 }
 
 // E4: one raises an instance's users while the other has the form open for a note.
 func twoAdministrators(t *testing.T, w *week) {
-	omar := w.omar().click("Instances", "portal-paris", "Change").fill("Note", "for the lab")
+	omar := w.omar().click("Instances", "portal-paris", "Edit").fill("Note", "for the lab")
 	was := omar.value("Users in staff")
 	users, _ := strconv.Atoi(was)
 	raised := strconv.Itoa(users + 2)
-	dana := w.dana().click("Instances", "portal-paris", "Change").fill("Users in staff", raised).click("Save").sees("It has a new license key")
+	dana := w.dana().click("Instances", "portal-paris", "Edit").
+		fill("Users in staff", raised).click("Save").sees("It has a new license key")
 	key := dana.click("License key").value("License key")
 	omar.click("Save").sees("nothing was saved", "they changed "+was+" to "+raised).click("Save").sees("for the lab", "not new license key")
 	if omar.click("License key").value("License key") != key {
@@ -62,9 +68,11 @@ func twoAdministrators(t *testing.T, w *week) {
 // R1: a role counts in a session that is open, and so does its end.
 func rolesForColleagues(w *week) {
 	eve := w.as("eve", "staff").sees("not Audit")
-	dana := w.dana().click("Cluster", "Roles", "Give a role").fill("Person", "Eve@acme.example", "Role", "site-operator").click("Give the role")
-	dana.complains("Only at this site", "Name the site").fill("Role", "read-only").click("Give the role").sees("change nothing").click("Confirm: Give the role")
+	dana := w.dana().click("Cluster", "Roles", "Assign a role").
+		fill("Person", "Eve@acme.example", "Role", "site-operator").click("Assign the role")
+	dana.complains("Only at this site", "Enter the site").
+		fill("Role", "read-only").click("Assign the role").sees("change nothing").click("Confirm: Assign the role")
 	eve.open(w.url("/pools")).sees("cad-lyon", "Audit", "not Create a pool")
-	dana.click("Take it away: Eve@acme.example", "Confirm: Take the role away").sees("Nobody has been given a role")
+	dana.click("Remove: Eve@acme.example", "Confirm: Remove the role").sees("No roles have been assigned")
 	eve.open(w.url("/pools")).sees("Your role does not allow this")
 }

@@ -18,9 +18,11 @@ import (
 func TestBrowserFirstSeat(t *testing.T) {
 	c := startCluster(t, setup{nodes: sites[:1], set: map[string]string{"cluster.vendor_keys": "[]", "backup.every": "0s"}})
 	b := newBrowser(t).signIn(c.Leader(), c.tokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
-	b.sees("Take your first seat", "Load a contract").click("Share your own seats").fill("Name", "Bancs d'essai Lyon", "Seats", "2")
+	b.sees("Check out your first seat", "Load a contract").
+		click("Create a resource pool").fill("Name", "Bancs d'essai Lyon", "Seats", "2")
 	b.click("Create the pool").complains("Name", "bancs-d-essai-lyon").click("Create the pool").sees("Done: pool bancs-d-essai-lyon")
-	link := b.click("Get the connection file", "Create the token", "Go on to the next step", "Get another file", "Create the token").find("Download the connection file")
+	link := b.click("Get the connection file", "Create the token",
+		"Continue to the next step", "Get another file", "Create the token").find("Download the connection file")
 	_, encoded, _ := strings.Cut(b.eval(link+".href"), ",")
 	file, err := base64.StdEncoding.DecodeString(encoded)
 	b.must(nil, err)
@@ -29,13 +31,13 @@ func TestBrowserFirstSeat(t *testing.T) {
 
 	// The overview looks different with the command.
 	clear(examined)
-	b.click("Go on to the next step")
+	b.click("Continue to the next step")
 	job := exec.CommandContext(t.Context(), "sh", "-c", b.eval(`document.querySelector("code").textContent`))
 	job.Dir, job.Env = downloads, []string{"HOME=" + downloads, "PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH")}
 	job.Stderr, job.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
 	job.Cancel = func() error { return syscall.Kill(-job.Process.Pid, syscall.SIGTERM) }
 	b.must(nil, job.Start())
-	b.sees("Your first seat is in use", "not Make a pool").click("Overview", "See it in its pool").sees("1 of 2")
+	b.sees("Your first seat is in use", "not 1. Create a pool").click("Overview", "View the pool").sees("1 of 2")
 	b.must(nil, job.Cancel())
 	_ = job.Wait() // it ends by the signal
 	b.click("Overview").sees("0 of 2", "not first seat")

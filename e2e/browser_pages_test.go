@@ -144,7 +144,8 @@ func everyPage(t *testing.T, w *week) {
 	b.must(seat, err)
 	defer seat.Close()
 	w.takes(apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: engineer, Count: 16, Queue: true}, "")
-	b.click("Cluster", "Roles", "Give a role").fill("Person", "fay@acme.example", "Role", "read-only").click("Give the role", "Confirm: Give the role")
+	b.click("Cluster", "Roles", "Assign a role").
+		fill("Person", "fay@acme.example", "Role", "read-only").click("Assign the role", "Confirm: Assign the role")
 	b.click("Keys", "Replace: the signing key", "Replace the key")
 
 	walked := map[string]bool{}

@@ -31,16 +31,19 @@ func refusedColleague(t *testing.T, w *week) {
 		w.takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: nina, Client: "=laptop"}, apiv1.CodePoolFull)
 	}
 
-	desk := w.helpDesk().searches("BERG").sees("holds nothing").click(nina)
-	desk.sees("Was refused sketch 3 times", "Pool sketch-lab had 1 of 1 seat in use", "It would not work now either", "not Forget")
+	desk := w.helpDesk().searches("BERG").sees("holds no seats").click(nina)
+	desk.sees("was denied sketch 3 times", "Pool sketch-lab had 1 of 1 seat in use",
+		"A checkout would still be denied now", "not Erase")
 	desk.fill("Product", "plotter").click("Would they get a seat?").sees("Yes, " + nina + " would get a seat of plotter")
-	desk.searches("berg").click(nina, "See who has the seats", engineer)
-	desk.at(phone).click("End: sketch on bench-7").fill("Reason", "left open").click("Confirm: End the seat").sees("has ended", "Lost a seat of sketch")
-	desk.at(laptop).searches("=LAP").click(nina).sees("It would work now")
+	desk.searches("berg").click(nina, "View seats in use", engineer)
+	desk.at(phone).click("Revoke: sketch on bench-7").
+		fill("Reason", "left open").click("Confirm: Revoke the seat").sees("was revoked", "lost a seat of sketch")
+	desk.at(laptop).searches("=LAP").click(nina).sees("A checkout would succeed now")
 
-	own := w.engineer().click("My seats").sees("desk@acme.example ended your seat of sketch on bench-7, and noted “left open”")
-	own.searches("berg").sees("Nothing is found", "not nina")
-	own.open(w.url("/people/"+nina)).sees("This is not you", "not refused")
+	own := w.engineer().
+		click("My seats").sees("desk@acme.example revoked your seat of sketch on bench-7, with the note “left open”")
+	own.searches("berg").sees("No results", "not nina")
+	own.open(w.url("/people/"+nina)).sees("This is not you", "not denied")
 
 	w.on(w.nodes[0], "pool", "change", "--name", "sketch-lab", "--size", "2")
 	paris, err := time.LoadLocation("Europe/Paris")
@@ -49,7 +52,9 @@ func refusedColleague(t *testing.T, w *week) {
 	}
 	day := func(ago int) string { return time.Now().In(paris).AddDate(0, 0, -ago).Format(time.DateOnly) }
 	b := w.dana().click("Audit").fill("First day", day(1), "Show", "changes").click("Find")
-	b.sees("changed pool sketch-lab: size from 1 to 2", "desk@acme.example ended "+engineer+"'s seat of sketch", "not was refused sketch", "not cad-lyon from contract")
-	b.fill("Show", "refusals", "Person", nina).click("Find").downloads("Download as a spreadsheet", nina+" was refused sketch on =laptop. Pool sketch-lab had 1 of 1 seat in use.")
-	b.fill("First day", day(9), "Last day", day(2)).click("Find").sees("Nothing is found")
+	b.sees("changed pool sketch-lab: size from 1 to 2", "desk@acme.example revoked "+engineer+"'s seat of sketch",
+		"not was denied sketch", "not cad-lyon from contract")
+	b.fill("Show", "refusals", "User", nina).click("Find").downloads("Download as a spreadsheet",
+		nina+" was denied sketch on =laptop. Pool sketch-lab had 1 of 1 seat in use.")
+	b.fill("First day", day(9), "Last day", day(2)).click("Find").sees("No entries found")
 }

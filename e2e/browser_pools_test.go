@@ -17,19 +17,23 @@ func renewal(t *testing.T, w *week) {
 		return w.sign(fmt.Sprintf("id: delta\nrevision: %d\ncustomer: Acme SA\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: %s\ngrace_days: 14\n"+
 			"users: {staff: %d}\nproducts: {flow: {model: floating, quantity: %d}}\n", number, lastDay.Format(time.DateOnly), users, seats))
 	}
-	term := lastDay.Format("2 Jan 2006") + ", with grace until " + lastDay.AddDate(0, 0, 14).Format("2 Jan 2006")
+	term := lastDay.Format("2 Jan 2006") + ", with a grace period until " + lastDay.AddDate(0, 0, 14).
+		Format("2 Jan 2006")
 	w.dana().must(w.http.PutContract(t.Context(), revision(1, 21, 2)))
 
 	b := w.dana().sees("on "+term).click("Contracts", "delta").sees("from 1 Jan 2026 until " + term).click("Create a pool")
 	b.fill("Name", "cad-lyon", "Seats", "22", "Requests that may wait", "many", "Site", "Le Havre").click("Create the pool")
 	b.complains("Name", "cad-lyon").complains("Seats", "21").complains("Requests that may wait", "whole number").complains("Site", "Le Havre")
 	b.fill("Name", "flow-lyon", "Seats", "10", "Requests that may wait", "9", "Site", "lyon", "Requests of one person that may wait", "2", "Seats of flow that nobody may borrow", "3")
-	b.fill("People there keep working for", "4 hours").click("Create the pool").sees("until "+term, "ride out a cut for 4 hours")
+	b.fill("People there keep working for", "4 hours").
+		click("Create the pool").sees("until "+term, "its seats stay valid for 4 hours")
 	b.click("Contracts", "delta", "Create a pool").fill("Name", "flow-spare", "Seats", "15", "Use only seats that other pools leave free", "on").click("Create the pool")
 	w.takes(apiv1.Checkout{Pool: "flow-spare", Product: "flow", User: "ann@acme.example", Count: 11}, "")
 	w.takes(apiv1.Checkout{Pool: "flow-lyon", Product: "flow", User: "bob@acme.example", Count: 7}, "")
-	b.sees("11 of 11 seats in use", "This pool is full", "only 11 of its 15 seats for flow: the rest is promised to other pools")
-	b.click("Pools", "flow-lyon", "Change").fill("Seats", "5").click("Save").sees("Nothing has changed yet", "5 seats instead of 10, with 7 in use").click("Cancel").sees("7 of 10")
+	b.sees("11 of 11 seats in use", "This pool is full",
+		"only 11 of its 15 seats for flow: the rest is allocated to other pools")
+	b.click("Pools", "flow-lyon", "Edit").fill("Seats", "5").click("Save").
+		sees("Nothing has changed yet", "5 seats instead of 10, with 7 in use").click("Cancel").sees("7 of 10")
 
 	wiki, err := w.http.CreateInstanceFor(t.Context(), apiv1.InstanceCreation{Contract: "delta", Name: "wiki", Allocation: apiv1.Quantities{"staff": 2}})
 	b.must(wiki, err)
@@ -38,11 +42,16 @@ func renewal(t *testing.T, w *week) {
 		staff = append(staff, apiv1.ListedAccount{Name: name, Area: "staff"})
 	}
 	b.must(w.http.SyncAccounts(t.Context(), wiki.Value.Serial, staff))
-	b.click("Overview").sees("Area staff of wiki is full. 3 people wait.", "Ask for more")
+	b.click("Overview").sees("Area staff of wiki is full. 3 people are waiting.", "Request more")
 
 	b.click("Contracts", "Load a contract").fill("Or paste its text", revision(2, 10, 4)).click("Load the contract")
-	b.sees("Pool flow-lyon will stop giving out flow", "Pool flow-spare will stop giving out flow").click("Confirm: Load the contract")
-	b.click("Pools").sees("flow-lyon gives out no seats: more are in use than the contract grants", "flow-spare gives out no seats: all are promised to other pools")
-	b.click("Overview").sees("Pool flow-lyon gives out no seats").click("Give it more users and let them in: wiki, staff").sees("2 accounts become active: zoe, cid", "1 person still waits")
-	b.click("Confirm: Let them in").sees("2 people were let in", "4 of 4", "zoe staff active", "dan staff blocked", "Ask for more")
+	b.sees("Pool flow-lyon will stop granting flow", "Pool flow-spare will stop granting flow").
+		click("Confirm: Load the contract")
+	b.click("Pools").sees("flow-lyon can't grant seats: more seats are in use than the contract grants",
+		"flow-spare can't grant seats: all seats are allocated to other pools")
+	b.click("Overview").sees("Pool flow-lyon can't grant seats").
+		click("Allocate more and activate waiting users: wiki, staff").
+		sees("2 users will be activated: zoe, cid", "1 person will still be waiting")
+	b.click("Confirm: Activate waiting users").
+		sees("2 users were activated", "4 of 4", "zoe staff active", "dan staff blocked", "Request more")
 }

@@ -35,7 +35,7 @@ func historyBegins(now time.Time) time.Time {
 // changes a pool.
 func productsAndTheirVerdicts(t *testing.T, w *week) {
 	b := w.dana().click("Products").sees("to Lyon", "You could give up", "saves")
-	b.click("cad").sees("You need no more seats", "The week in cad-lyon", "cc-4100", "pool full")
+	b.click("cad").sees("You don't need more seats", "Weekly pattern in cad-lyon", "cc-4100", "pool full")
 	if *readmePicture != "" {
 		b.productPicture(*readmePicture)
 		return
@@ -53,7 +53,7 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 		}
 	}
 	b.at(laptop).hover("h1").eval(`document.querySelector(".chart .skip").focus(), ""`)
-	if inBrowser(b, chromedp.KeyEvent(kb.Tab)); strings.Count(tips(), "at most") != 1 {
+	if inBrowser(b, chromedp.KeyEvent(kb.Tab)); strings.Count(tips(), "peak") != 1 {
 		t.Errorf("the keyboard shows %q", tips())
 	}
 	b.downloads("Download as a spreadsheet: Seat hours in the last 12 months", "cc-4100")
@@ -70,20 +70,23 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 	}
 	before, total := sizes()
 	button := b.click("Products", "cad").eval(`document.querySelector(".verdict .first").textContent`)
-	b.click(button).sees("Pool cad-lyon has", fmt.Sprint("instead of ", before))
+	b.click(button).sees("Pool cad-lyon will have", fmt.Sprint("instead of ", before))
 	w.omar().open(w.url("/pools/cad-lyon/change")).fill("Note", "for the design office").click("Save")
-	b.click("Confirm: Move them").sees("Somebody has changed pool cad-lyon", "nothing was moved")
+	b.click("Confirm: Move the seats").sees("Somebody has changed pool cad-lyon", "nothing was moved")
 	if lyon, all := sizes(); lyon != before || all != total {
 		t.Fatalf("a refused move left Lyon %d of %d seats", lyon, all)
 	}
-	b.click("Cancel", button, "Confirm: Move them").sees("The move is done", "You could give up", "not to Lyon")
+	b.click("Cancel", button, "Confirm: Move the seats").
+		sees("The seats were moved", "You could give up", "not to Lyon")
 	if lyon, all := sizes(); button != fmt.Sprintf("Move %d seats to Lyon", lyon-before) || all != total {
 		t.Errorf("after %q, Lyon has %d of %d seats instead of %d of %d", button, lyon, all, before, total)
 	}
-	const price = "One seat or unit for a year, in EUR"
-	b.click("Change the price").fill(price, "4,300").click("Save").sees("is not a price").fill(price, "4300").click("Save").sees("A seat costs 4,300 EUR a year")
+	const price = "Price per seat or unit per year, in EUR"
+	b.click("Edit the price").fill(price, "4,300").
+		click("Save").sees("is not a price").fill(price, "4300").click("Save").sees("A seat costs 4,300 EUR a year")
 	b.click("Products", "Prepare the renewal").fill("Contract", "beta").click("Show").sees("Renewal of contract beta", "4,300 EUR", "not render").click("Products", "cad")
-	b.fill("Time", "today", "Pool", "cad-paris", "Seat hours by", "site").click("Show").sees("Use of cad-paris today", "for each hour")
+	b.fill("Period", "today", "Pool", "cad-paris", "Seat hours by", "site").
+		click("Show").sees("Usage of cad-paris today", "per hour")
 }
 
 // productPicture saves a product's page down to its heat map, with the pointer on a week.

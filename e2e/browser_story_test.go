@@ -20,7 +20,7 @@ func manager(t *testing.T, c *Cluster, n *Node, contract string) *browser {
 	if a, err := c.http.Contracts(t.Context(), client.ContractPage{}); err != nil || len(a.Value.Contracts) > 0 {
 		t.Fatalf("after the dry run: %v, %v", a, err)
 	}
-	return b.click("Confirm: Load the contract").sees("The contract is loaded")
+	return b.click("Confirm: Load the contract").sees("The contract was loaded")
 }
 
 func (b *browser) createInstance(name, users string) *browser {
@@ -44,59 +44,68 @@ func TestBrowserThemis(t *testing.T) {
 	b.must(c.http.Activate(t.Context(), key, apiv1.Quantities{"primary": 12}))
 
 	other := c.Follower()
-	b.open(other.URL()).click("Instances", "Bordeaux", "Change").fill("Users in primary", "10").click("Save").sees("Nothing has changed yet", "2 accounts must go")
+	b.open(other.URL()).click("Instances", "Bordeaux", "Edit").
+		fill("Users in primary", "10").click("Save").sees("Nothing has changed yet", "Block or delete 2 users")
 	killed := c.Leader()
 	if killed == other {
 		killed = first // a busy machine has caused an election
 	}
 	killed.Kill()
-	b.click("Confirm: Save").sees("Bordeaux is changed", "12 of 10", "reports only their number")
-	b.click("Overview").sees("things need you", "2 accounts must go", "Server "+killed.id+" is away")
-	b.click("See what to do: " + killed.id).sees("2 of 3 voters are well")
-	b.click("Instances", "Lyon", "Remove").sees("gets back 10 users").click("Confirm: Remove the instance")
+	b.click("Confirm: Save").sees("Bordeaux was updated", "12 of 10", "reports only their number")
+	b.click("Overview").sees("items need attention", "Block or delete 2 users", "Node "+killed.id+" is unreachable")
+	b.click("View health checks: " + killed.id).sees("2 of 3 voters are healthy")
+	b.click("Instances", "Lyon", "Remove").sees("will get back 10 users").click("Confirm: Remove the instance")
 	b.createInstance("Nantes", "15").click("Contracts", "themis").sees("30 of 30")
 }
 
 func TestBrowserClaromentis(t *testing.T) {
 	c := startCluster(t, setup{nodes: sites[:1]})
 	b := manager(t, c, c.Leader(), contractYAML("intranet", 1, 3)+"  extranet: 5\n").createInstance("portal", "3")
-	b.click("Import a list").fill("File", c.write("twice.csv", "name,area\nann,primary\nann,primary\n")).click("Import").complains("File", "Line 3")
+	b.click("Import users").fill("File", c.write("twice.csv", "name,area\nann,primary\nann,primary\n")).
+		click("Import").complains("File", "Line 3")
 	b.fill("File", c.write("staff.csv", "\ufeffName;Area\r\nann;primary\r\nbob;primary\r\nZoë;primary\r\n")).click("Import").sees("3 active").click("Confirm: Import")
-	b.sees("3 of 3", "Area primary of portal is full").click("Add an account").fill("Name", "dan").click("Add the account").complains("Area", "3")
-	b.click("Cancel", "Import a list").fill("File", c.write("more.csv", "name,area\nann,primary\ndan,primary\n"), "Treat it like a directory", "on")
+	b.sees("3 of 3", "Area primary of portal is full").
+		click("Add a user").fill("Name", "dan").click("Add the user").complains("Area", "3")
+	b.click("Cancel", "Import users").fill("File",
+		c.write("more.csv", "name,area\nann,primary\ndan,primary\n"), "Synchronise, as with a directory", "on")
 	b.click("Import").sees("1 added as blocked").click("Confirm: Import").sees("dan primary blocked")
 	b.downloads("Download the list", "account state", "Zoë", "No")
 	b.click("Block: bob", "Confirm: Block", "Unblock: dan", "Confirm: Unblock", "Delete: bob", "Confirm: Delete").sees("dan primary active", "not bob primary")
-	b.types("Find an account", "zo").sees("Zoë", "not ann primary")
+	b.types("Find a user", "zo").sees("Zoë", "not ann primary")
 
-	b.click("Ask for more: primary").fill("How many?", "4").click("Send the request").complains("How many?", "5")
+	b.click("Request more: primary").fill("How many?", "4").click("Send the request").complains("How many?", "5")
 	b.fill("How many?", "5").click("Send the request").sees("5 more users in primary", "none yet")
-	b.click("Ask for more").fill("What do you need?", "users in primary", "How many?", "2", "Move them from another area?", "extranet").click("Send the request")
+	b.click("Request more").fill("What do you need?",
+		"users in primary", "How many?", "2", "Move them from another area?", "extranet").click("Send the request")
 	b.click("Withdraw: 2 users moved from extranet to primary", "Withdraw").sees("withdrawn")
 	b.click("Contracts", "Load a contract").fill("Or paste its text", "Dear customer").click("Load the contract").complains("Or paste its text", "signed document")
 	b.fill("Or paste its text", c.sign(contractYAML("intranet", 2, 8)+"  extranet: 5\nanswers: [1]\n")).click("Load the contract").sees("8 users instead of 3")
 	b.click("Confirm: Load the contract").sees("answered by revision 2")
-	b.click("Change the address").fill("E-mail address", "it").click("Save").complains("E-mail address", "address")
+	b.click("Edit the address").fill("E-mail address", "it").click("Save").complains("E-mail address", "address")
 	b.fill("E-mail address", "it@acme.example").click("Save").sees("go to it@acme.example")
-	b.click("Audit").fill("Person", "Bob").click("Find").sees("blocked", "deleted", "bob", "not dan")
+	b.click("Audit").fill("User", "Bob").click("Find").sees("blocked", "deleted", "bob", "not dan")
 }
 
 func TestBrowserNitroLM(t *testing.T) {
 	id := startOpenID(t)
 	c := startCluster(t, id.setup())
 	b := manager(t, c, c.Follower(), contractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
-	b.click("Create a pool").fill("Name", "ab", "Seats", "11").sees("keep working for 4 hours", "stay taken that long")
-	b.click("Create the pool").complains("Lend a", "at least one product")
-	b.fill("Lend a", "on", "Lend b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").click("Create the pool").complains("Days for which a may be borrowed", "3650")
+	b.click("Create a pool").fill("Name", "ab", "Seats", "11").
+		sees("keep working for 4 hours", "stay in use for that long")
+	b.click("Create the pool").complains("Include a", "at least one product")
+	b.fill("Include a", "on", "Include b", "on", "Most seats of a", "3", "Days for which a may be borrowed", "7000").
+		click("Create the pool").complains("Days for which a may be borrowed", "3650")
 	b.fill("Days for which a may be borrowed", "7").click("Create the pool").complains("Seats", "10")
 	b.fill("Seats", "10", "Requests that may wait", "9", "Time to take a seat that is offered", "10 minutes", "Valid until", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
-	b.click("Who may use it", "Change: the whole pool").fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
+	b.click("Access rules", "Edit: the whole pool").
+		fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
 	b.fill("Allowed domains", "acme.example", "Allowed addresses", "guest@other.example").click("Save")
 	for user, answer := range map[string]string{"ann@acme.example": "Yes", "eve@other.example": "No", "guest@other.example": "Yes"} {
-		b.fill("Person", user).click("Would they get a seat?").sees(answer + ", " + user)
+		b.fill("User", user).click("Would they get a seat?").sees(answer + ", " + user)
 	}
-	b.click("Reserve seats").fill("Product", "b", "Name of the reservation", "night", "Seats", "2", "For these groups", "batch").click("Save").sees("b night 2 batch")
-	b.click("Change: night").fill("Seats", "0").click("Save").sees("No seats are reserved")
+	b.click("Reserve seats").fill("Product", "b",
+		"Reservation name", "night", "Seats", "2", "For these groups", "batch").click("Save").sees("b night 2 batch")
+	b.click("Edit: night").fill("Seats", "0").click("Save").sees("No seats are reserved")
 
 	b.click("Back to the pool")
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Client: "home-pc", Count: 3}, "")
@@ -104,50 +113,61 @@ func TestBrowserNitroLM(t *testing.T) {
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example", Client: "=1+1", Count: 6}, "")
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example"}, "")
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "cid@acme.example", Queue: true}, "")
-	b.sees("10 of 10 seats in use", "1 cid@acme.example").types("Find a person or machine", "home").sees("ann@", "not bob@")
-	b.click("Overview").sees("Pool ab is full. 1 request waits, first cid@acme.example")
-	b.click("Reports", "Idle seats").sees("has since taken a seat on ws").downloads("Download as a spreadsheet", "=1+1")
-	b.click("End: bob@acme.example on =1+1").sees("loses b (6 seats)").fill("Reason", "went home").click("Confirm: End the seat").sees("a seat is offered")
-	b.click("Who was refused").sees("not ann@").click(b.eval(`document.querySelector("td a.button").ariaLabel`)).sees("Why bob@acme.example was refused", "at most 3 seats of a, and had 3 in use")
+	b.sees("10 of 10 seats in use", "1 cid@acme.example").types("Find a user or host", "home").sees("ann@", "not bob@")
+	b.click("Overview").sees("Pool ab is full. 1 request is waiting; cid@acme.example is first")
+	b.click("Reports", "Idle seats").sees("has since checked out a seat on ws").
+		downloads("Download as a spreadsheet", "=1+1")
+	b.click("Revoke: bob@acme.example on =1+1").sees("will lose b (6 seats)").
+		fill("Reason", "went home").click("Confirm: Revoke the seat").sees("a seat is offered")
+	b.click("Denials").sees("not ann@").click(b.eval(`document.querySelector("td a.button").ariaLabel`)).
+		sees("Why bob@acme.example was denied a seat", "at most 3 seats of a, and had 3 in use")
 	b.click("Would it work now?").sees("No, bob@acme.example")
-	b.click("Audit").fill("Person", "bob@acme.example").click("Find").sees("ended bob@acme.example's 6 seats of b on =1+1, and noted “went home”", "bob@acme.example took b")
+	b.click("Audit").fill("User", "bob@acme.example").click("Find").sees(
+		"revoked bob@acme.example's 6 seats of b on =1+1, with the note “went home”", "bob@acme.example checked out b")
 	b.click("Reports", "Usage").sees("ab 10").click("ab").downloads("Download as a spreadsheet", "Time (Europe/Paris)", "10")
-	b.click("Reports", "Refusals").sees("cap reached 1 0 0 1 1 yes").click("Reports", "Forecast").sees("No whole day")
+	b.click("Reports", "Denials").sees("cap reached 1 0 0 1 1 yes").click("Reports", "Forecast").sees("No full day")
 	b.click("Reports", "What if").fill("Pool", "ab", "Also try this many seats", "8").click("Show").sees("8 -2 5", "20 10 5")
-	b.click("Pools", "ab", "Who may use it", "Change: a").fill("Addresses that are kept out", "ann@acme.example").click("Save").sees("Nothing has changed yet", "in use: ann@")
+	b.click("Pools", "ab", "Access rules", "Edit: a").fill("Addresses that are kept out", "ann@acme.example").
+		click("Save").sees("Nothing has changed yet", "in use: ann@")
 
 	// ann has no role. She has left a program open at home, and waits for it at her desk.
 	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Queue: true}, "")
 	id.signsIn(t, "ann", "staff", nil)
 	b.click("Sign out", "Sign in with your company account").sees("You have 3 seats", "not bob", "not Pools")
-	b.click("Stop waiting: a", "Stop waiting").sees("You wait for nothing")
-	b.click("What is free").sees("a ab no seat is free", "b ab a seat is free")
-	b.click("My seats", "Give back: a on home-pc", "Confirm: Give back").sees("You have no seat")
+	b.click("Stop waiting: a", "Stop waiting").sees("You aren't waiting for a seat")
+	b.click("Available seats").sees("a ab no seat is free", "b ab a seat is free")
+	b.click("My seats", "Release: a on home-pc", "Confirm: Release").sees("You have no seats")
 }
 
 func TestBrowserREVEN(t *testing.T) {
 	c := startCluster(t, setup{nodes: sites[:1]})
 	n := c.Leader()
 	b := manager(t, c, n, contractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
-	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Lend team", "on", "Most seats of team", "1", "Lend mono", "on", "Most seats of mono", "2").click("Create the pool")
+	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Include team",
+		"on", "Most seats of team", "1", "Include mono", "on", "Most seats of mono", "2").click("Create the pool")
 	for _, x := range [][3]string{{"ann", "team", "A"}, {"bob", "team", "A"}, {"eve", "mono", "B"}, {"fay", "mono", "C"}} {
 		c.takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
 	}
 	// The rest is up to whoever looks after Lyon.
 	b.click("Cluster", "Tokens", "Create a token").fill("Name", "lyon", "Role", "site-operator").click("Create the token").complains("Site", "needs one")
 	lyon := b.fill("Site", "lyon").click("Create the token").value("Token")
-	b.click("Sign out").signIn(n, lyon).sees("not Cluster", "not Contracts").click("reven").sees("A team 2", "B mono 1", "C mono 1").click("Who may use it")
+	b.click("Sign out").signIn(n, lyon).sees("not Cluster", "not Contracts").
+		click("reven").sees("A team 2", "B mono 1", "C mono 1").click("Access rules")
 	for _, x := range [][3]string{{"team", "A", "Yes"}, {"mono", "B", "No"}, {"mono", "C", "No"}, {"mono", "D", "No"}} {
-		b.fill("Person", "hal", "Product", x[0], "Project, if any", x[1]).click("Would they get a seat?").sees(x[2] + ", hal")
+		b.fill("User", "hal", "Product", x[0], "Project, if any", x[1]).
+			click("Would they get a seat?").sees(x[2] + ", hal")
 	}
-	b.click("Back to the pool", "End: fay on ws", "Confirm: End the seat", "Convert: A", "Convert").complains("New token", "2")
-	b.click("Cancel", "End: bob on ws", "Confirm: End the seat", "Convert: A", "Convert").sees("A mono 1")
+	b.click("Back to the pool", "Revoke: fay on ws", "Confirm: Revoke the seat", "Convert: A", "Convert").
+		complains("New token", "2")
+	b.click("Cancel", "Revoke: bob on ws", "Confirm: Revoke the seat", "Convert: A", "Convert").sees("A mono 1")
 	c.takes(apiv1.Checkout{Pool: "reven", User: "hal", Product: "team", Project: "D"}, "")
-	b.sees("D team 1").click("Change").fill("Note", "For analysts.").click("Save").sees("Pool reven is changed", "For analysts.")
-	b.click("Stop giving out seats", "Confirm: Stop giving out seats")
-	b.click("Start giving out seats", "Confirm: Start giving out seats")
-	b.click("Stop giving out seats", "Confirm: Stop giving out seats", "Delete").sees("3 seats in use").click("Confirm: Delete").sees("No pool is found")
-	b.click("Instances", "Create an instance").fill("Name of the contract", "reven").click("Continue")
+	b.sees("D team 1").click("Edit").fill("Note", "For analysts.").
+		click("Save").sees("Pool reven was updated", "For analysts.")
+	b.click("Deactivate", "Confirm: Deactivate")
+	b.click("Activate", "Confirm: Activate")
+	b.click("Deactivate", "Confirm: Deactivate", "Delete").
+		sees("3 seats in use").click("Confirm: Delete").sees("No pools found")
+	b.click("Instances", "Create an instance").fill("Contract ID", "reven").click("Continue")
 	b.fill("Name", "lab", "Area", "primary", "Users in that area", "2").click("Create the instance").sees("0 of 2")
 }
 
@@ -155,23 +175,26 @@ func TestBrowserREVEN(t *testing.T) {
 func furtherPurchases(t *testing.T, w *week) {
 	c, b := w.Cluster, w.dana()
 	mustRun(t, "vendor", "keygen", "--dir", c.path("north"))
-	b.click("Contracts", "Vendors", "Admit a vendor").fill("Name", "north")
+	b.click("Contracts", "Vendors", "Add a vendor").fill("Name", "north")
 	inBrowser(b, chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{c.path("north/vendor.pub")}))
-	b.click("Admit the vendor", "Confirm: Admit the vendor").sees("Vendor north is admitted")
+	b.click("Add the vendor", "Confirm: Add the vendor").sees("Vendor north was added")
 	for _, id := range []string{"spring", "autumn"} {
 		text := c.write(id+".yaml", contractYAML(id, 1, 1)+"products:\n  router: {model: floating, quantity: 2}\n")
 		b.must(c.http.PutContract(t.Context(), mustRun(t, "vendor", "sign", text, "--key", c.path("north/vendor.key"))))
 	}
 	b.click("Contracts", "north:spring", "Create a pool").fill("Name", "router", "Seats", "2").click("Create the pool")
-	b.click("Add a purchase").fill("Contract", "autumn").click("Save").sees("0 of 4 seats in use, from contract north:spring and north:autumn")
+	b.click("Add a contract").fill("Contract", "autumn").
+		click("Save").sees("0 of 4 seats in use, from contract north:spring and north:autumn")
 	b.click("Pools", "Which pool serves a product?").fill("Product", "router").click("Show the pools").sees("from pool router")
 
 	b.open(w.url("/groups")).click("Create a group").fill("Name", "testers", "People", "ann\nbob").click("Create the group").sees("2 members")
-	b.click("Pools", "Share your own seats").fill("Name", "rigs", "Seats", "3").click("Create the pool", "Who may use it", "Add a limit")
-	b.fill("Name of the limit", "one-each", "Most seats", "1", "For these groups", "testers").click("Save").sees("Pool rigs is changed")
+	b.click("Pools", "Create a resource pool").
+		fill("Name", "rigs", "Seats", "3").click("Create the pool", "Access rules", "Add a limit")
+	b.fill("Limit name", "one-each", "Maximum seats", "1", "For these groups", "testers").
+		click("Save").sees("Pool rigs was updated")
 	c.takes(apiv1.Checkout{Pool: "rigs", Product: "rigs", User: "ann"}, "")
-	b.fill("Person", "ann").click("Would they get a seat?").sees("No, ann", "one-each")
-	b.fill("Person", "bob").click("Would they get a seat?").sees("Yes, bob")
+	b.fill("User", "ann").click("Would they get a seat?").sees("No, ann", "one-each")
+	b.fill("User", "bob").click("Would they get a seat?").sees("Yes, bob")
 }
 
 func TestBrowserCluster(t *testing.T) {
@@ -182,26 +205,31 @@ func TestBrowserCluster(t *testing.T) {
 	b := newBrowser(t).open(n.URL()+"/cluster").types("Token", token)
 	b.load(chromedp.KeyEvent("\t\r")).sees("The leader is " + c.Leader().id)
 	saved := c.write("saved.backup", string(b.download("Download a backup")))
-	b.click("Change the settings").fill("First warning at this percentage of use", "5").click("Save").complains("First warning at this percentage of use", "20")
+	b.click("Edit the settings").fill("First warning at this percentage of use", "5").
+		click("Save").complains("First warning at this percentage of use", "20")
 	b.fill("First warning at this percentage of use", "70").click("Save").sees("percentage of use 70")
-	b.click("Restore a backup", "Go on at "+c.Leader().id).fill("File", c.path("token")).click("Restore").complains("File", "damaged")
-	b.fill("File", saved).click("Restore").sees("is lost").click("Confirm: Restore").sees("percentage of use 80")
+	b.click("Restore a backup", "Continue on "+c.Leader().id).
+		fill("File", c.path("token")).click("Restore").complains("File", "damaged")
+	b.fill("File", saved).click("Restore").sees("will be lost").click("Confirm: Restore").sees("percentage of use 80")
 
 	old := b.click("Keys").eval(`document.querySelectorAll("tbody")[1].querySelector("td").textContent`)
 	b.click("Replace: the signing key", "Replace the key", "Retire: "+old, "Confirm: Retire the key").sees("not " + old)
 	mustRun(t, "vendor", "keygen", "--dir", c.path("second"))
 	mustRun(t, "vendor", "endorse", "--key", c.path("vendor.key"), "--adds", c.path("second/vendor.pub"), "--name", "reseller", "--out", c.path("statement"))
-	b.click("Add or revoke a key").fill("File", c.path("statement")).click("Apply the statement", "Confirm: Apply the statement").sees("reseller in force")
+	b.click("Add or revoke a key").fill("File", c.path("statement")).
+		click("Apply the record", "Confirm: Apply the record").sees("reseller active")
 	c.tokenFor(apiv1.TokenCreation{Name: "visitor", Role: "auditor"})
-	b.click("Cluster", "Tokens", "Revoke: visitor", "Confirm: Revoke").sees("There is no token")
-	b.click("Overview").sees("Nothing needs you")
+	b.click("Cluster", "Tokens", "Revoke: visitor", "Confirm: Revoke").sees("There are no tokens")
+	b.click("Overview").sees("Nothing needs attention")
 	// These nodes have no mail server.
 	b.must(c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: "it@acme.example"}))
-	b.sees("A message to it@acme.example could not be delivered").click("See the messages", "Send again: message 1", "Send again").sees("on its way")
+	b.sees("A notification to it@acme.example couldn't be delivered").
+		click("View notifications", "Send again: notification 1", "Send again").sees("queued for delivery")
 
 	b.open(n.URL()).createInstance("Bordeaux", "15")
 	c.Kill(slices.DeleteFunc(c.up(), func(other *Node) bool { return other == n })...)
-	b.sees("You see what it knew", "0 of 15").click("Overview").sees("can't find out how the other sites are").click("Instances")
+	b.sees("The data shown is from", "0 of 15").
+		click("Overview").sees("can't get the status of the other sites").click("Instances")
 	n.Stop()
-	b.sees("This server does not answer. You see what it said at", "Bordeaux")
+	b.sees("The license server isn't responding. The data shown is from", "Bordeaux")
 }

@@ -84,7 +84,7 @@ func (w *week) url(path string) string { return w.nodes[0].URL() + path }
 
 // firstLook is the overview on a laptop, a list in another order, and a seat ended from a phone.
 func firstLook(t *testing.T, w *week) {
-	b := w.dana().sees("need you", "Europe/Paris")
+	b := w.dana().sees("need attention", "Europe/Paris")
 	if size := inBrowser(b, chromedp.Evaluate[int](`performance.getEntries().filter(e => e.initiatorType !== "fetch").reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`)); size < 5000 || size > 100_000 {
 		t.Errorf("the first page has %d bytes", size)
 	}
@@ -93,14 +93,15 @@ func firstLook(t *testing.T, w *week) {
 		t.Errorf("the last pool is %s", first())
 	}
 	w.takes(apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: "guest@acme.example", Client: "kiosk"}, "")
-	b.at(phone).click("plotter-paris", "End: guest@acme.example on kiosk", "Confirm: End the seat").sees("The seat of guest@acme.example has ended")
+	b.at(phone).click("plotter-paris", "Revoke: guest@acme.example on kiosk", "Confirm: Revoke the seat").
+		sees("The seat of guest@acme.example was revoked")
 }
 
 // endedSessions has an administrator sign out in one window, with a form open in another.
 func endedSessions(t *testing.T, w *week) {
 	b := w.omar().click("Cluster", "Tokens", "Create a token").fill("Name", "night-shift", "Role", "auditor")
 	inBrowser(b, chromedp.Evaluate[string](`fetch("/sign-out", {method: "POST", redirect: "manual"}).then(r => r.type)`, chromedp.EvalAwaitPromise))
-	b.click("Create the token").sees("What you typed is kept", "not Sign out")
+	b.click("Create the token").sees("Your input has been kept", "not Sign out")
 	w.issuer.signsIn(t, "omar", "ops", nil)
 	if name := b.click("Sign in with your company account").sees("Nothing has changed yet").value("Name"); name != "night-shift" || b.value("Role") != "auditor" {
 		t.Errorf("the form has %q as %q", name, b.value("Role"))

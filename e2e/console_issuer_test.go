@@ -57,8 +57,8 @@ func TestConsoleWithIssuer(t *testing.T) {
 		{"ops", map[string]any{"long": strings.Repeat("x", 8000)}, "", 200, "ann@acme.example · operator"},
 		{"staff", nil, "", 200, "You have 2 seats"},
 		{"staff", map[string]any{"email_verified": false}, "", 403, "no role"},
-		{"ops", map[string]any{"aud": "other"}, "", 401, "not one that"},
-		{"ops", nil, "state", 401, "not begun in this browser"},
+		{"ops", map[string]any{"aud": "other"}, "", 401, "not a currently valid token"},
+		{"ops", nil, "state", 401, "wasn't started in this browser"},
 		{"ops", nil, "nonce", 401, "another sign-in"},
 		{"ops", nil, "code_challenge", 401, "invalid_grant"},
 	} {
@@ -85,9 +85,9 @@ func TestConsoleWithIssuer(t *testing.T) {
 		{"mine --free", 0, "of-lyon +cad +no +2 +1"},
 		{"mine --return 2", 3, "not yours"},
 		{"lease list", 3, "no role"},
-		{"mine --leave 1", 0, "Ticket 1 is gone"},
+		{"mine --leave 1", 0, "Ticket 1 has left the queue"},
 		{"mine --return 1", 0, "Lease 1 has ended"},
-		{"mine --return 1", 0, "had ended before"},
+		{"mine --return 1", 0, "had already ended"},
 		{"mine --free", 0, "of-lyon +cad +yes +1 +0"},
 	} {
 		if code, out, errs := runLicet(t, env, strings.Fields(x.args)...); code != x.code || !regexp.MustCompile(x.words).MatchString(out+errs) {

@@ -38,24 +38,36 @@ func TestConsolePeople(t *testing.T) {
 	const sam = `{"pool":"lab","product":"cad","user":"sam","client":"bench"}`
 	deeds := []struct{ method, path, body, reads string }{
 		{"POST", "/pools", `{"name":"lab","contract":"acme","size":2,"products":{"cad":{}},"ride_out":3600}`, "created pool lab of size 2 from contract acme."},
-		{"POST", "/checkouts", sam, "sam was refused cad on bench. Pool lab was stopped."},
-		{"POST", "/pools/lab/activate", "", "started pool lab."},
-		{"POST", "/checkouts", sam, "sam took cad from pool lab on bench."},
-		{"DELETE", "/leases/5?reason=hung", "", "operator ended sam's seat of cad on bench, and noted “hung”."},
+		{"POST", "/checkouts", sam, "sam was denied cad on bench. Pool lab was inactive."},
+		{"POST", "/pools/lab/activate", "", "activated pool lab."},
+		{"POST", "/checkouts", sam, "sam checked out cad from pool lab on bench."},
+		{"DELETE", "/leases/5?reason=hung", "", "operator revoked sam's seat of cad on bench, with the note “hung”."},
 		{"POST", "/seat-moves", `{"product":"cad","moves":[{"from":"lab","to":"of-paris","seats":1}]}`, "size in pool lab from 2 to 1"},
-		{"DELETE", "/pools/of-lyon", "", "tried to delete pool of-lyon, and was refused. Pool of-lyon has 2 seats in use"},
+		{
+			"DELETE", "/pools/of-lyon",
+			"", "tried to delete pool of-lyon, but the request was rejected. Pool of-lyon has 2 seats in use",
+		},
 		{"PATCH", "/instances/1", `{"allocation":{"primary":12}}`, "changed instance of-lyon: users in primary from 200 to 12."},
-		{"POST", "/instances/1/accounts", `{"name":"ida","area":"primary"}`, "created the account of ida on instance of-lyon, in primary."},
+		{
+			"POST", "/instances/1/accounts", `{"name":"ida","area":"primary"}`,
+			"created user ida on instance of-lyon, in primary.",
+		},
 		{"PATCH", "/instances/1/accounts/ida", `{"state":"blocked"}`, "state from active to blocked by an administrator."},
-		{"PUT", "/instances/1/dormant/rule", `{"days":90}`, "is blocked from none to 90 days."},
+		{"PUT", "/instances/1/dormant/rule", `{"days":90}`, "dormant user is blocked from none to 90 days."},
 		{"PUT", "/groups/design", `{"users":["gus","ida"]}`, "changed group design, adding gus, ida."},
-		{"PATCH", "/settings", `{"offline_hours":72}`, "time that applications work offline from 7 days to 3 days."},
+		{"PATCH", "/settings", `{"offline_hours":72}`, "offline period of applications from 7 days to 3 days."},
 		{"PUT", "/prices/cad", `{"cents":420000}`, "price in cents of cad from 0 to 420000."},
-		{"PUT", "/contracts/acme/shares/lyon", `{"areas":{"primary":300},"products":{"cad":4}}`, "set the share of site lyon in contract acme: users in primary from 0 to 300; seats of cad from 0 to 4."},
+		{
+			"PUT", "/contracts/acme/shares/lyon", `{"areas":{"primary":300},"products":{"cad":4}}`,
+			"set the quota of site lyon in contract acme: users in primary from 0 to 300; seats of cad from 0 to 4.",
+		},
 		{"POST", "/requests", `{"contract":"acme","area":"primary","seats":10}`, "asked the vendor of contract acme for more: 10 seats in primary."},
-		{"POST", "/tokens", `{"name":"dana","role":"site-operator","only":"help-desk"}`, "made a token dana with the role site-operator for help-desk."},
+		{
+			"POST", "/tokens", `{"name":"dana","role":"site-operator","only":"help-desk"}`,
+			"created a token dana with the role site-operator for help-desk.",
+		},
 		{"GET", "/instances/2/key", "", "read the license key of instance 2."},
-		{"DELETE", "/instances/2", "", "removed instance 2, called of-paris."},
+		{"DELETE", "/instances/2", "", "removed instance 2 (of-paris)."},
 	}
 	operator := signedIn(n, token)
 	for _, x := range deeds {
@@ -71,8 +83,8 @@ func TestConsolePeople(t *testing.T) {
 	for row := range len(deeds) + 15 {
 		operator.reads(fmt.Sprint("/audit/", row+1), "not doesn't know")
 	}
-	operator.reads("/audit", "not looked for what was due")
-	operator.reads("/audit?show=changes", "started pool lab", "not took cad")
+	operator.reads("/audit", "not checked for scheduled tasks")
+	operator.reads("/audit?show=changes", "activated pool lab", "not checked out cad")
 
 	operator.wants(200, `"name":"ida"`, "/people/ida/stored", "")
 
@@ -80,20 +92,20 @@ func TestConsolePeople(t *testing.T) {
 	n.Stop()
 	c.startAll()
 	v := signedIn(n, desk)
-	v.reads("/search?q=BERG", "nina.berg", "holds nothing")
-	v.reads("/people/nina.berg", "Was refused cad 3 times", "Pool of-lyon had 2 of 2 seats in use.")
-	v.reads("/people/nina.berg?product=no+such", "This is not the name of a product.")
-	v.reads("/search?q=gus", "Nothing is found")
+	v.reads("/search?q=BERG", "nina.berg", "holds no seats")
+	v.reads("/people/nina.berg", "was denied cad 3 times", "Pool of-lyon had 2 of 2 seats in use.")
+	v.reads("/people/nina.berg?product=no+such", "This isn't a valid product name.")
+	v.reads("/search?q=gus", "No results")
 	operator.reads("/search?q=gus", "is in a group")
-	operator.reads("/people/ida", "Group: design · Account on of-lyon", "blocked by an administrator")
+	operator.reads("/people/ida", "Group: design · Named user on of-lyon", "blocked by an administrator")
 	// The seat was anchored, so it ended in a row of its own.
 	eventually(t, "sam's seat has ended", func() error {
-		if a := v.send("/people/sam", ""); !strings.Contains(a.body, "Holds no seat") {
+		if a := v.send("/people/sam", ""); !strings.Contains(a.body, "Holds no seats") {
 			return fmt.Errorf("%s", a)
 		}
 		return nil
 	})
-	v.reads("/people/sam", "operator ended the seat of cad on bench, and noted “hung”.")
+	v.reads("/people/sam", "operator revoked the seat of cad on bench, with the note “hung”.")
 
 	c.on(n, "person", "forget", "nina.berg")
 	eventually(t, "the search has forgotten her, and nobody else", func() error {

@@ -142,7 +142,7 @@ func TestConsoleRoles(t *testing.T) {
 	c.tokenFor(apiv1.TokenCreation{Name: "spare", Role: "operator"})
 	operator := signedIn(c.nodes[0], token)
 	operator.wants(200, "Pool of-paris: 2 of 2 in use", "/choice?product=cad", "")
-	operator.wants(200, "is full", "/pools", "")
+	operator.wants(200, ">full<", "/pools", "")
 	all := operator.crawl()
 	for _, x := range []struct {
 		apiv1.TokenCreation
@@ -192,17 +192,17 @@ func TestConsoleForms(t *testing.T) {
 		return regexp.MustCompile(`.*note_access.*\n`).ReplaceAllString(c.on(c.nodes[0], "audit", "list", "--actor", "operator", "--outcome", "ok", "-o", "csv"), "")
 	}
 	v, before := signedIn(c.nodes[0], token), writes()
-	v.wants(403, "another site", "/sign-out", "a=b", "Sec-Fetch-Site", "same-site")
+	v.wants(403, "another website", "/sign-out", "a=b", "Sec-Fetch-Site", "same-site")
 	for path, a := range v.crawl() {
 		if strings.Contains(a.body, `class="change"`) {
-			v.wants(403, "another site", path, "name=x", "Sec-Fetch-Site", "cross-site")
-			v.wants(403, "another site", path, "name=x", "Origin", "https://other.example")
+			v.wants(403, "another website", path, "name=x", "Sec-Fetch-Site", "cross-site")
+			v.wants(403, "another website", path, "name=x", "Origin", "https://other.example")
 		}
 	}
 	v.wants(200, "Nothing has changed yet", "/instances/1/remove", "_confirms=something+else")
-	v.wants(400, "did not arrive", "/instances/1/add", "%zz")
+	v.wants(400, "wasn't received completely", "/instances/1/add", "%zz")
 	v.wants(404, "no such page", "/nowhere", "")
-	v.wants(413, "too long", "/sign-in", "token="+strings.Repeat("x", 40_000))
+	v.wants(413, "too large", "/sign-in", "token="+strings.Repeat("x", 40_000))
 	if a := v.send("/pools/of-lyon/access/change", "revision=1"); !strings.Contains(a.body, "Somebody else has changed") {
 		t.Errorf("a form of an older revision: %s", a)
 	}
@@ -263,7 +263,7 @@ func TestConsoleSessions(t *testing.T) {
 	v.wants(200, "data: changed", "/live?index=1", "")
 	c.on(n, "token", "revoke", fmt.Sprint(own.ID))
 	c.Settled()
-	v.wants(200, "Your token has ended or was revoked", "/pools", "")
+	v.wants(200, "Your token has expired or was revoked", "/pools", "")
 }
 
 func TestConsoleTurnedOff(t *testing.T) {

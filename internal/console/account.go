@@ -15,7 +15,8 @@ import (
 )
 
 func (v *visit) accountTable(p *page, serial uint64) {
-	s, here := p.table("Accounts", either(v.query.Get("find") == "", "There is no account yet.", "No account matches your search."), noun.Accounts.Titles("")...), address("instances", serial)
+	empty := either(v.query.Get("find") == "", "This instance has no users yet.", "No user matches your search.")
+	s, here := p.table("Named users", empty, noun.Accounts.Titles("")...), address("instances", serial)
 	reports := false
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Accounts(v.ctx, serial, client.AccountPage{After: after, Limit: limit}, v.search(), local)
@@ -30,12 +31,16 @@ func (v *visit) accountTable(p *page, serial uint64) {
 		return a.Value.Next, nil
 	})
 	if reports {
-		s.Empty = "The application keeps its accounts itself, and reports only their number. Block or delete them there."
+		s.Empty = "The application manages its own users and reports only their number. " +
+			"Block or delete users in the application."
 		return
 	}
-	p.Filter = v.finder("Find an account")
-	p.Actions = slices.Concat(v.offer(fsm.MayKeepAccounts, link{Text: "Add an account", To: here + "/add"}, link{Text: "Import a list", To: here + "/import"}),
-		[]link{{Text: "Dormant accounts", To: here + "/dormant"}, {Text: "Download the list", To: here + "/accounts.xlsx"}}, p.Actions)
+	p.Filter = v.finder("Find a user")
+	p.Actions = slices.Concat(
+		v.offer(fsm.MayKeepAccounts, link{Text: "Add a user", To: here + "/add"},
+			link{Text: "Import users", To: here + "/import"}),
+		[]link{{Text: "Dormant users", To: here + "/dormant"}, {Text: "Download the list", To: here + "/accounts.xlsx"}},
+		p.Actions)
 }
 
 func downloadAccounts(v *visit) (*page, error) {
@@ -56,26 +61,30 @@ func addAccount(v *visit) (*form, error) {
 		return nil, err
 	}
 	var account apiv1.AccountCreation
-	f := &form{Title: "Add an account to " + x.Name, Verb: "Add the account", Back: address("instances", x.Serial)}
-	f.line("name", "Name", &account.Name).required().about(apiv1.CodeAccountExists).hint("The name with which the person logs in.")
+	f := &form{Title: "Add a user to " + x.Name, Verb: "Add the user", Back: address("instances", x.Serial)}
+	f.line("name", "Name", &account.Name).required().about(apiv1.CodeAccountExists).
+		hint("The name that the user logs in with.")
 	f.choice("area", "Area", &account.Area, sorted(x.Areas)...).about(apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.CreateAccount(ctx, x.Serial, account)
-		return account.Name + " has an account.", err
+		return "User " + account.Name + " was added.", err
 	}
 	return f, nil
 }
 
 func blockAccount(v *visit) (*form, error) {
-	return v.accountForm("Block", "blocked", "can't log in until you unblock the account", v.setState(apiv1.AccountStateBlocked)), nil
+	return v.accountForm("Block", "blocked", "won't be able to log in until you unblock them",
+		v.setState(apiv1.AccountStateBlocked)), nil
 }
 
 func unblockAccount(v *visit) (*form, error) {
-	return v.accountForm("Unblock", "active", "can log in again", v.setState(apiv1.AccountStateActive)), nil
+	return v.accountForm("Unblock", "unblocked", "will be able to log in again", v.setState(apiv1.AccountStateActive)),
+		nil
 }
 
 func deleteAccount(v *visit) (*form, error) {
-	return v.accountForm("Delete", "deleted", "loses the account for good", v.api.DeleteAccount), nil
+	return v.accountForm("Delete", "deleted", "will be permanently deleted from this instance", v.api.DeleteAccount),
+		nil
 }
 
 type accountChange func(ctx context.Context, serial uint64, name string) (*client.Answer[apiv1.AccountChanged], error)
@@ -96,11 +105,14 @@ func (v *visit) accountForm(verb, done, effect string, change accountChange) *fo
 				return nil, err
 			}
 			x := a.Value
-			return []string{name + " " + effect + ".", fmt.Sprintf("Area %s has %d of %d accounts active.", x.Account.Area, x.Totals.Active, x.Totals.Maximum)}, nil
+			return []string{
+				name + " " + effect + ".",
+				fmt.Sprintf("Area %s will have %d of %d users active.", x.Account.Area, x.Totals.Active, x.Totals.Maximum),
+			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := change(ctx, v.id(), name)
-			return name + " is " + done + ".", err
+			return name + " was " + done + ".", err
 		},
 	}
 }

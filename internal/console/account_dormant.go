@@ -15,7 +15,7 @@ import (
 // suggestedDays is what the pages suggest for an instance without a rule.
 const suggestedDays = 90
 
-const dormantEffect = "They get their seat back at their next login, if one is free."
+const dormantEffect = "A dormant user is unblocked at their next login, if a license is free."
 
 // days adds the field for the days without a login.
 func (f *form) days(into *uint32) {
@@ -23,7 +23,7 @@ func (f *form) days(into *uint32) {
 	asNumber := x.set
 	x.set = func(typed string) string {
 		if asNumber(typed) != "" || *into == 0 || *into > fsm.MaxDormantDays {
-			return fmt.Sprintf("Write a whole number from 1 to %d.", fsm.MaxDormantDays)
+			return fmt.Sprintf("Enter a whole number from 1 to %d.", fsm.MaxDormantDays)
 		}
 		return ""
 	}
@@ -35,19 +35,24 @@ func dormantPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	here, days := address("instances", x.Serial), cmp.Or(x.DormantDays, suggestedDays)
-	p := &page{Title: "Dormant accounts of " + x.Name, Lead: "No rule blocks them by itself.", Filter: &form{Verb: "Show"}}
+	p := &page{
+		Title:  "Dormant users of " + x.Name,
+		Lead:   "No rule is set, so dormant users aren't blocked automatically.",
+		Filter: &form{Verb: "Show"},
+	}
 	p.Actions = []link{{Text: "Back to the instance", To: here}}
 	if x.DormantDays != 0 {
-		p.Lead = "A rule blocks accounts after " + noun.Count(x.DormantDays, "day") + " without a login. " + dormantEffect
+		p.Lead = "A rule blocks users after " + noun.Count(x.DormantDays, "day") + " without a login. " + dormantEffect
 		p.Actions = append(v.offer(fsm.MayKeepAccounts, link{Text: "Remove the rule", To: here + "/dormant/remove-rule"}), p.Actions...)
 	}
 	if p.Filter.days(&days); !p.Filter.choose(v.query) {
 		return p, nil
 	}
 	p.Actions = append(v.offer(fsm.MayKeepAccounts,
-		link{Text: "Block them", To: here + "/dormant/block" + asking("days", fmt.Sprint(days))},
-		link{Text: "Exempt an account", To: here + "/dormant/exempt"}), p.Actions...)
-	s := p.table("Active, but without a login for "+noun.Count(days, "day"), "There is no such account.", noun.Accounts.Titles()...)
+		link{Text: "Block dormant users", To: here + "/dormant/block" + asking("days", fmt.Sprint(days))},
+		link{Text: "Exempt a user", To: here + "/dormant/exempt"}), p.Actions...)
+	s := p.table("Active users who haven't logged in for "+noun.Count(days, "day"),
+		"No users found.", noun.Accounts.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Accounts(v.ctx, x.Serial, client.AccountPage{After: after, Limit: limit}, client.DormantFor(days), local)
 		if err != nil {
@@ -68,12 +73,19 @@ func blockDormant(v *visit) (*form, error) {
 	}
 	chosen, _ := strconv.ParseUint(v.query.Get("days"), 10, 16) // what is no number is 0
 	days, standing := cmp.Or(uint32(chosen), x.DormantDays, suggestedDays), false
-	f := &form{Title: "Block dormant accounts of " + x.Name, Lead: "You see the result before anything changes.", Verb: "Block", Back: address("instances", x.Serial), revision: x.Revision}
+	f := &form{
+		Title:    "Block dormant users of " + x.Name,
+		Lead:     "You can review the result before anything changes.",
+		Verb:     "Block",
+		Back:     address("instances", x.Serial),
+		revision: x.Revision,
+	}
 	if x.DormantDays != 0 {
-		f.Lead += " The standing rule is " + noun.Count(x.DormantDays, "day") + "."
+		f.Lead += " The current rule blocks users after " + noun.Count(x.DormantDays, "day") + "."
 	}
 	f.days(&days)
-	f.tick("rule", "Make this a standing rule", &standing).hint("Then licet also blocks each night those who have reached that many days.")
+	f.tick("rule", "Save this as a rule", &standing).
+		hint("Every night, licet then blocks the users who haven't logged in for that many days.")
 	send := func(ctx context.Context) (*client.Answer[apiv1.DormantAccounts], error) {
 		if standing {
 			return v.api.SetDormancyRule(ctx, x.Serial, days)
@@ -81,7 +93,7 @@ func blockDormant(v *visit) (*form, error) {
 		return v.api.BlockDormant(client.WithRevision(ctx, 0), x.Serial, days) // this replaces nothing
 	}
 	rule := func() string {
-		return either(standing, "From now on, accounts are blocked after "+noun.Count(days, "day")+" without a login.", "")
+		return either(standing, "From now on, users are blocked after "+noun.Count(days, "day")+" without a login.", "")
 	}
 	f.try = func(dry context.Context) ([]string, error) {
 		a, err := send(dry)
@@ -95,7 +107,7 @@ func blockDormant(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return noun.Joined(" ", "You have blocked "+noun.Count(a.Value.Total, "dormant account")+".", rule()), nil
+		return noun.Joined(" ", "Blocked "+noun.Count(a.Value.Total, "dormant user")+".", rule()), nil
 	}
 	return f, nil
 }
@@ -107,13 +119,13 @@ func dormantOutcome(x apiv1.DormantAccounts) string {
 		return "This blocks nobody today."
 	}
 	if x.Total == 0 {
-		return "No account is dormant now."
+		return "No user is dormant at the moment."
 	}
 	names := noun.Joined(", ", x.Accounts[:min(len(x.Accounts), named)]...)
 	if x.Total > named {
 		names += fmt.Sprintf(" and %d more", x.Total-named)
 	}
-	return fmt.Sprintf("This blocks %s: %s. %s", noun.Count(x.Total, "account"), names, dormantEffect)
+	return fmt.Sprintf("This blocks %s: %s. %s", noun.Count(x.Total, "user"), names, dormantEffect)
 }
 
 func exemptAccount(v *visit) (*form, error) {
@@ -121,18 +133,19 @@ func exemptAccount(v *visit) (*form, error) {
 	var change apiv1.AccountChange
 	exempt := true
 	f := &form{
-		Title: "Exempt an account", Verb: "Save", Back: address("instances", v.id(), "dormant"),
-		Lead: "A service account, or somebody on leave, is then not blocked as dormant. When the exemption ends, the days without a login count anew.",
+		Title: "Exempt a user", Verb: "Save", Back: address("instances", v.id(), "dormant"),
+		Lead: "An exempt user, such as a service account or somebody on leave, isn't blocked as dormant. " +
+			"When the exemption ends, the count of days without a login starts again.",
 	}
-	f.line("account", "Account", &name).required().about(apiv1.CodeAccountNotFound)
-	f.tick("exempt", "Do not block it as dormant", &exempt).hint("Take the tick away to end an exemption now.")
-	f.lastDay("exempt_until", "Last day", v.zone, &change.ExemptUntil).hint("Empty: for good.")
+	f.line("account", "User", &name).required().about(apiv1.CodeAccountNotFound)
+	f.tick("exempt", "Don't block this user as dormant", &exempt).hint("Clear this box to end an exemption now.")
+	f.lastDay("exempt_until", "Last day", v.zone, &change.ExemptUntil).hint("Leave empty for a permanent exemption.")
 	f.do = func(ctx context.Context) (string, error) {
 		if change.Exempt = &exempt; !exempt {
 			change.ExemptUntil = nil
 		}
 		_, err := v.api.ChangeAccount(ctx, v.id(), name, change)
-		return name + either(exempt, " is exempt.", " is not exempt any more."), err
+		return name + either(exempt, " is exempt.", " is no longer exempt."), err
 	}
 	return f, nil
 }
@@ -143,12 +156,13 @@ func removeDormancyRule(v *visit) (*form, error) {
 		return nil, err
 	}
 	f := &form{
-		Title: "Remove the rule for dormant accounts?", Lead: "Accounts that it has blocked stay so until their next login.",
-		Verb: "Remove the rule", Back: address("instances", v.id(), "dormant"), revision: x.Revision,
+		Title: "Remove the rule for dormant users?",
+		Lead:  "Users whom the rule has blocked stay blocked until their next login.",
+		Verb:  "Remove the rule", Back: address("instances", v.id(), "dormant"), revision: x.Revision,
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.RemoveDormancyRule(ctx, v.id())
-		return "The rule is removed.", err
+		return "The rule was removed.", err
 	}
 	return f, nil
 }

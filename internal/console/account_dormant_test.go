@@ -28,7 +28,7 @@ func TestDormantAccounts(t *testing.T) {
 
 	const filled = "days=30&rule=on"
 	tried := send("POST", "/instances/1/dormant/block", filled)
-	wantPage(t, tried, 200, "This blocks 2 accounts: ann, bob.", "after 30 days")
+	wantPage(t, tried, 200, "This blocks 2 users: ann, bob.", "after 30 days")
 	confirms := regexp.MustCompile(`name="_confirms" value="(\w+)"`).FindStringSubmatch(tried.Body.String())[1]
 	wantPage(t, send("POST", "/instances/1/dormant/block", filled+"&_confirms="+confirms), 303, "")
 	if want := []string{"GET 60", "GET 30", "PUT true", "PUT true", "PUT "}; !slices.Equal(asked, want) {

@@ -15,7 +15,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// maxShownRows is how many refused rows or blocked people a page names.
+// maxShownRows is how many rejected rows or blocked people a page names.
 const maxShownRows = 20
 
 func importAccounts(v *visit) (*form, error) {
@@ -34,15 +34,23 @@ func importAccounts(v *visit) (*form, error) {
 			Spell: optionField,
 		}
 	)
-	f := &form{Title: "Import accounts into " + x.Name, Lead: "You see the result before anything changes.", Verb: "Import", Back: address("instances", x.Serial)}
-	f.upload("File", &file).required().hint("An Excel or CSV file of at most 4 MB: the user list of Entra ID, Microsoft 365, Google Workspace, Okta or Active Directory " +
-		"as it was saved, or your own with the columns name and area, and perhaps state.")
+	f := &form{
+		Title: "Import users into " + x.Name,
+		Lead:  "You can review the result before anything changes.",
+		Verb:  "Import",
+		Back:  address("instances", x.Serial),
+	}
+	f.upload("File", &file).required().hint("An Excel or CSV file of up to 4 MB. " +
+		"Use an unedited export from Entra ID, Microsoft 365, Google Workspace, Okta or Active Directory, " +
+		"or your own list with the columns “name”, “area” and optionally “state”.")
 	f.choice("list_area", optionLabels[accountlist.OptionArea], &area, append([]string{areaOfList}, areas...)...).
-		hint("Choose one if the list has no column area and the instance has several.")
-	f.tick("sync", "Treat it like a directory", &synced).
-		hint("Then the list may have people who have an account, and those who find no room are added as blocked. Otherwise all are imported or none.")
-	number(f, "block_missing", "Block at most so many people who have left", &leavers).about(apiv1.CodeTooManyMissing).
-		hint("With a number, the list counts as a directory, and licet blocks the accounts that it lacks or calls inactive. If there are more, nothing is changed.")
+		hint("Choose an area if the instance has several and the file has no “area” column.")
+	f.tick("sync", "Synchronise, as with a directory", &synced).
+		hint("The file may then include existing users, and new users are added as blocked if their area is full. " +
+			"Without this option, either all users are imported or none.")
+	number(f, "block_missing", "Maximum number of leavers to block", &leavers).about(apiv1.CodeTooManyMissing).
+		hint("If you enter a number, licet synchronises with the file and blocks the users " +
+			"who are missing from it or marked as inactive. If there are more leavers than this, nothing is changed.")
 	f.columnFields(&options)
 	f.try = func(ctx context.Context) ([]string, error) {
 		// A workbook takes far more memory than its file, and so does a long list.
@@ -73,17 +81,17 @@ func importAccounts(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "The list is imported. " + words[0], nil // the rest was confirmed, and may not fit a cookie
+		return "The file was imported. " + words[0], nil // the rest was confirmed, and may not fit a cookie
 	}
 	return f, nil
 }
 
 // areaOfList is the choice that leaves the area to the list. No area has spaces in its name.
-const areaOfList = "as the list says"
+const areaOfList = "as given in the file"
 
 var optionLabels = map[accountlist.Option]string{
-	accountlist.OptionArea: "Area", accountlist.OptionName: "Column of names", accountlist.OptionID: "Column of permanent ids",
-	accountlist.OptionState: "Column of states", accountlist.OptionSheet: "Sheet",
+	accountlist.OptionArea: "Area", accountlist.OptionName: "Name column", accountlist.OptionID: "Permanent ID column",
+	accountlist.OptionState: "State column", accountlist.OptionSheet: "Sheet",
 }
 
 func optionField(option accountlist.Option) string {
@@ -96,11 +104,13 @@ func (f *form) option(option accountlist.Option, into *string) *field {
 
 // columnFields adds the fields that settle what a list leaves open.
 func (f *form) columnFields(o *accountlist.Options) {
-	f.fold("Columns, if licet asks for them or chooses wrongly")
-	f.option(accountlist.OptionName, &o.Name).hint("Its title, or its number from 1.")
-	f.option(accountlist.OptionID, &o.ID).hint("Its title, or none. People keep their seats by it when their names change.")
-	f.option(accountlist.OptionState, &o.State).hint("Its title, or none. You can add the values of active accounts: Status=active,on leave")
-	f.option(accountlist.OptionSheet, &o.Sheet).hint("Its name, if the workbook has several lists.")
+	f.fold("Columns, if licet doesn't detect them correctly")
+	f.option(accountlist.OptionName, &o.Name).hint("The column's heading, or its number (the first column is 1).")
+	f.option(accountlist.OptionID, &o.ID).
+		hint("The column's heading, or “none”. The ID lets users keep their license when their name changes.")
+	f.option(accountlist.OptionState, &o.State).hint("The column's heading, or “none”. " +
+		"You can add the values that mean active, for example: Status=active,on leave")
+	f.option(accountlist.OptionSheet, &o.Sheet).hint("The sheet's name, if the workbook has several lists.")
 }
 
 // withStaged stages a list, calls use, and leaves nothing staged.
@@ -129,7 +139,7 @@ func (v *visit) importList(ctx context.Context, list []accountlist.Account) (wor
 	err = v.withStaged(ctx, list, func(staged apiv1.StagedList) error {
 		a, err := v.api.ImportStaged(ctx, v.id(), staged)
 		if err == nil {
-			words = []string{fmt.Sprintf("New accounts: %d active, %d blocked.", a.Value.Active, a.Value.Blocked)}
+			words = []string{fmt.Sprintf("New users: %d active, %d blocked.", a.Value.Active, a.Value.Blocked)}
 		}
 		return err
 	})
@@ -140,7 +150,7 @@ func (v *visit) importList(ctx context.Context, list []accountlist.Account) (wor
 func (v *visit) syncList(ctx context.Context, list []accountlist.Account, leavers uint32) (words []string, err error) {
 	active := slices.DeleteFunc(slices.Clone(list), func(a accountlist.Account) bool { return a.Blocked })
 	if len(active) == 0 {
-		return nil, wrong("file", "The file has no active people.")
+		return nil, wrong("file", "The file lists no active users.")
 	}
 	options := []client.SyncOption{client.BlockMissing(leavers)}
 	if leavers > 0 {
@@ -159,7 +169,8 @@ func (v *visit) syncList(ctx context.Context, list []accountlist.Account, leaver
 		return err
 	})
 	if inactive := len(list) - len(active); inactive > 0 && leavers == 0 {
-		words = append(words, fmt.Sprintf("Inactive people in the list: %d. Their accounts stay as they are, unless you let licet block people who have left.", inactive))
+		words = append(words, fmt.Sprintf("Inactive users in the file: %d. "+
+			"They stay unchanged unless you enter a maximum number of leavers to block.", inactive))
 	}
 	return words, err
 }
@@ -173,30 +184,33 @@ func syncedWords(done apiv1.Synced) []string {
 	for _, result := range sorted(results) {
 		parts = append(parts, fmt.Sprint(results[result], " ", cmp.Or(syncResults[result], noun.Spoken(result))))
 	}
-	counts := "Accounts in the list: " + strings.Join(parts, ", ") + "."
+	counts := "Users in the file: " + strings.Join(parts, ", ") + "."
 	if done.MissingTotal == 0 {
 		return []string{counts}
 	}
 	shown := done.Missing[:min(len(done.Missing), maxShownRows)]
 	return []string{
 		fmt.Sprintf("%s Blocked because they have left: %d.", counts, done.MissingTotal),
-		either(len(shown) < len(done.Missing), "Among those who have left: ", "Those who have left: ") + strings.Join(shown, ", ") + ".",
+		either(len(shown) < len(done.Missing), "Leavers include: ", "Leavers: ") + strings.Join(shown, ", ") + ".",
 	}
 }
 
 var syncResults = map[string]string{
-	"created_active": "added", "created_blocked": "added as blocked for lack of room", "still_blocked": "still blocked for lack of room",
-	"admin_blocked": "still blocked by an administrator", "not_moved": "not moved for lack of room",
+	"created_active":  "added",
+	"created_blocked": "added as blocked (area full)",
+	"still_blocked":   "still blocked (area full)",
+	"admin_blocked":   "still blocked by an administrator",
+	"not_moved":       "not moved (area full)",
 }
 
 var rowFaults = map[apiv1.Code]string{
 	apiv1.CodeAreaNotFound:     "the instance has no such area",
-	apiv1.CodeAccountExists:    "has an account already",
-	apiv1.CodeAccountTwice:     "is further up in the list, too",
+	apiv1.CodeAccountExists:    "the user already exists",
+	apiv1.CodeAccountTwice:     "the user appears earlier in the file",
 	apiv1.CodeSeatLimitReached: "the area is full",
 }
 
-// refusedRows adds to a refusal which rows of the list it is about.
+// refusedRows adds to an error the rows of the list that caused it.
 func refusedRows(err error, list []accountlist.Account) error {
 	var e *client.Error
 	if !errors.As(err, &e) || len(e.Rows) == 0 {

@@ -22,7 +22,7 @@ func TestImportAsksAndSaysWhatItRead(t *testing.T) {
 		"/v1/instances/1/imports/staged": answers(200, `{"active":1,"blocked":0}`),
 	})
 	form := url.Values{"_kept": {base64.RawURLEncoding.EncodeToString([]byte("uid,mail\nann,ann@acme.example\n"))}, "list_area": {areaOfList}}
-	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Column of names”")
+	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Name column”")
 	form.Set("name_column", "mail")
 	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 400, "choose one with the field “Area”")
 	form.Set("list_area", "extranet")
@@ -42,18 +42,19 @@ func TestImportBlocksLeavers(t *testing.T) {
 	})
 	file := base64.RawURLEncoding.EncodeToString([]byte("login,area,enabled\nann,primary,True\nbob,extranet,False\n"))
 	form := url.Values{"_kept": {file}, "list_area": {areaOfList}, "sync": {"on"}}
-	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 200, "1 unchanged", "Inactive people in the list: 1.")
+	wantPage(t, send("POST", "/instances/1/import", form.Encode()),
+		200, "1 unchanged", "Inactive users in the file: 1.")
 	form.Del("sync")
 	form.Set("block_missing", "5")
-	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 200, "because they have left: 1.", "Those who have left: bob.")
+	wantPage(t, send("POST", "/instances/1/import", form.Encode()), 200, "because they have left: 1.", "Leavers: bob.")
 }
 
 // What a form takes is neither split nor sent back if it is far too long.
 func TestLongForms(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{"/v1/instances/1": answers(200, `{"serial":1}`)})
 	for body, says := range map[string]string{
-		"name=" + strings.Repeat("<", maxTyped+1): "more than the 512 KB",
-		strings.Repeat("a&", 1<<20):               "did not arrive",
+		"name=" + strings.Repeat("<", maxTyped+1): "longer than the limit of 512 KB",
+		strings.Repeat("a&", 1<<20):               "received completely",
 	} {
 		w := send("POST", "/instances/1/add", body)
 		if w.Body.Len() > 50_000 {

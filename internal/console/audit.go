@@ -41,15 +41,16 @@ type auditSearch struct {
 
 func (v *visit) auditSearch() (q *auditSearch, f *form, right bool) {
 	q, f = &auditSearch{show: usual}, &form{Verb: "Find"}
-	f.line("user", "Person", &q.page.User)
+	f.line("user", "User", &q.page.User)
 	f.line("pool", "Pool", &q.page.Pool)
 	f.lastDay("from", "First day", v.zone, &q.firstEnd)
 	last := f.lastDay("to", "Last day", v.zone, &q.end)
 	f.choice("show", "Show", &q.show, usual, deliberate, refusals, everything).Words = map[string]string{
-		usual: "seats and changes", deliberate: "only changes", refusals: "only refusals", everything: "also bookkeeping",
+		usual: "checkouts and changes", deliberate: "changes only",
+		refusals: "denials and rejections only", everything: "all, including internal events",
 	}
 	if v.query.Has("lease") {
-		number(f, "lease", "Number of a seat", &q.page.Lease)
+		number(f, "lease", "Lease number", &q.page.Lease)
 	}
 	if right = f.choose(v.query); right && q.firstEnd != nil && q.end != nil && q.end.Before(*q.firstEnd) {
 		last.Error, right = "The last day is before the first.", false
@@ -120,15 +121,25 @@ func (q *auditSearch) read(v *visit, requests int, take func(apiv1.AuditRow) (en
 
 func auditPage(v *visit) (*page, error) {
 	q, f, right := v.auditSearch()
-	p := &page{Title: "What happened", Lead: "Every decision is written down: who did what, and what it was before.", Filter: f}
+	p := &page{
+		Title:  "Audit trail",
+		Lead:   "licet records every checkout and every change: who did what, and what the previous value was.",
+		Filter: f,
+	}
 	if !right {
 		return p, nil
 	}
 	v.allow(reportTime)
-	n, s := v.narrator(), &section{Title: "Newest first", Empty: "Nothing is found.", Head: []string{"When", "What", ""}, Ordered: true}
+	n, s := v.narrator(), &section{
+		Title: "Newest first", Empty: "No entries found.", Head: []string{"When", "What", ""}, Ordered: true,
+	}
 	q.page.Limit = pageRows + pageRows/5
 	done, err := q.read(v, fewRequests, func(x apiv1.AuditRow) bool {
-		more := link{Text: either(x.Outcome == "ok", "Details", "Why?"), To: address("audit", x.Seq), Of: fmt.Sprint("decision ", x.Seq)}
+		more := link{
+			Text: either(x.Outcome == "ok", "Details", "Why?"),
+			To:   address("audit", x.Seq),
+			Of:   fmt.Sprint("entry ", x.Seq),
+		}
 		s.add(v.moment(x.Time), n.decision(x).brief().cell(), []link{more})
 		return len(s.Rows) == pageRows
 	})
@@ -137,7 +148,7 @@ func auditPage(v *visit) (*page, error) {
 		return p, nil
 	}
 	if p.Sections = append(p.Sections, s); done.lacks {
-		p.note("warn", nil, "This server does not have all older decisions, so the list may lack some.")
+		p.note("warn", nil, "Some older audit entries are missing on this node, so the list may be incomplete.")
 	}
 	if done.previous > 0 {
 		s.Actions = []link{{Text: "Search further back", To: v.with("before", fmt.Sprint(done.previous))}}
@@ -153,7 +164,7 @@ func auditPage(v *visit) (*page, error) {
 func downloadAudit(v *visit) (*page, error) {
 	q, f, right := v.auditSearch()
 	if !right {
-		return &page{Title: "What happened", Filter: f, status: http.StatusBadRequest}, nil
+		return &page{Title: "Audit trail", Filter: f, status: http.StatusBadRequest}, nil
 	}
 	leave, err := v.alone()
 	if err != nil {
@@ -172,10 +183,12 @@ func downloadAudit(v *visit) (*page, error) {
 		return nil, err
 	}
 	if done.previous > 0 {
-		lines = append(lines, []string{"", "", "There is more than one download takes. Choose an earlier last day for the rest."})
+		lines = append(lines, []string{"", "", "There are too many entries for one download. " +
+			"Choose an earlier last day to get the rest."})
 	}
 	if done.lacks {
-		lines = append(lines, []string{"", "", "This server does not have all older decisions, so the list may lack some."})
+		lines = append(lines,
+			[]string{"", "", "Some older audit entries are missing on this node, so the list may be incomplete."})
 	}
 	return v.spreadsheet("audit", lines)
 }
@@ -191,14 +204,17 @@ func rowPage(v *visit) (*page, error) {
 		x.Result = listed.Value.Rows[0].Result
 	}
 	d := v.narrator().decision(x)
-	p := &page{Title: fmt.Sprint("Decision ", x.Seq), Lead: fmt.Sprintf("Asked by %s on %s.", d.actor(), v.moment(x.Time))}
+	p := &page{
+		Title: fmt.Sprint("Audit entry ", x.Seq),
+		Lead:  fmt.Sprintf("Requested by %s on %s.", d.actor(), v.moment(x.Time)),
+	}
 	said := note{Level: either(x.Outcome == "ok", "ok", "fail"), Parts: d.brief()}
 	if x.Outcome != "ok" {
-		p.Title = "Why this was refused"
+		p.Title = "Why this request was rejected"
 		said.Parts = phrase(said.Parts).then(advised("", x.Next))
 	}
 	if x.Outcome != "ok" && len(x.Seats) == 1 {
-		p.Title = "Why " + x.Seats[0].User + " was refused"
+		p.Title = "Why " + x.Seats[0].User + " was denied a seat"
 		said.Actions = []link{{Text: "Would it work now?", To: personPath(x.Seats[0].User) + asking("product", x.Seats[0].Product)}}
 	}
 	p.Notes = append(p.Notes, said)

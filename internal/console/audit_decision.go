@@ -110,7 +110,7 @@ func (d *decision) deed(most int) phrase {
 	if d.row.Outcome != "ok" {
 		why := d.reason(refusal{apiv1.Code(d.row.Outcome), d.row.Detail, d.row.Facts}, true)
 		times := either(d.row.Repeats > 0, " "+noun.Count(d.row.Repeats+1, "time"), "")
-		return append(d.actor().then(" tried to "+do+" "), what...).then(", and was refused" + times + ". " + why)
+		return append(d.actor().then(" tried to "+do+" "), what...).then(", but the request was rejected" + times + ". " + why)
 	}
 	var changed []string
 	for _, c := range d.row.Changes[:min(len(d.row.Changes), most)] {
@@ -147,7 +147,8 @@ func (d *decision) fill(gap string) phrase {
 	case "person":
 		return either(text == "", plainly("somebody"), phrase{d.personLink(text)})
 	case "seat":
-		return either(text == "", plainly("a seat"), phrase{{Text: "seat " + text, To: "/audit" + asking("lease", text)}})
+		return either(text == "", plainly("a lease"),
+			phrase{{Text: "lease " + text, To: "/audit" + asking("lease", text)}})
 	}
 	if text == "" {
 		return nil
@@ -215,7 +216,7 @@ func (d *decision) changeTable(p *page) {
 	if len(d.row.Changes) == 0 {
 		return
 	}
-	s := p.table("What changed", "", "What", "Before", "After")
+	s := p.table("Changes", "", "Field", "Before", "After")
 	for _, c := range d.row.Changes {
 		x := d.change(c)
 		s.add(strings.TrimSuffix(sentence(x.what), "."), either(x.list && x.before != "", "with ", "")+x.before, either(x.list && x.after != "", "with ", "")+x.after)
@@ -227,21 +228,25 @@ func (d *decision) seatTable(p *page) {
 	if len(d.row.Seats) == 0 || d.row.Outcome != "ok" {
 		return
 	}
-	s := p.table("What happened to seats", "", "What", "Cost centre", "")
+	s := p.table("Affected seats", "", "What", "Cost centre", "")
 	for _, x := range d.row.Seats {
-		story := link{Text: "Its whole story", To: "/audit" + asking("lease", noun.Number(x.Lease)), Of: fmt.Sprint("seat ", x.Lease)}
+		story := link{
+			Text: "Lease history",
+			To:   "/audit" + asking("lease", noun.Number(x.Lease)),
+			Of:   fmt.Sprint("lease ", x.Lease),
+		}
 		s.add(d.seat(x).cell(), x.CostCentre, either(x.Lease == 0, nil, []link{story}))
 	}
 	s.Ordered = true
 	if d.cut(s); d.row.SeatsOmitted > 0 {
-		p.note("warn", nil, "%s did not fit into this row.", noun.Count(d.row.SeatsOmitted, "more change"))
+		p.note("warn", nil, "%s didn't fit into this audit entry.", noun.Count(d.row.SeatsOmitted, "more change"))
 	}
 }
 
 // requestTable lists those fields of the request for which there are words. The others are hashes,
 // keys and the like.
 func (d *decision) requestTable(p *page) {
-	s := p.table("What was asked", "The trail keeps no further details of this.")
+	s := p.table("Request details", "The audit trail has no further details.")
 	var walk func(path string, value any)
 	walk = func(path string, value any) {
 		if inner, is := value.(map[string]any); is {

@@ -13,7 +13,7 @@ type deed struct {
 const (
 	thePool     = "{pool:pool.name|result.pool.pool.name}"
 	theInstance = "{instance:serial|result.serial|result.instance.serial|result.account.serial}"
-	theAccount  = "the account of {person:name|result.account.name} on " + theInstance
+	theAccount  = "user {person:name|result.account.name} on " + theInstance
 	theContract = "{contract:contract|result.contract}"
 	theGroup    = "{group:group|result.group}[ of customer {customer}]"
 	members     = "[, adding {result.added|add}][, removing {result.removed|remove}]"
@@ -24,47 +24,64 @@ const (
 	noteworthyExpiry  = expiryBeyondSeats + "|result.leases|result.offers|result.tickets"
 )
 
-// deeds has a sentence for every kind of command. Rows that tell of seats are told by seatEvents.
+// deeds has a sentence for every kind of command. seatEvents describes the entries about seats.
 var deeds = []deed{
-	{kind: "initialise", verb: "founded/found", what: "the cluster"},
-	{kind: "adopt_rules", verb: "adopted/adopt", what: "the rules of a newer version"},
-	{kind: "recount", verb: "mended/mend", what: "the counts that a node had found wrong"},
+	{kind: "initialise", verb: "created/create", what: "the cluster"},
+	{kind: "adopt_rules", verb: "finalised/finalise", what: "the upgrade"},
+	{kind: "recount", verb: "corrected/correct", what: "counters that a node had found to be wrong"},
 	{kind: "put_settings", verb: "changed/change", what: "the settings"},
 	{kind: "set_clock", verb: "corrected/correct", what: "the cluster's clock[ from {time:from_ms}][ to {time:to_ms}]"},
-	{kind: "note_setback", verb: "noticed/notice", what: "that the cluster had gone back to an older copy of its data"},
-	{kind: "restore_backup", verb: "restored/restore", what: "a backup"},
-	{kind: "stage_restoration", verb: "sent/send", what: "a part of a backup"},
-	{kind: "complete_restoration", verb: "restored/restore", what: "a backup"},
-	{kind: "declare_dark", verb: "declared/declare", what: "the site {site} dark[; seats that this freed: {result.seats}]"},
 	{
-		kind: "expire", when: noteworthyExpiry, verb: "did/do",
-		what: "what was due[; contracts that ended: {result.contracts}][; pools that ended: {result.pools}][; renewals that came into force: {result.renewed}]" +
-			"[; contracts in which extra seats began or ended: {result.lines}][; instances on which unused accounts were blocked: {count:result.dormant}]" +
-			"[; seats that moved to another contract: {result.moved}][; seats that ran out: {count:result.leases}]" +
-			"[; offers that ran out: {count:result.offers}][; waits that ran out: {count:result.tickets}]",
+		kind: "note_setback", verb: "detected/detect",
+		what: "that the cluster had been rolled back to an older copy of its data",
 	},
-	{kind: "expire", verb: "looked/look", what: "for what was due"},
+	{kind: "restore_backup", verb: "restored/restore", what: "a backup"},
+	{kind: "stage_restoration", verb: "uploaded/upload", what: "part of a backup"},
+	{kind: "complete_restoration", verb: "restored/restore", what: "a backup"},
+	{kind: "declare_dark", verb: "marked/mark", what: "site {site} as down[; seats freed: {result.seats}]"},
+	{
+		kind: "expire", when: noteworthyExpiry, verb: "ran/run",
+		what: "scheduled tasks[; contracts expired: {result.contracts}]" +
+			"[; pools expired: {result.pools}][; renewals that took effect: {result.renewed}]" +
+			"[; contracts whose extra seats started or expired: {result.lines}]" +
+			"[; instances where dormant users were blocked: {count:result.dormant}]" +
+			"[; seats moved to another contract: {result.moved}][; leases expired: {count:result.leases}]" +
+			"[; offers expired: {count:result.offers}][; tickets expired: {count:result.tickets}]",
+	},
+	{kind: "expire", verb: "checked/check", what: "for scheduled tasks"},
 
-	{kind: "admit_vendor", verb: "admitted/admit", what: "the vendor {name|result.name}"},
+	{kind: "admit_vendor", verb: "added/add", what: "the vendor {name|result.name}"},
 	{kind: "rename_vendor", verb: "renamed/rename", what: "the vendor {name} to {to}"},
 	{kind: "remove_vendor", verb: "removed/remove", what: "the vendor {name}"},
 	{kind: "change_vendor_keys", verb: "changed/change", what: "a vendor's keys[, adding {result.added.name}][, revoking {result.revoked.name}]"},
 	{kind: "put_contract", when: "changes", verb: "loaded/load", what: "a new revision of {contract:id}"},
 	{kind: "put_contract", verb: "loaded/load", what: "{contract:id}[, revision {revision}]"},
-	{kind: "set_responsible", verb: "changed/change", what: "who is told about " + theContract},
-	{kind: "put_share", when: "remove", verb: "removed/remove", what: "the share of site {share.site} in {contract:share.contract}"},
-	{kind: "put_share", verb: "set/set", what: "the share[ of site {share.site|result.site}] in {contract:share.contract|result.contract}"},
+	{kind: "set_responsible", verb: "changed/change", what: "the contact address of " + theContract},
+	{
+		kind: "put_share", when: "remove", verb: "removed/remove",
+		what: "the quota of site {share.site} in {contract:share.contract}",
+	},
+	{
+		kind: "put_share", verb: "set/set",
+		what: "the quota[ of site {share.site|result.site}] in {contract:share.contract|result.contract}",
+	},
 	{kind: "open_license_request", verb: "asked/ask", what: "the vendor of " + theContract + " for more[: {seats} seats][ of {product}][ in {area}][, moved from {from}]"},
-	{kind: "close_license_request", when: "withdrawn", verb: "withdrew/withdraw", what: "request {id} to the vendor[, and noted “{note}”]"},
-	{kind: "close_license_request", verb: "rejected/reject", what: "request {id|result.id} to the vendor[, and noted “{note}”]"},
+	{
+		kind: "close_license_request", when: "withdrawn",
+		verb: "withdrew/withdraw", what: "request {id} to the vendor[, with the note “{note}”]",
+	},
+	{
+		kind: "close_license_request", verb: "rejected/reject",
+		what: "request {id|result.id} to the vendor[, with the note “{note}”]",
+	},
 
 	{kind: "create_instance", when: "result.instance", verb: "created/create", what: theInstance + " of {contract:result.instance.contract}[, with users: {result.instance.allocation}]"},
 	{kind: "create_instance", verb: "created/create", what: "an instance[ {name}] of " + theContract},
 	{kind: "resize_instance", verb: "changed/change", what: theInstance},
-	{kind: "remove_instance", verb: "removed/remove", what: theInstance + "[, called {result.instance.name}]"},
+	{kind: "remove_instance", verb: "removed/remove", what: theInstance + "[ ({result.instance.name})]"},
 	{kind: "activate_instance", verb: "activated/activate", what: theInstance + "[, which reported users: {active}]"},
 	{kind: "add_reported", verb: "counted/count", what: "one more user in {area} on " + theInstance},
-	{kind: "forget_report", verb: "discarded/discard", what: "the numbers that " + theInstance + " had reported"},
+	{kind: "forget_report", verb: "discarded/discard", what: "the user counts that " + theInstance + " had reported"},
 
 	{kind: "create_account", verb: "created/create", what: theAccount + "[, in {area}]"},
 	{kind: "block_account", verb: "blocked/block", what: theAccount},
@@ -72,64 +89,82 @@ var deeds = []deed{
 	{kind: "move_account", verb: "moved/move", what: theAccount},
 	{kind: "rename_account", verb: "renamed/rename", what: theAccount + " to {person:new_name}", tellsAll: true},
 	{kind: "delete_account", verb: "deleted/delete", what: theAccount},
-	{kind: "put_profile", verb: "updated/update", what: "the names and addresses in " + theAccount},
-	{kind: "note_login", verb: "noted/note", what: "a login to " + theAccount},
-	{kind: "import_accounts", verb: "imported/import", what: "accounts into " + theInstance + "[; active: {result.active}][; blocked: {result.blocked}]"},
-	{kind: "sync_accounts", verb: "synchronised/synchronise", what: theInstance + " with a directory[; active: {result.active}][; not listed any more: {result.missing}]"},
-	{kind: "stage_accounts", verb: "sent/send", what: "a part of a list of accounts for " + theInstance},
-	{kind: "drop_staged", verb: "discarded/discard", what: "a list of accounts for " + theInstance},
-	{kind: "block_dormant", verb: "blocked/block", what: "the accounts on " + theInstance + " that had no login for {days:days}[, those of {result.names}]"},
+	{kind: "put_profile", verb: "updated/update", what: "the names and addresses of " + theAccount},
+	{kind: "note_login", verb: "recorded/record", what: "a login by " + theAccount},
+	{
+		kind: "import_accounts", verb: "imported/import",
+		what: "users into " + theInstance + "[; active: {result.active}][; blocked: {result.blocked}]",
+	},
+	{
+		kind: "sync_accounts", verb: "synchronised/synchronise",
+		what: theInstance + " with a directory[; active: {result.active}][; no longer listed: {result.missing}]",
+	},
+	{kind: "stage_accounts", verb: "uploaded/upload", what: "part of a user list for " + theInstance},
+	{kind: "drop_staged", verb: "discarded/discard", what: "a user list for " + theInstance},
+	{
+		kind: "block_dormant", verb: "blocked/block",
+		what: "the users on " + theInstance + " who hadn't logged in for {days:days}[: {result.names}]",
+	},
 	{kind: "exempt_account", verb: "changed/change", what: "whether " + theAccount + " is exempt from being blocked as dormant"},
 	{kind: "put_dormancy_rule", verb: "changed/change", what: theInstance},
-	{kind: "forget_person", verb: "had/have", what: "a person forgotten"},
+	{kind: "forget_person", verb: "erased/erase", what: "a person's data"},
 
 	{kind: "put_pool", when: "create", verb: "created/create", what: thePool + "[ of size {pool.size}] from {contract:pool.contract}"},
 	{kind: "put_pool", when: "changes", verb: "changed/change", what: thePool},
 	{kind: "put_pool", verb: "saved/save", what: thePool},
-	{kind: "activate_pool", when: "active", verb: "started/start", what: "{pool:pool}", tellsAll: true},
-	{kind: "activate_pool", verb: "stopped/stop", what: "{pool:pool}", tellsAll: true},
+	{kind: "activate_pool", when: "active", verb: "activated/activate", what: "{pool:pool}", tellsAll: true},
+	{kind: "activate_pool", verb: "deactivated/deactivate", what: "{pool:pool}", tellsAll: true},
 	{kind: "delete_pool", verb: "deleted/delete", what: "{pool:pool}"},
 	{kind: "move_seats", verb: "moved/move", what: "seats[ of {product}][ ({moves})]"},
-	{kind: "observe", verb: "observed/observe", what: "a license server[, {result.server}]"},
+	{kind: "observe", verb: "reported/report", what: "the status of a monitored license server[, {result.server}]"},
 	{kind: "change_group", when: "delete", verb: "deleted/delete", what: theGroup},
 	{kind: "change_group", verb: "changed/change", what: theGroup + members},
 
-	{kind: "checkout", verb: "asked/ask", what: "for a seat[ of {product|result.lease.product}] for {person:user|result.lease.user}[ on {client}]"},
+	{
+		kind: "checkout", verb: "requested/request",
+		what: "a seat[ of {product|result.lease.product}] for {person:user|result.lease.user}[ on {client}]",
+	},
 	{kind: "renew", verb: "renewed/renew", what: "{seat:lease}"},
-	{kind: "check_in", verb: "gave/give", what: "back {seat:lease}"},
-	{kind: "return_borrow", verb: "gave/give", what: "back a borrowed seat"},
-	{kind: "revoke", verb: "ended/end", what: "{seat:lease}[, and noted “{reason}”]"},
+	{kind: "check_in", verb: "checked/check", what: "in {seat:lease}"},
+	{kind: "return_borrow", verb: "returned/return", what: "a borrowed seat"},
+	{kind: "revoke", verb: "revoked/revoke", what: "{seat:lease}[, with the note “{reason}”]"},
 	{kind: "convert_project", verb: "converted/convert", what: "project {project} in {pool:pool} to {product}"},
 	{kind: "keep_ticket", verb: "kept/keep", what: "a place in a queue"},
-	{kind: "claim_offer", verb: "accepted/accept", what: "the offer of a seat"},
+	{kind: "claim_offer", verb: "claimed/claim", what: "an offered seat"},
 	{kind: "leave_queue", verb: "left/leave", what: "a queue"},
-	{kind: "bulk", verb: "sent/send", what: "several requests about seats at once"},
+	{kind: "bulk", verb: "sent/send", what: "a batch of seat requests"},
 
-	{kind: "create_token", when: "person", verb: "gave/give", what: "{person:person} the role" + theRole},
-	{kind: "create_token", verb: "made/make", what: "a token[ {name}] with the role" + theRole + "[, for pools {scope.pools}][, for {scope.user}]"},
-	{kind: "revoke_token", when: "person", verb: "took/take", what: "the role" + theRole + " from {person:person}"},
+	{kind: "create_token", when: "person", verb: "assigned/assign", what: "{person:person} the role" + theRole},
+	{
+		kind: "create_token", verb: "created/create",
+		what: "a token[ {name}] with the role" + theRole + "[, for pools {scope.pools}][, for {scope.user}]",
+	},
+	{
+		kind: "revoke_token", when: "person",
+		verb: "removed/remove", what: "the role" + theRole + " from {person:person}",
+	},
 	{kind: "revoke_token", verb: "revoked/revoke", what: "token {name|token}"},
 	{kind: "limit_token", verb: "changed/change", what: "token {result.name|token}"},
-	{kind: "note_token_uses", verb: "noted/note", what: "which tokens were used"},
-	{kind: "add_signing_key", verb: "gave/give", what: "the cluster a new signing key"},
+	{kind: "note_token_uses", verb: "recorded/record", what: "which tokens were used"},
+	{kind: "add_signing_key", verb: "added/add", what: "a new signing key to the cluster"},
 	{kind: "retire_signing_key", verb: "retired/retire", what: "the signing key {key}"},
-	{kind: "export_signing_key", verb: "took/take", what: "a copy of the signing key"},
+	{kind: "export_signing_key", verb: "exported/export", what: "the signing key"},
 
 	{kind: "note_access", when: "what=backup", verb: "took/take", what: "a backup[ on node {of}]"},
-	{kind: "note_access", when: "what=account_export", verb: "downloaded/download", what: "the accounts of {of}"},
+	{kind: "note_access", when: "what=account_export", verb: "downloaded/download", what: "the users of {of}"},
 	{kind: "note_access", when: "what=audit_export", verb: "downloaded/download", what: "the audit trail"},
 	{kind: "note_access", when: "what=audit_names", verb: "read/read", what: "names in the audit trail"},
 	{kind: "note_access", when: "what=license_key", verb: "read/read", what: "the license key of {of}"},
 	{kind: "note_access", when: "what=report_names", verb: "read/read", what: "the report of {of} with names"},
-	{kind: "note_access", when: "what=person", verb: "downloaded/download", what: "what is stored about a person"},
-	{kind: "note_access", when: "what=join_token", verb: "invited/invite", what: "the node {of}"},
-	{kind: "note_access", verb: "read/read", what: "something confidential"},
+	{kind: "note_access", when: "what=person", verb: "downloaded/download", what: "a person's data"},
+	{kind: "note_access", when: "what=join_token", verb: "created/create", what: "a join command for node {of}"},
+	{kind: "note_access", verb: "read/read", what: "confidential data"},
 
 	{kind: "put_webhook", verb: "saved/save", what: "the webhook {name}"},
 	{kind: "delete_webhook", verb: "removed/remove", what: "the webhook {name}"},
-	{kind: "test_notice", verb: "sent/send", what: "a test message[ to {address}][ to the webhook {webhook}]"},
-	{kind: "resend_delivery", verb: "sent/send", what: "message {delivery} again"},
-	{kind: "post_notices", verb: "wrote/write", what: "messages about what needs attention"},
-	{kind: "note_delivery", when: "delivered", verb: "delivered/deliver", what: "message {delivery}"},
-	{kind: "note_delivery", verb: "failed/fail", what: "to deliver message {delivery}[: {reason}]"},
+	{kind: "test_notice", verb: "sent/send", what: "a test notification[ to {address}][ to the webhook {webhook}]"},
+	{kind: "resend_delivery", verb: "resent/resend", what: "notification {delivery}"},
+	{kind: "post_notices", verb: "queued/queue", what: "notifications"},
+	{kind: "note_delivery", when: "delivered", verb: "delivered/deliver", what: "notification {delivery}"},
+	{kind: "note_delivery", verb: "failed/fail", what: "to deliver notification {delivery}[: {reason}]"},
 }

@@ -114,12 +114,12 @@ var sentences = []struct{ row, want string }{
 	{
 		zoe + `"kind":"put_pool","subject":{"pool":{"name":"lab"}},"changes":[{"field":"size","before":"5","after":"8"},{"field":"offer_ttl","before":"60","after":"600"},
 {"field":"products.c.a.d.restriction.exclude_domains","before":"a.example","after":"b.example"},{"field":"note","after":"=1+1"}]`,
-		"zoe@acme.example changed pool lab: size from 5 to 8; time to take an offered seat from 1 minute to 10 minutes; " +
-			"domains that are kept out of c.a.d gained b.example and lost a.example; and 1 more change.",
+		"zoe@acme.example changed pool lab: size from 5 to 8; time to claim an offered seat from 1 minute to 10 minutes; " +
+			"excluded domains of c.a.d: added b.example and removed a.example; and 1 more change.",
 	},
 	{
 		`"actor":"token-3","actor_name":"dana","kind":"put_settings","changes":[{"field":"retention_days","after":"90"},{"field":"request_bytes","before":"268435456","after":"1048576"}]`,
-		"dana changed the settings: time after which history is deleted from never to 90 days; memory for remembered requests from 256 MB to 1 MB.",
+		"dana changed the settings: history retention from never to 90 days; memory for remembered requests from 256 MB to 1 MB.",
 	},
 	{
 		zoe + `"kind":"put_contract","subject":{"id":"acme"},"changes":[{"field":"expiry","before":"2027-01-11T00:00:00Z","after":"2028-01-11T00:00:00Z"},{"field":"products.cad","before":"9","after":"4"}]`,
@@ -127,17 +127,17 @@ var sentences = []struct{ row, want string }{
 	},
 	{
 		zoe + `"kind":"revoke","subject":{"lease":"3","reason":"it {hung} [again]"},"seats":[{"event":"lease_ended","cause":"revoked","seats":-4,"lease":3,"pool":"lab","product":"cad","user":"<ann>","client":"ws-1"}]`,
-		"zoe@acme.example ended <ann>'s 4 seats of cad on ws-1, and noted “it {hung} [again]”.",
+		"zoe@acme.example revoked <ann>'s 4 seats of cad on ws-1, with the note “it {hung} [again]”.",
 	},
 	{
 		`"actor":"app","kind":"checkout","outcome":"user_barred","repeats":2,"facts":{"of":"pool","name":"lab","rule":"not_included"},"seats":[{"event":"refused","cause":"user_barred","product":"cad","user":"=eve","client":"pc"}]`,
-		"=eve was refused cad on pc 3 times. Pool lab was closed to this person, as they were not among those who are allowed.",
+		"=eve was denied cad on pc 3 times. This person had no access to pool lab, because they were not on the allow list.",
 	},
 	{
 		zoe + `"kind":"delete_pool","outcome":"pool_in_use","detail":"Pool lab has 1 seat in use.","subject":{"pool":"lab"}`,
-		"zoe@acme.example tried to delete pool lab, and was refused. Pool lab has 1 seat in use.",
+		"zoe@acme.example tried to delete pool lab, but the request was rejected. Pool lab has 1 seat in use.",
 	},
-	{`"kind":"expire","result":{"pools":"1"}`, "licet did what was due; pools that ended: 1."},
+	{`"kind":"expire","result":{"pools":"1"}`, "licet ran scheduled tasks; pools expired: 1."},
 	{`"kind":"kind 999"`, "licet made a change that this version of licet doesn't know."},
 }
 
@@ -166,7 +166,7 @@ func TestTheAuditReadsAsSentences(t *testing.T) {
 	var asked []string
 	send := scripted(t, trail(&asked))
 	for i, x := range sentences {
-		wantWords(t, send("GET", "/audit", ""), x.want, "not looked for what was due")
+		wantWords(t, send("GET", "/audit", ""), x.want, "not checked for scheduled tasks")
 		wantWords(t, send("GET", fmt.Sprint("/audit/", i+2), ""), x.want)
 	}
 	wantPage(t, send("GET", "/audit", ""), 200, `<a href="/people/%3Cann%3E">&lt;ann&gt;</a>`, `<a href="/pools/lab">lab</a>`)
@@ -175,7 +175,8 @@ func TestTheAuditReadsAsSentences(t *testing.T) {
 		t.Errorf("bookkeeping is asked for: %s", asked[0])
 	}
 	asked = nil
-	if wantWords(t, send("GET", "/audit?show=all", ""), "licet looked for what was due."); strings.Contains(asked[0], "without") || strings.Contains(asked[0], "renewals") {
+	wantWords(t, send("GET", "/audit?show=all", ""), "licet checked for scheduled tasks.")
+	if strings.Contains(asked[0], "without") || strings.Contains(asked[0], "renewals") {
 		t.Errorf("bookkeeping is not asked for: %s", asked[0])
 	}
 }
@@ -188,7 +189,7 @@ func TestTheAuditFiltersByDay(t *testing.T) {
 		t.Errorf("the last day is not whole: %s", all)
 	}
 	wantWords(t, send("GET", "/audit?from=2026-06-02&to=2026-06-01", ""), "The last day is before the first.")
-	wantPage(t, send("GET", "/audit.xlsx?from=soon", ""), 400, "Write a date")
+	wantPage(t, send("GET", "/audit.xlsx?from=soon", ""), 400, "Enter a date")
 }
 
 func TestTheAuditDownloadsAsText(t *testing.T) {

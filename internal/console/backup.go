@@ -50,20 +50,29 @@ func restore(v *visit) (*form, error) {
 	}
 	node := a.Value
 	if node.Role != apiv1.RoleLeader {
-		p := &page{Title: "Only the leader restores a backup", Lead: "Nothing was changed. This server does not lead."}
+		p := &page{
+			Title: "Only the leader can restore a backup", Lead: "This node isn't the leader. Nothing was changed.",
+		}
 		if node.LeaderHTTP != "" {
-			p.Actions = []link{{Text: "Go on at " + node.Leader, To: node.LeaderHTTP + "/cluster/restore"}}
+			p.Actions = []link{{Text: "Continue on " + node.Leader, To: node.LeaderHTTP + "/cluster/restore"}}
 		}
 		v.draw(p)
 		return nil, nil
 	}
 	var file []byte
-	f := &form{Title: "Restore a backup", Lead: "You see what the backup holds before anything changes.", Verb: "Restore", Back: "/cluster", most: maxBackup}
-	f.upload("File", &file).required().about(apiv1.CodeBackupInvalid).hint("At most 64 MB. If it has more than 4 MB, choose it once more to confirm.")
+	f := &form{
+		Title: "Restore a backup",
+		Lead:  "You can review the backup's contents before anything changes.",
+		Verb:  "Restore",
+		Back:  "/cluster",
+		most:  maxBackup,
+	}
+	f.upload("File", &file).required().about(apiv1.CodeBackupInvalid).
+		hint("Up to 64 MB. If the file is larger than 4 MB, you have to select it again when you confirm.")
 	f.try = func(context.Context) ([]string, error) { return v.describeBackup(file, node.Cluster) }
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.Restore(ctx, client.RestoreOf{Into: node.Cluster, Backup: bytes.NewReader(file), Bytes: int64(len(file))})
-		return "The backup is restored.", err
+		return "The backup was restored.", err
 	}
 	return f, nil
 }
@@ -74,12 +83,16 @@ func (v *visit) describeBackup(file []byte, into string) ([]string, error) {
 	case err != nil:
 		return nil, wrong("file", "%s", sentence(err.Error()))
 	case b.Cluster != into:
-		return nil, wrong("file", "This backup is of another cluster, %s. An operator can restore it here with licet cluster restore --from.", b.Cluster)
+		return nil, wrong("file", "This backup is from another cluster, %s. "+
+			"An operator can restore it here with licet cluster restore --from.", b.Cluster)
 	}
 	state := b.State.View()
 	return []string{
-		fmt.Sprintf("Contracts, instances, accounts, pools, seats and settings go back to %s, when %s wrote this backup.", v.moment(b.Created), b.Node),
-		fmt.Sprintf("It has %s and %s.", noun.Count(len(state.Instances("", 0, math.MaxInt)), "instance"), noun.Count(len(state.Pools("", "", math.MaxInt)), "pool")),
-		"Everything that was decided since then is lost, and programs lose the seats that they took since. The audit trail stays.",
+		fmt.Sprintf("Contracts, instances, users, pools, "+
+			"seats and settings will be rolled back to %s, when %s wrote this backup.", v.moment(b.Created), b.Node),
+		fmt.Sprintf("The backup contains %s and %s.", noun.Count(len(state.Instances("", 0, math.MaxInt)), "instance"),
+			noun.Count(len(state.Pools("", "", math.MaxInt)), "pool")),
+		"All later changes will be lost, and programs will lose the seats that they have checked out since then. " +
+			"The audit trail is kept.",
 	}, nil
 }

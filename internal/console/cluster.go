@@ -18,7 +18,8 @@ func clusterPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	p := &page{Title: "Cluster", Live: true}
-	p.Lead = either(a.Value.Leader == "", "No leader is known, so nothing can be changed.", "The leader is "+a.Value.Leader+".") + " The cluster's id is " + a.Value.Cluster + "."
+	p.Lead = either(a.Value.Leader == "", "This node knows of no leader, so changes aren't possible.",
+		"The leader is "+a.Value.Leader+".") + " The cluster ID is " + a.Value.Cluster + "."
 	p.Actions = append([]link{{Text: "Download a backup", To: "/cluster/backup"}}, v.offer(fsm.MayAdminister, link{Text: "Restore a backup", To: "/cluster/restore"})...)
 	v.noteRides(p, a.Value)
 	s := p.table("Sites", "", noun.Members.Titles()...)
@@ -30,7 +31,7 @@ func clusterPage(v *visit) (*page, error) {
 	if h := a.Value.History; h != nil && h.Since != nil {
 		what, _ := noun.Reach(a.Value.ID, h)
 		s = p.table("History", "")
-		s.fact("Oldest decision", v.moment(*h.Since))
+		s.fact("Oldest audit entry", v.moment(*h.Since))
 		s.fact("Outlook", what)
 	}
 	s = p.table("Settings", "")
@@ -41,7 +42,7 @@ func clusterPage(v *visit) (*page, error) {
 			}
 		}
 	}
-	s.Actions = v.offer(fsm.MayAdminister, link{Text: "Change the settings", To: "/cluster/settings"})
+	s.Actions = v.offer(fsm.MayAdminister, link{Text: "Edit the settings", To: "/cluster/settings"})
 	return p, nil
 }
 
@@ -52,7 +53,11 @@ func checksPage(v *visit) (*page, error) {
 		ctx, cancel = context.WithTimeout(ctx, catchUpTime)
 		defer cancel()
 	}
-	p := &page{Title: "The cluster is well", Lead: "This is what licet doctor says through " + v.seen.Node + ". Each server checks its own disk and certificates on this page."}
+	p := &page{
+		Title: "The cluster is healthy",
+		Lead: "These are the results of licet doctor on node " +
+			v.seen.Node + ". To check another node's disk and certificates, open this page on that node.",
+	}
 	for _, x := range v.Examine(ctx, v.api) {
 		p.Notes = append(p.Notes, note{Level: x.Result, Parts: withCommands(noun.Joined(" ", sentence(v.retold(refusal{detail: x.Detail})), sentence(x.Next)))})
 		if x.Result != "ok" {
@@ -76,10 +81,10 @@ func changeSettings(v *visit) (*form, error) {
 		return nil, err
 	}
 	was, x := a.Value, &a.Value
-	f := &form{Title: "Change the settings", Verb: "Save", Back: "/cluster", revision: a.Revision}
+	f := &form{Title: "Edit the settings", Verb: "Save", Back: "/cluster", revision: a.Revision}
 	for _, of := range noun.SettingsChangeFields {
 		if of.Name == "usage_limit" {
-			f.fold("What the servers keep in memory")
+			f.fold("Memory limits")
 		}
 		if input := v.input(f, &of, x); input != nil {
 			input.Required = of.Min > 0
@@ -96,14 +101,18 @@ func changeSettings(v *visit) (*form, error) {
 		if *x != was {
 			_, err = v.api.UpdateSettings(ctx, change)
 		}
-		return "The settings are saved.", err
+		return "The settings were saved.", err
 	}
 	return f, nil
 }
 
 func deliveriesPage(v *visit) (*page, error) {
-	p := &page{Title: "Messages", Lead: "licet sends warnings by mail and to webhooks, and tries again for a while if that fails.", Live: true}
-	for _, part := range []struct{ state, title string }{{"dead", "Given up"}, {"waiting", "On their way"}, {"delivered", "Delivered"}} {
+	p := &page{
+		Title: "Notifications",
+		Lead:  "licet sends notifications by e-mail and to webhooks. If a delivery fails, licet retries it for a while.",
+		Live:  true,
+	}
+	for _, part := range []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}} {
 		s := p.table(part.title, "None.", noun.Deliveries.Titles("")...)
 		list(v, s, part.state, pageRows, func(after uint64, limit int) (uint64, error) {
 			a, err := v.api.Deliveries(v.ctx, client.DeliveryPage{State: part.state, NumberPage: client.NumberPage{After: after, Limit: limit}}, local)
@@ -112,7 +121,11 @@ func deliveriesPage(v *visit) (*page, error) {
 			}
 			for _, x := range a.Value.Deliveries {
 				v.add(s, noun.Deliveries.Values(x,
-					v.offer(fsm.MayAdminister, link{Text: "Send again", To: address("cluster", "deliveries", x.ID, "resend"), Of: fmt.Sprint("message ", x.ID)})))
+					v.offer(fsm.MayAdminister, link{
+						Text: "Send again",
+						To:   address("cluster", "deliveries", x.ID, "resend"),
+						Of:   fmt.Sprint("notification ", x.ID),
+					})))
 				if row := s.Rows[len(s.Rows)-1]; x.Reason != "" {
 					row[len(row)-2] = cell{Parts: withCommands(x.Reason)}
 				}
@@ -125,10 +138,10 @@ func deliveriesPage(v *visit) (*page, error) {
 
 func resend(v *visit) (*form, error) {
 	return &form{
-		Title: fmt.Sprintf("Send message %d again?", v.id()), Verb: "Send again", Back: "/cluster/deliveries",
+		Title: fmt.Sprintf("Send notification %d again?", v.id()), Verb: "Send again", Back: "/cluster/deliveries",
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.ResendDelivery(ctx, v.id())
-			return "The message is on its way.", err
+			return "The notification is queued for delivery.", err
 		},
 	}, nil
 }

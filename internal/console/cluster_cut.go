@@ -17,8 +17,10 @@ func gracePeriodWords(seconds uint32) string {
 	if seconds == 0 {
 		return ""
 	}
-	return "People whose site is cut off keep working for " + inTime(seconds) + ", unless you change that below. " +
-		"The price: if a whole site loses power, its seats stay taken that long, or until an operator declares the site dark."
+	return "During a network outage, people at an isolated site keep working for " +
+		inTime(seconds) + ", unless you change that below. " +
+		"The trade-off: if a whole site loses power, " +
+		"its seats stay in use for that long, or until an operator marks the site as down."
 }
 
 func riding(status apiv1.NodeStatus) []apiv1.RidingSite {
@@ -28,28 +30,32 @@ func riding(status apiv1.NodeStatus) []apiv1.RidingSite {
 	return *status.Riding
 }
 
-// ride says how many seats of a site ride out a cut, and until when (rule S2).
+// ride says how many seats of an isolated site stay valid, and until when (rule S2).
 func (v *visit) ride(x apiv1.RidingSite) string {
-	words := fmt.Sprintf("Site %s is cut off. %s out the cut until %s.", x.Site, noun.Count(x.Seats, "seat")+either(x.Seats == 1, " rides", " ride"), v.moment(x.Until))
+	words := fmt.Sprintf("Site %s is unreachable. %s valid there until %s.",
+		x.Site, noun.Count(x.Seats, "seat")+either(x.Seats == 1, " stays", " stay"), v.moment(x.Until))
 	if x.Revoked > 0 {
-		words += fmt.Sprintf(" %s when it is back.", noun.Count(x.Revoked, "revoked session")+either(x.Revoked == 1, " ends", " end"))
+		words += fmt.Sprintf(" %s when the site reconnects.",
+			noun.Count(x.Revoked, "revoked session")+either(x.Revoked == 1, " ends", " end"))
 	}
 	return words
 }
 
-// noteRides names the sites that are cut off. A server that is cut off says it on every page instead.
+// noteRides names the isolated sites. A node that is isolated itself says so on every page instead.
 func (v *visit) noteRides(p *page, status apiv1.NodeStatus) {
 	if v.cutOff {
 		return
 	}
 	for _, x := range riding(status) {
-		p.note("fail", v.offer(fsm.MayAdminister, link{Text: "Declare it dark", To: address("cluster", "sites", x.Site, "dark"), Of: x.Site}), "%s", v.ride(x))
+		p.note("fail", v.offer(fsm.MayAdminister,
+			link{Text: "Mark as down", To: address("cluster", "sites", x.Site, "dark"), Of: x.Site}), "%s", v.ride(x))
 	}
 }
 
-// cutOffWords is the banner of a server without a majority.
+// cutOffWords is the banner of a node without a quorum.
 func (v *visit) cutOffWords() string {
-	words := fmt.Sprintf("This server can't reach enough of the other sites. You see what it knew %s ago, and can't change anything.", noun.Lasting(v.seen.Age))
+	words := fmt.Sprintf("Network outage: this license server can't reach enough of the other sites. "+
+		"The data shown is from %s ago, and you can't make changes.", noun.Lasting(v.seen.Age))
 	// People without a role may not ask. Their own seats say it.
 	if a, err := v.api.Status(v.ctx); err == nil {
 		for _, x := range riding(a.Value) {
@@ -59,14 +65,15 @@ func (v *visit) cutOffWords() string {
 	return words
 }
 
-// endsWhenBack follows the name of a seat that was ended while its site is cut off (rule S4). It is
+// endsWhenBack follows the name of a seat that was revoked while its site is isolated (rule S4). It is
 // empty for other seats.
 func (v *visit) endsWhenBack(x apiv1.LeaseEnded) string {
 	switch {
 	case x.WaitsFor != "" && x.EndsBy != nil:
-		return fmt.Sprintf("ends when %s is back, at %s at the latest", x.WaitsFor, v.moment(*x.EndsBy))
+		return fmt.Sprintf("will be released when %s reconnects, or by %s at the latest",
+			x.WaitsFor, v.moment(*x.EndsBy))
 	case x.HeldUntil != nil:
-		return fmt.Sprintf("is free when its job has stopped, at %s at the latest", v.moment(*x.HeldUntil))
+		return fmt.Sprintf("will be released when its job has stopped, or by %s at the latest", v.moment(*x.HeldUntil))
 	}
 	return ""
 }
@@ -75,17 +82,20 @@ func (v *visit) endsWhenBack(x apiv1.LeaseEnded) string {
 func declareDark(v *visit) (*form, error) {
 	site := v.r.PathValue("site")
 	return &form{
-		Title: "Declare site " + site + " dark?", Verb: "Declare it dark", Back: "/cluster", atOnce: true,
-		Lead: "Do this only if no program runs there, such as after a loss of power. If only its line is down, leave the seats to those who work there.",
+		Title: "Mark site " + site + " as down?", Verb: "Mark as down", Back: "/cluster", atOnce: true,
+		Lead: "Do this only if no programs are running at the site, for example after a power failure. " +
+			"If only its network connection is down, people there are still using their seats.",
 		try: func(dry context.Context) ([]string, error) {
 			a, err := v.api.DeclareDark(dry, site)
 			if err != nil {
 				return nil, err
 			}
 			return []string{
-				fmt.Sprintf("Site %s loses %s to the other sites.", site, noun.Count(a.Value.Seats, "seat")),
-				"The price: programs that still run there don't learn of it. More seats may then be in use than your contract grants.",
-				"It goes into the audit trail, and the vendor sees it on the page of usage.",
+				fmt.Sprintf("Site %s will lose %s, which the other sites can then use.",
+					site, noun.Count(a.Value.Seats, "seat")),
+				"Programs that are still running at the site won't be notified. " +
+					"More seats may then be in use than your contract allows.",
+				"This action is recorded in the audit trail, and the vendor sees it in the signed usage report.",
 			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {
@@ -93,7 +103,8 @@ func declareDark(v *visit) (*form, error) {
 			if err != nil {
 				return "", err
 			}
-			return fmt.Sprintf("Site %s is declared dark. That frees %s within one lease time.", site, noun.Count(a.Value.Seats, "seat")), nil
+			return fmt.Sprintf("Site %s is marked as down. This frees %s within one lease time.",
+				site, noun.Count(a.Value.Seats, "seat")), nil
 		},
 	}, nil
 }

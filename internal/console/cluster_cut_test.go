@@ -19,15 +19,17 @@ func TestPagesOfACut(t *testing.T) {
 		},
 	})
 	for _, path := range []string{"/", "/cluster"} {
-		wantPage(t, send("GET", path, ""), 200, "14 seats ride out the cut until 1 Mar 2026, 14:00. 1 revoked session ends when it is back.", `href="/cluster/sites/lyon/dark"`)
+		wantPage(t, send("GET", path, ""), 200,
+			"14 seats stay valid there until 1 Mar 2026, 14:00. 1 revoked session ends when the site reconnects.",
+			`href="/cluster/sites/lyon/dark"`)
 	}
 	w := send("POST", "/cluster/sites/lyon/dark", "")
-	if wantPage(t, w, 200, "loses 14 seats", "More seats may then be in use than your contract grants", "the vendor sees it"); declared {
-		t.Fatal("the site was declared dark without a question")
+	if wantPage(t, w, 200, "will lose 14 seats", "More seats may then be in use than your contract allows", "the vendor sees it"); declared {
+		t.Fatal("the site was marked as down without a question")
 	}
 	_, confirms, _ := strings.Cut(w.Body.String(), `name="_confirms" value="`)
 	if send("POST", "/cluster/sites/lyon/dark", "_confirms="+confirms[:64]); !declared {
-		t.Error("the answer did not declare it dark")
+		t.Error("the answer did not mark it as down")
 	}
 }
 
@@ -42,7 +44,7 @@ func TestPagesOfAServerThatIsCutOff(t *testing.T) {
 	})
 	for _, path := range []string{"/", "/pools"} {
 		w := send("GET", path, "")
-		if wantPage(t, w, 200, "14 seats ride out the cut until 1 Mar 2026, 14:00."); strings.Contains(w.Body.String(), "/dark") {
+		if wantPage(t, w, 200, "14 seats stay valid there until 1 Mar 2026, 14:00."); strings.Contains(w.Body.String(), "/dark") {
 			t.Errorf("%s offers what this server can't do", path)
 		}
 	}

@@ -126,7 +126,8 @@ func (c *console) handle(serve func(*visit) (*page, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v := &visit{console: c, w: w, r: r, ctx: r.Context(), query: r.URL.Query(), zone: zoneOf(r), now: time.Now().UTC()}
 		if c.origins.Check(r) != nil {
-			v.draw(v.failure(refuse(http.StatusForbidden, "This form was sent by another site, so nothing was done.")))
+			v.draw(v.failure(
+				refuse(http.StatusForbidden, "This form was submitted from another website, so it was rejected.")))
 			return
 		}
 		p, err := serve(v)

@@ -28,7 +28,8 @@ async function refresh() {
     Object.assign(document.body.dataset, page.body.dataset);
     byId("away").hidden = true;
   } catch {
-    byId("away").textContent = `This server does not answer. You see what it said at ${document.querySelector("#age time").textContent}.`;
+    const shownAt = document.querySelector("#age time").textContent;
+    byId("away").textContent = `The license server isn't responding. The data shown is from ${shownAt}.`;
     byId("away").hidden = false;
   }
 }

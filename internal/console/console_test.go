@@ -75,7 +75,8 @@ func TestStoppingNodePointsToAnother(t *testing.T) {
 		"/v1/tokens/self": answers(503, `{"code":"shutting_down"}`),
 		"/v1/status":      answers(200, `{"id":"lyon","leader":"paris","leader_http":"https://paris.example","state":{"clock":"2026-03-01T08:00:00Z"}}`),
 	})
-	wantPage(t, send("GET", "/pools", ""), 503, "is stopping", "1 Mar 2026, 08:00", `href="https://paris.example/pools"`)
+	wantPage(t, send("GET", "/pools", ""), 503,
+		"is shutting down", "1 Mar 2026, 08:00", `href="https://paris.example/pools"`)
 }
 
 func TestUnknownOutcomeKeepsTheRequestID(t *testing.T) {

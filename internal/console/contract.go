@@ -18,8 +18,11 @@ func (v *visit) loadLink() []link {
 }
 
 func contractsPage(v *visit) (*page, error) {
-	p := &page{Title: "Contracts", Lead: "A contract says how many users and seats you have bought, and until when."}
-	p.Actions = append(v.loadLink(), v.offer(fsm.MayReadVendorKeys, link{Text: "Keys of vendors", To: "/cluster/keys"})...)
+	p := &page{
+		Title: "Contracts",
+		Lead:  "A contract specifies how many users and seats you have bought, and when they expire.",
+	}
+	p.Actions = append(v.loadLink(), v.offer(fsm.MayReadVendorKeys, link{Text: "Vendor keys", To: "/cluster/keys"})...)
 	p.Actions = append(p.Actions, v.offer(fsm.MayAdminister, link{Text: "Host a customer", To: "/new/customer"})...)
 	s := p.table("All contracts", "No contract is loaded yet.", noun.Contracts.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
@@ -39,24 +42,30 @@ func contractsPage(v *visit) (*page, error) {
 }
 
 func (v *visit) noteContract(p *page, x apiv1.Contract) {
-	grace := either(x.Ends.After(x.Expiry), ", with grace until "+noun.LastDay(x.Ends), "")
+	grace := either(x.Ends.After(x.Expiry), ", with a grace period until "+noun.LastDay(x.Ends), "")
 	switch left := x.Expiry.Sub(v.now); {
 	case x.Ended:
-		p.note("fail", v.loadLink(), "Contract %s has ended. It ran until %s%s.", x.ID, noun.LastDay(x.Expiry), grace)
+		p.note("fail", v.loadLink(), "Contract %s has expired. It ran until %s%s.", x.ID, noun.LastDay(x.Expiry), grace)
 	case x.Next != nil && !x.Next.Start.After(x.Ends), left >= endsSoon:
 	case x.Next != nil:
-		p.note("warn", v.loadLink(), "Contract %s runs until %s%s. Its renewal begins only on %s.", x.ID, noun.LastDay(x.Expiry), grace, noun.FirstDay(x.Next.Start))
+		p.note("warn", v.loadLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
+			x.ID, noun.LastDay(x.Expiry), grace, noun.FirstDay(x.Next.Start))
 	case left < 0:
-		p.note("fail", v.loadLink(), "Contract %s expired on %s. It is in grace, and works until %s.", x.ID, noun.LastDay(x.Expiry), noun.LastDay(x.Ends))
+		p.note("fail", v.loadLink(), "Contract %s expired on %s. It keeps working until its grace period ends on %s.",
+			x.ID, noun.LastDay(x.Expiry), noun.LastDay(x.Ends))
 	default:
 		advice := v.offer(fsm.MayReport, link{Text: "What to order", To: renewalLink.To + asking("contract", x.ID), Of: x.ID})
-		p.note("warn", append(either(len(x.Products) > 0, advice, nil), v.loadLink()...), "Contract %s expires in %s, on %s%s. Its renewal is not loaded.", x.ID, noun.Lasting(left), noun.LastDay(x.Expiry), grace)
+		p.note("warn", append(either(len(x.Products) > 0, advice, nil), v.loadLink()...),
+			"Contract %s expires in %s, on %s%s. No renewal has been loaded.",
+			x.ID, noun.Lasting(left), noun.LastDay(x.Expiry), grace)
 	}
 	if x.OverAllocated {
-		p.note("fail", []link{{Text: "See its totals", To: address("contracts", x.ID), Of: x.ID}}, "More is distributed than contract %s allows. Reduce instances or pools.", x.ID)
+		p.note("fail", []link{{Text: "View totals", To: address("contracts", x.ID), Of: x.ID}}, "More is allocated "+
+			"than contract %s allows. Reduce the allocations of its instances or the sizes of its pools.", x.ID)
 	}
 	if x.VendorKeyRevoked || x.Unproven {
-		p.note("warn", v.loadLink(), "Contract %s %s. Ask the vendor for a new copy.", x.ID, either(x.Unproven, "was made for another license server", "is signed with a key that was revoked"))
+		p.note("warn", v.loadLink(), "Contract %s %s. Ask the vendor for a new copy.",
+			x.ID, either(x.Unproven, "was issued for another license server", "is signed with a revoked key"))
 	}
 }
 
@@ -69,7 +78,8 @@ func contractPage(v *visit) (*page, error) {
 	p := &page{Title: "Contract " + x.ID, Lead: term(x), Live: true}
 	v.noteContract(p, x)
 	v.noteUsers(p, &x)
-	p.Actions = slices.Concat(v.loadLink(), v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + of}), v.contractLinks(x.ID))
+	p.Actions = slices.Concat(v.loadLink(),
+		v.offer(fsm.MayOpenRequests, link{Text: "Request more", To: "/new/request" + of}), v.contractLinks(x.ID))
 	if len(x.Areas) > 0 {
 		s := p.table("Users", "", noun.ContractAreas.Titles()...)
 		if totals, err := v.api.ContractTotals(v.ctx, x.ID, local); !s.failed(err) {
@@ -77,7 +87,7 @@ func contractPage(v *visit) (*page, error) {
 				v.add(s, noun.ContractAreas.Values(area))
 			}
 		}
-		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "See its instances", To: "/instances" + of}),
+		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "View instances", To: "/instances" + of}),
 			v.offer(fsm.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + of}))
 	}
 	if len(x.Products) > 0 {
@@ -85,19 +95,20 @@ func contractPage(v *visit) (*page, error) {
 		for _, product := range noun.ContractProductsOf(x) {
 			v.add(s, noun.ContractProducts.Values(product)).To = address("products", product.Name)
 		}
-		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "See its pools", To: "/pools" + of}), v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + of}))
+		s.Actions = slices.Concat(v.offer(fsm.MayList, link{Text: "View pools", To: "/pools" + of}),
+			v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + of}))
 	}
 	if lines := noun.ContractTerms(x); len(lines) > 0 {
-		s := p.table("Terms", "", "The vendor has signed")
+		s := p.table("Terms", "", "Signed by the vendor")
 		for _, line := range lines {
 			v.add(s, []any{line})
 		}
 	}
-	s := p.table("Who is responsible", "")
+	s := p.table("Contact address", "")
 	if who, err := v.api.Responsible(v.ctx, x.ID, local); !s.failed(err) {
-		s.fact("Warnings and answers go to", who.Value.Address)
+		s.fact("Notifications go to", who.Value.Address)
 	}
-	s.Actions = v.offer(fsm.MayAdminister, link{Text: "Change the address", To: address("contracts", x.ID, "responsible")})
+	s.Actions = v.offer(fsm.MayAdminister, link{Text: "Edit the address", To: address("contracts", x.ID, "responsible")})
 	v.requestTable(p, x.ID)
 	return p, nil
 }
@@ -128,7 +139,12 @@ func (v *visit) noteUsers(p *page, c *apiv1.Contract) {
 }
 
 func loadContract(v *visit) (*form, error) {
-	f := &form{Title: "Load a contract", Lead: "You see what it changes before it takes effect.", Verb: "Load the contract", Back: "/contracts"}
+	f := &form{
+		Title: "Load a contract",
+		Lead:  "You can review the changes before they take effect.",
+		Verb:  "Load the contract",
+		Back:  "/contracts",
+	}
 	document := f.document(signed.ContractKinds(), apiv1.CodeRevisionStale, apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere)
 	put := func(ctx context.Context) (*client.Answer[apiv1.Contract], error) {
 		content, err := document()
@@ -158,7 +174,7 @@ func loadContract(v *visit) (*form, error) {
 			return "", err
 		}
 		f.next = address("contracts", a.Value.ID)
-		return "The contract is loaded.", nil
+		return "The contract was loaded.", nil
 	}
 	return f, nil
 }
@@ -167,7 +183,7 @@ func loadContract(v *visit) (*form, error) {
 func changes(before, after apiv1.Contract) (list []string) {
 	tell := func(what, unit string, old, now, over uint64) {
 		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, noun.Count(now, unit), either(before.ID != "" && old != now, fmt.Sprint(" instead of ", old), ""),
-			either(over > 0, fmt.Sprintf(" You have distributed %d too many.", over), "")))
+			either(over > 0, fmt.Sprintf(" You have allocated %d too many.", over), "")))
 	}
 	both := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 	for _, name := range both(sorted(before.Areas), sorted(after.Areas)) {
@@ -185,15 +201,20 @@ func changeResponsible(v *visit) (*form, error) {
 		return nil, err
 	}
 	x := a.Value
-	f := &form{Title: "Who is responsible for " + x.Contract + "?", Verb: "Save", Back: address("contracts", x.Contract), revision: x.Revision}
-	f.line("address", "E-mail address", &x.Address).hint("Leave it empty to use the address in the contract.")
+	f := &form{
+		Title:    "Contact address for " + x.Contract,
+		Verb:     "Save",
+		Back:     address("contracts", x.Contract),
+		revision: x.Revision,
+	}
+	f.line("address", "E-mail address", &x.Address).hint("Leave empty to use the address in the contract.")
 	f.do = func(ctx context.Context) (said string, err error) {
 		if x.Address == "" {
 			_, err = v.api.ResetResponsible(ctx, x.Contract)
 		} else {
 			_, err = v.api.SetResponsible(ctx, x.Contract, x.Address)
 		}
-		return "The address is saved.", err
+		return "The address was saved.", err
 	}
 	return f, nil
 }
@@ -215,10 +236,10 @@ func (v *visit) chosenContract() (*apiv1.Contract, error) {
 	if id := strings.TrimSpace(v.query.Get("contract")); id != "" {
 		return v.contractNamed(id)
 	}
-	p := &page{Title: "For which contract?"}
+	p := &page{Title: "Choose a contract"}
 	if !v.may(fsm.MayReadContracts) {
 		p.Filter = &form{Verb: "Continue"}
-		p.Filter.line("contract", "Name of the contract", new(string))
+		p.Filter.line("contract", "Contract ID", new(string))
 		v.draw(p)
 		return nil, nil
 	}

@@ -31,7 +31,8 @@ type sealed struct {
 func (v *visit) box() (cipher.AEAD, error) {
 	key, err := v.Key()
 	if err != nil {
-		return nil, refuse(http.StatusServiceUnavailable, "This server has not joined its cluster yet. Try again in a moment, or use another site's server.")
+		return nil, refuse(http.StatusServiceUnavailable,
+			"This license server hasn't joined its cluster yet. Try again in a moment, or use another site's server.")
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -52,7 +53,8 @@ func (v *visit) keep(name string, value any, lasts time.Duration) error {
 	}
 	rest := base64.RawURLEncoding.EncodeToString(box.Seal(nil, nil, plain, []byte(name))) //nolint:gosec // G407: this cipher draws its nonce itself
 	if len(rest) > partBytes*maxParts {
-		return refuse(http.StatusBadRequest, "Your session is longer than the 8 KB that a browser can keep. An operator should give your groups fewer rows in oidc.roles.")
+		return refuse(http.StatusBadRequest, "Your session is larger than the 8 KB that a browser can store. "+
+			"Ask an operator to reduce the number of entries for your groups in oidc.roles.")
 	}
 	v.setParts(name, rest)
 	return nil

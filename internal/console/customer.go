@@ -21,8 +21,14 @@ func (v *visit) addCustomerLink() []link {
 }
 
 func customersPage(v *visit) (*page, error) {
-	p := &page{Title: "Customers", Lead: "Those who are due for renewal come first.", Actions: v.addCustomerLink(), Filter: v.finder("Find a customer")}
-	s := p.table("All customers", either(v.query.Get("find") == "", "You host no customer yet.", "No customer has such a name."), noun.Customers().Titles()...)
+	p := &page{
+		Title:   "Customers",
+		Lead:    "Customers who are due for renewal are listed first.",
+		Actions: v.addCustomerLink(),
+		Filter:  v.finder("Find a customer"),
+	}
+	s := p.table("All customers", either(v.query.Get("find") == "",
+		"You don't host any customers yet.", "No customer matches your search."), noun.Customers().Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Customers(v.ctx, after, limit, v.search(), local)
 		if err != nil {
@@ -50,7 +56,7 @@ func (v *visit) dueCustomers(p *page) error {
 	if err != nil || len(a.Value.Customers) == 0 {
 		return err
 	}
-	s := p.table("Customers who renew next", "", noun.Customers().Titles()...)
+	s := p.table("Upcoming customer renewals", "", noun.Customers().Titles()...)
 	s.Ordered, s.Actions = true, append([]link{{Text: "All customers", To: customersPath}}, v.addCustomerLink()...)
 	v.customerRows(s, a.Value.Customers)
 	return nil
@@ -72,20 +78,25 @@ func addCustomer(v *visit) (*form, error) {
 		Lead: "Choose the contract that you signed, or its renewal. A new customer gets a pool, a sign-in and a connection file.",
 	}
 	document := f.document(signed.ContractKinds(), apiv1.CodeRevisionStale, apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere, apiv1.CodeCustomerDiffers)
-	f.tick("existing", "This is a further purchase of a customer that you have", &x.Existing)
-	f.line("person", "Company account of its administrator", &x.Person).about(apiv1.CodePersonHasRole).hint("Empty: the administrator signs in with a token.")
-	f.fold("The pool")
-	f.line("pool", "Name", &x.Pool).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken).hint("Empty: that of the contract.")
-	number(f, "size", "Seats", &x.Size).within(1, signed.MaxQuantity).hint("Empty: all that the contract grants.")
-	f.lastDay("valid_until", "Valid until", v.zone, &x.ValidUntil).hint("Empty: a new pool ends with the contract.")
-	f.tick("fixed", "The customer can't change its size and end", &x.Fixed)
+	f.tick("existing", "This is an additional purchase by an existing customer", &x.Existing)
+	f.line("person", "Company account of the customer's administrator", &x.Person).about(apiv1.CodePersonHasRole).
+		hint("If you leave this empty, the administrator signs in with a token.")
+	f.fold("Pool settings")
+	f.line("pool", "Name", &x.Pool).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken).
+		hint("Leave empty to name the pool after the contract.")
+	number(f, "size", "Seats", &x.Size).within(1, signed.MaxQuantity).
+		hint("Leave empty to use all of the contract's seats.")
+	f.lastDay("valid_until", "Valid until", v.zone, &x.ValidUntil).
+		hint("If you leave this empty, a new pool expires with the contract.")
+	f.tick("fixed", "The customer can't change the pool's size or expiry date", &x.Fixed)
 	add := func(ctx context.Context) (setup apiv1.CustomerSetup, err error) {
 		if x.Document, err = document(); err != nil {
 			return setup, err
 		}
 		a, err := v.api.AddCustomer(ctx, x)
 		if client.CodeOf(err) == apiv1.CodeCustomerExists {
-			err = wrong("existing", "%s Tick this if they are the same company. If not, sign the contract with another name.", problemOf(err).Detail)
+			err = wrong("existing", "%s Tick this if they are the same company. "+
+				"If not, sign the contract with a different customer name.", problemOf(err).Detail)
 		}
 		if err != nil {
 			return setup, err
@@ -101,7 +112,12 @@ func addCustomer(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		shown := secret{Title: setup.Customer + " is added", Label: "Token with which its administrator signs in", Value: secretOf(setup.Administrator), Desktops: secretOf(setup.Desktops)}
+		shown := secret{
+			Title:    setup.Customer + " was added",
+			Label:    "Sign-in token for the customer's administrator",
+			Value:    secretOf(setup.Administrator),
+			Desktops: secretOf(setup.Desktops),
+		}
 		if shown.Value+shown.Desktops == "" {
 			return noun.Setup(setup)[0], nil
 		}

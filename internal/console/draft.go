@@ -30,7 +30,7 @@ func (v *visit) signInAgain(why string) (*page, error) {
 		if whole, err := json.Marshal(d); err != nil || len(whole) > maxDraft || v.keep(draftCookie, d, draftTime) != nil {
 			return longDraft(d), nil //nolint:nilerr // the page keeps what no cookie can
 		}
-		why = "Your session has ended. What you typed is kept: sign in to go on."
+		why = "Your session has ended. Your input has been kept. Sign in to continue."
 	}
 	if why != "" {
 		v.tell(why)
@@ -64,7 +64,8 @@ func longDraft(d draft) *page {
 	}
 	f.ID = d.Typed.Get("_id")
 	return &page{
-		Title: "Your session has ended", Lead: "What you typed is kept on this page. Sign in, which opens another tab. Then come back here and continue.",
+		Title: "Your session has ended", Lead: "Your input has been kept on this page. " +
+			"Sign in, which opens a new tab, and then come back here to continue.",
 		Actions: []link{{Text: "Sign in", To: "/sign-in", NewTab: true}}, Form: f, status: http.StatusUnauthorized,
 	}
 }

@@ -26,22 +26,27 @@ func wrong(name, format string, args ...any) error {
 	return e
 }
 
-const unreached = "This server can't reach enough of the other sites, so nothing was changed. Try again in a moment, or use another site's server."
+const unreached = "This license server can't reach enough of the other sites, so nothing was changed. " +
+	"Try again in a moment, or use another site's server."
 
 // plain replaces what the API says in the words of operators and programs.
 var plain = map[apiv1.Code]string{
-	apiv1.CodeNoLeader:            unreached,
-	apiv1.CodeSuperseded:          unreached,
-	apiv1.CodeTimeout:             unreached,
-	client.CodeUnreachable:        unreached,
-	apiv1.CodeOutcomeUnknown:      "The other sites did not answer in time, so it is not known whether this was done. Send the form again: it is done once at most.",
-	apiv1.CodeIdempotencyMismatch: "This form was carried out before, with other values. Send it again if you want these, too.",
-	apiv1.CodeShuttingDown:        "This server is about to stop. The other sites go on.",
-	apiv1.CodePoolChanged:         overtaken,
-	apiv1.CodeChangedMeanwhile:    overtaken,
-	apiv1.CodeUnsupported:         "This needs the new version on all servers, so nothing was changed. Try again when the upgrade is finished.",
-	apiv1.CodeLeaseEnded:          "This seat has ended already.",
-	apiv1.CodeBorrowTokenNeeded:   "This seat is borrowed and works without the server. Return it on the machine that has it, or ask your license administrator to end it.",
+	apiv1.CodeNoLeader:     unreached,
+	apiv1.CodeSuperseded:   unreached,
+	apiv1.CodeTimeout:      unreached,
+	client.CodeUnreachable: unreached,
+	apiv1.CodeOutcomeUnknown: "The other sites didn't respond in time, so the change may or may not have been made. " +
+		"Submit the form again: the change won't be applied twice.",
+	apiv1.CodeIdempotencyMismatch: "This form was already submitted with different values. " +
+		"Submit it again to apply these values as well.",
+	apiv1.CodeShuttingDown:     "This license server is shutting down. The other sites keep working.",
+	apiv1.CodePoolChanged:      overtaken,
+	apiv1.CodeChangedMeanwhile: overtaken,
+	apiv1.CodeUnsupported: "This needs the new version on all nodes, so nothing was changed. " +
+		"Try again when the upgrade is finished.",
+	apiv1.CodeLeaseEnded: "This seat has already been released.",
+	apiv1.CodeBorrowTokenNeeded: "This seat is borrowed and works without the server. " +
+		"Return it on the machine that has it, or ask your license administrator to revoke it.",
 }
 
 // problemOf gives every error a status and words.
@@ -87,15 +92,20 @@ func statusOf(err error) int {
 
 // failure is the page for an error.
 func (v *visit) failure(err error) *page {
-	p := &page{Title: "That did not work", Lead: say(err), status: statusOf(err), Actions: []link{{Text: "Go to the first page", To: "/"}}}
+	p := &page{
+		Title:   "That didn't work",
+		Lead:    say(err),
+		status:  statusOf(err),
+		Actions: []link{{Text: "Go to the home page", To: "/"}},
+	}
 	if client.CodeOf(err) != apiv1.CodeShuttingDown {
 		return p
 	}
-	p.Title = "This server is stopping"
+	p.Title = "This server is shutting down"
 	if a, err := v.api.Status(v.ctx); err == nil {
-		p.Lead += " Its last change is from " + v.moment(a.Value.State.Clock) + "."
+		p.Lead += " Its data was last updated on " + v.moment(a.Value.State.Clock) + "."
 		if a.Value.LeaderHTTP != "" && a.Value.Leader != a.Value.ID {
-			p.Actions = []link{{Text: "Go on at " + a.Value.Leader, To: a.Value.LeaderHTTP + v.r.URL.RequestURI()}}
+			p.Actions = []link{{Text: "Continue on " + a.Value.Leader, To: a.Value.LeaderHTTP + v.r.URL.RequestURI()}}
 		}
 	}
 	return p

@@ -114,7 +114,7 @@ func (x *field) within(least, most uint64) *field {
 	set := x.set
 	x.set = func(typed string) string {
 		if n, err := strconv.ParseUint(typed, 10, 64); err == nil && (n > most || n < least && (n > 0 || x.Required)) {
-			return fmt.Sprintf("Write a number from %d to %d.", least, most)
+			return fmt.Sprintf("Enter a number from %d to %d.", least, most)
 		}
 		return set(typed)
 	}
@@ -188,7 +188,7 @@ func number[N uint32 | uint64](f *form, name, label string, into *N) *field {
 		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:
 			return "This number is too big."
 		case err != nil:
-			return "Write a whole number with digits only, such as 15."
+			return "Enter a whole number with digits only, such as 15."
 		}
 		*into = N(n)
 		return ""
@@ -208,7 +208,7 @@ func (f *form) lastDay(name, label string, zone *time.Location, into **time.Time
 		case typed == "":
 			*into = nil
 		case err != nil || begin.Year() < 1970 || begin.Year() > 9998:
-			return "Write a date such as 2027-03-31."
+			return "Enter a date such as 2027-03-31."
 		default:
 			*into = new(begin.AddDate(0, 0, 1).UTC())
 		}
@@ -234,7 +234,7 @@ func (x *field) receive(r *http.Request, most int64) {
 	case err != nil || len(content) == 0 && x.Required:
 		x.Error = "Choose a file that is not empty."
 	case int64(len(content)) > most:
-		x.Error = fmt.Sprintf("This file has more than the %d MB that the form takes.", most>>20)
+		x.Error = fmt.Sprintf("This file is larger than the limit of %d MB.", most>>20)
 	case len(content) <= maxFile:
 		x.Chosen, x.Value = fmt.Sprintf("%.255s", name), base64.RawURLEncoding.EncodeToString(content)
 	}

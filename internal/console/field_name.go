@@ -32,7 +32,7 @@ func fittingName(typed string) string {
 // name takes the name that somebody gives to a thing.
 func (f *form) name(name, label string, into *string) *field {
 	x := f.line(name, label, into).required().proposing()
-	x.hint("Commands use it, too. If it has spaces or accents, you are offered one that fits.")
+	x.hint("The name is also used in commands. If it contains spaces or accents, licet suggests a valid name.")
 	return x
 }
 
@@ -49,9 +49,10 @@ func (x *field) proposing() *field {
 				continue
 			}
 			if entries[i] = fittingName(entry); entries[i] == "" {
-				return "Write a name with letters from A to Z, digits, dots and dashes, such as test-rigs."
+				return "Enter a name with letters from A to Z, digits, dots and dashes, such as test-rigs."
 			}
-			complaint = fmt.Sprintf("“%.80s” can't be a name in commands, but %s can. Send the form again to take it, or change it.", entry, entries[i])
+			complaint = fmt.Sprintf("“%.80s” isn't a valid name. "+
+				"Submit the form again to use %s instead, or enter another name.", entry, entries[i])
 		}
 		if complaint == "" {
 			return set(typed)

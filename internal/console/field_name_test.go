@@ -23,7 +23,8 @@ func TestFormsProposeNames(t *testing.T) {
 		"/new/own-pool": "name", "/new/token": "name", "/new/group": "group", "/new/webhook": "webhook", "/new/vendor": "name", "/new/role": "site",
 		"/pools/a/limit": "name", "/pools/a/reserve": "name",
 	} {
-		wantPage(t, send("POST", path, url.Values{name: {"Prüfstand 2"}}.Encode()), 400, `value="prufstand-2"`, "Send the form again")
+		wantPage(t, send("POST", path, url.Values{name: {"Prüfstand 2"}}.Encode()),
+			400, `value="prufstand-2"`, "Submit the form again")
 	}
 	var f form
 	x := f.list("others", "Products", new([]string)).proposing()

@@ -70,11 +70,12 @@ func (f *form) peopleFiles(fields []*field) {
 	if len(lists) == 0 {
 		return
 	}
-	f.fold("Add people from a file, such as a directory's export or a workbook")
+	f.fold("Add people from a file, such as a directory export or a spreadsheet")
 	for _, x := range lists {
 		f.Fields, f.Upload = append(f.Fields, x.source), true
 	}
-	f.option(accountlist.OptionName, new("")).hint("Only if licet asks for it: its title, or its number from 1.")
-	f.option(accountlist.OptionSheet, new("")).hint("Its name, if the workbook has several lists.")
+	f.option(accountlist.OptionName, new("")).
+		hint("Only needed if licet asks for it. Enter the column's heading, or its number (the first column is 1).")
+	f.option(accountlist.OptionSheet, new("")).hint("The sheet's name, if the workbook has several lists.")
 	f.unfold()
 }

@@ -37,8 +37,9 @@ func (v *visit) firstSeat(p *page) {
 	}
 	x := first.Value
 	p.Verdict = &verdict{
-		Level: "ok", Title: "Your first seat is in use.", Text: fmt.Sprintf("%s has it on %s. It goes back when the job ends.", x.User, x.Client),
-		Actions: []link{{Text: "See it in its pool", To: address("pools", x.Pool)}},
+		Level: "ok", Title: "Your first seat is in use.",
+		Text:    fmt.Sprintf("%s checked it out on %s. The seat is released when the job ends.", x.User, x.Client),
+		Actions: []link{{Text: "View the pool", To: address("pools", x.Pool)}},
 	}
 }
 
@@ -49,14 +50,17 @@ func (v *visit) firstSteps(p *page) {
 		return
 	}
 	pool := cell{Text: "For test rigs, or anything else that jobs share."}
-	file, job := cell{Text: "It tells a machine where licet is, and lets it in."}, cell{Text: "One command takes a seat, runs a program and gives the seat back."}
-	create, connect := v.offer(fsm.MayManagePools, link{Text: "Share your own seats", To: "/new/own-pool?guide=1", Main: true}), []link(nil)
+	file := cell{Text: "The file gives a machine the cluster's address and an access token."}
+	job := cell{Text: "One command checks out a seat, runs a program and releases the seat."}
+	create, connect := v.offer(fsm.MayManagePools,
+		link{Text: "Create a resource pool", To: "/new/own-pool?guide=1", Main: true}), []link(nil)
 	if i := slices.IndexFunc(a.Value.Pools, lendsOwnSeats); i >= 0 {
 		d := a.Value.Pools[i].Definition
 		pool, create = cell{Text: "Done: ", Parts: []link{{Text: "pool " + d.Name, To: address("pools", d.Name)}}}, nil
 		get := link{Text: "Get the connection file", To: "/new/token" + asking("guide", "1", "pool", d.Name), Main: true}
 		if v.hasClient(d.Name) {
-			file.Text, get.Text, get.Main = "Done. Open a terminal in the directory that has the file, on Linux or macOS with licet installed.", "Get another file", false
+			file.Text, get.Text, get.Main = "Done. On a Linux or macOS machine with licet installed, "+
+				"open a terminal in the directory that contains the file.", "Get another file", false
 			command := fmt.Sprintf("%s=%s licet run %s %s -- sleep 60", connection.Variable, connection.DefaultName, d.Name, sorted(d.Products)[0])
 			job = cell{Parts: []link{{Text: command, Command: true}}}
 		}
@@ -65,22 +69,23 @@ func (v *visit) firstSteps(p *page) {
 		return
 	}
 	var guide page
-	s := guide.table("With seats of your own", "", "Step", "How", "")
+	s := guide.table("With a shared resource", "", "Step", "How", "")
 	s.Ordered = true
-	s.add("1. Make a pool", pool, create)
+	s.add("1. Create a pool", pool, create)
 	s.add("2. Get the connection file", file, connect)
 	s.add("3. Run a job", job, []link(nil))
-	s.add("4. See it appear", "This page shows the seat as soon as the job has it.", []link(nil))
-	guide.table("Or with a vendor's seats", "No contract is loaded yet. Begin with the file that your vendor sent.").Actions = v.loadLink()
+	s.add("4. See the seat in use", "This page shows the seat as soon as the job checks it out.", []link(nil))
+	guide.table("Or with a vendor's licenses",
+		"No contract is loaded yet. Start with the file that your vendor sent.").Actions = v.loadLink()
 	// Above the steps, warnings would read as the first of them.
 	if len(p.Notes) > 0 && !slices.ContainsFunc(p.Notes, func(x note) bool { return x.Level == "fail" }) {
-		later := guide.table("Before people rely on it", "", "What to do", "")
+		later := guide.table("Before you go into production", "", "What to do", "")
 		for _, x := range p.Notes {
 			later.add(cell{Text: x.Text, Parts: x.Parts}, x.Actions)
 		}
 		later.Ordered, p.Notes = true, nil
 	}
-	p.Title, p.Lead = "Take your first seat", "It takes four steps, and you need no vendor."
+	p.Title, p.Lead = "Check out your first seat", "It takes four steps, and you don't need a vendor or a contract."
 	p.Sections = slices.Concat(guide.Sections, p.Sections)
 }
 

@@ -13,7 +13,7 @@ func TestOnlyAnEmptyClusterHasTheGuide(t *testing.T) {
 		maps.Copy(paths, other)
 		wantWords(t, scripted(t, paths)("GET", "/", ""), want)
 	}
-	check(nil, "Take your first seat")
+	check(nil, "Check out your first seat")
 	check(map[string]http.HandlerFunc{"/v1/leases/1": answers(410, `{"code":"lease_ended"}`)}, "not first seat")
 	check(map[string]http.HandlerFunc{"/v1/contracts": answers(200, `{"contracts":[{"id":"a"}]}`)}, "not first seat")
 	check(map[string]http.HandlerFunc{"/v1/pools": answers(200, `{"pools":[{"state":"active","definition":{"products":{"a":{}}},"watch":{}}]}`)}, "not first seat")

@@ -123,7 +123,7 @@ func (v *visit) fill(f *form) (*page, error) {
 // present prepares a form that was just opened.
 func (v *visit) present(p *page, f *form) error {
 	if v.resume(f) {
-		p.note("warn", nil, "This is what you typed before your session ended. Nothing has changed yet.")
+		p.note("warn", nil, "This is what you entered before your session ended. Nothing has changed yet.")
 	}
 	if !f.atOnce || v.cutOff {
 		return nil
@@ -137,7 +137,7 @@ func (v *visit) present(p *page, f *form) error {
 	return err
 }
 
-var errFields = refuse(http.StatusBadRequest, "Nothing was changed. Correct what is marked below.")
+var errFields = refuse(http.StatusBadRequest, "Nothing was changed. Correct the fields marked below.")
 
 func (v *visit) submit(f *form) (done bool, err error) {
 	if err := v.receive(f); err != nil {
@@ -188,11 +188,12 @@ func (v *visit) receive(f *form) error {
 	var long *http.MaxBytesError
 	switch {
 	case errors.As(err, &long):
-		return refuse(http.StatusRequestEntityTooLarge, "This is too long for this form, which takes %d KB. Check that it is the right file or text.", cmp.Or(f.most, maxFile)>>10)
+		return refuse(http.StatusRequestEntityTooLarge, "The input is too large: this form accepts up to %d KB. "+
+			"Check that you chose the right file or text.", cmp.Or(f.most, maxFile)>>10)
 	case errors.Is(err, intake.ErrFull):
 		return refuse(http.StatusServiceUnavailable, "This server is receiving too many files at once. Try again in a minute.")
 	case err != nil && !errors.Is(err, http.ErrNotMultipart):
-		return refuse(http.StatusBadRequest, "The form did not arrive completely. Send it again.")
+		return refuse(http.StatusBadRequest, "The form wasn't received completely. Submit it again.")
 	}
 	for _, x := range f.Fields {
 		if x.file != nil {
@@ -212,9 +213,9 @@ func (f *form) read(sent url.Values) bool {
 		x.Value, x.changed = typed, strings.ReplaceAll(typed, "\r", "") != x.Value
 		switch {
 		case x.Required && x.Value == "":
-			x.Error = "Fill this in."
+			x.Error = "This field is required."
 		case len(x.Value) > maxTyped:
-			x.Value, x.Error = "", fmt.Sprintf("This has more than the %d KB that a field takes.", maxTyped>>10)
+			x.Value, x.Error = "", fmt.Sprintf("This text is longer than the limit of %d KB.", maxTyped>>10)
 		default:
 			x.Error = x.set(x.Value)
 		}

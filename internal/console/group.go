@@ -14,7 +14,7 @@ import (
 func groupsPage(v *visit) (*page, error) {
 	p := &page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
 	p.Actions = v.offer(fsm.MayKeepGroups, link{Text: "Create a group", To: "/new/group", Main: true})
-	s := p.table("All groups", "There is no group yet.", noun.Groups.Titles()...)
+	s := p.table("All groups", "There are no groups yet.", noun.Groups.Titles()...)
 	list(v, s, "after", pageRows, func(after string, limit int) (string, error) {
 		a, err := v.api.Groups(v.ctx, client.GroupPage{After: after, Limit: limit}, local)
 		if err != nil {
@@ -34,10 +34,15 @@ func groupPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	x, here := a.Value, address("groups", a.Value.Name)
-	p := &page{Title: "Group " + x.Name, Lead: either(len(x.Pools) == 0, "No pool uses this group yet. To use it, open a pool and choose “Who may use it”.", "")}
-	p.Actions = v.offer(fsm.MayKeepGroups, link{Text: "Change", To: here + "/change", Main: true}, link{Text: "Delete", To: here + "/delete"})
+	p := &page{
+		Title: "Group " + x.Name,
+		Lead: either(len(x.Pools) == 0, "No pool uses this group yet. "+
+			"To use it, open a pool and choose “Access rules”.", ""),
+	}
+	p.Actions = v.offer(fsm.MayKeepGroups, link{Text: "Edit", To: here + "/change", Main: true},
+		link{Text: "Delete", To: here + "/delete"})
 	if len(x.Pools) > 0 {
-		s := p.table("Pools that name it", "", "Pool")
+		s := p.table("Pools that use this group", "", "Pool")
 		for _, pool := range x.Pools {
 			s.add(cell{Text: pool, To: address("pools", pool, "access")})
 		}
@@ -45,10 +50,10 @@ func groupPage(v *visit) (*page, error) {
 	}
 	s, members := p.table(noun.Count(x.Size, "member"), "The group is empty.", "Member", "Kind"), cmp.Or(x.Members, new(apiv1.GroupMembers))
 	for _, name := range members.Users {
-		s.add(v.person(name), "person")
+		s.add(v.person(name), "user")
 	}
 	for _, name := range members.Machines {
-		s.add(name, "machine")
+		s.add(name, "host")
 	}
 	for _, name := range members.Networks {
 		s.add(name, "network")
@@ -72,7 +77,7 @@ func changeGroup(v *visit) (*form, error) {
 		// What was typed outlasts the group.
 		return nil, err
 	}
-	f := &form{Title: "Change group " + x.Name, Verb: "Save", Back: address("groups", x.Name), revision: x.Revision}
+	f := &form{Title: "Edit group " + x.Name, Verb: "Save", Back: address("groups", x.Name), revision: x.Revision}
 	return v.groupForm(f, &x.Name, cmp.Or(x.Members, new(apiv1.GroupMembers))), nil
 }
 
@@ -82,14 +87,14 @@ func (v *visit) groupForm(f *form, name *string, members *apiv1.GroupMembers) *f
 	f.try = func(dry context.Context) ([]string, error) {
 		a, err := v.api.PutGroup(dry, *name, *members)
 		if err != nil || a.Value.RemovedTotal+a.Value.TicketsTotal == 0 {
-			return nil, taken(err, "group", "There is a group of this name already.")
+			return nil, taken(err, "group", "A group with this name already exists.")
 		}
 		return noun.GroupChanged(a.Value), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.PutGroup(ctx, *name, *members)
 		f.next = address("groups", *name)
-		return "Group " + *name + " is saved.", err
+		return "Group " + *name + " was saved.", err
 	}
 	return f
 }
@@ -107,11 +112,14 @@ func deleteGroup(v *visit) (*form, error) {
 			if err != nil {
 				return nil, err
 			}
-			return []string{either(a.Value.RemovedTotal == 0, "The empty group", "The list of "+noun.Count(a.Value.RemovedTotal, "member")) + " is gone for good."}, nil
+			return []string{
+				either(a.Value.RemovedTotal == 0, "The empty group",
+					"The list of "+noun.Count(a.Value.RemovedTotal, "member")) + " will be permanently deleted.",
+			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.DeleteGroup(ctx, name)
-			return "Group " + name + " is deleted.", err
+			return "Group " + name + " was deleted.", err
 		},
 	}, nil
 }

@@ -57,7 +57,7 @@ func TestShareOfTheLine(t *testing.T) {
 	for _, customer := range []string{"a", "a", "b"} {
 		go work(customer)
 	}
-	if err := <-done; err == nil || !strings.Contains(say(err), "Another file of your company") {
+	if err := <-done; err == nil || !strings.Contains(say(err), "Another file from your company") {
 		t.Fatal(err)
 	}
 	<-c.heavy

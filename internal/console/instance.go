@@ -13,9 +13,14 @@ import (
 
 func instancesPage(v *visit) (*page, error) {
 	contract := v.query.Get("contract")
-	p := &page{Title: "Instances", Lead: "An instance is one installation of an application. It gets a share of a contract's users.", Live: true}
+	p := &page{
+		Title: "Instances",
+		Lead:  "An instance is one installation of an application. It is allocated some of a contract's named users.",
+		Live:  true,
+	}
 	p.Actions = v.offer(fsm.MayManageInstances, link{Text: "Create an instance", To: "/new/instance" + asking("contract", contract)})
-	s := p.table(noun.Joined(" of ", "All instances", contract), "There is no instance yet.", noun.Instances.Titles()...)
+	s := p.table(noun.Joined(" of ", "All instances", contract),
+		"There are no instances yet.", noun.Instances.Titles()...)
 	contracts := map[string]*apiv1.Contract{}
 	list(v, s, "after", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Instances(v.ctx, client.InstancePage{Contract: contract, After: after, Limit: limit}, local)
@@ -33,11 +38,12 @@ func instancesPage(v *visit) (*page, error) {
 	return p, nil
 }
 
-// excess says in which areas an instance has too many accounts.
+// excess says in which areas an instance has too many users.
 func excess(x apiv1.Instance) (list []string) {
 	for _, area := range noun.AreasOf(x) {
 		if area.MustRemove > 0 {
-			list = append(list, fmt.Sprintf("%s must go: %s has %d active in %s, and may have %d.", noun.Count(area.MustRemove, "account"), x.Name, area.Accounts(), area.Name, area.Allocation))
+			list = append(list, fmt.Sprintf("Block or delete %s: %s has %d active in %s, but its allocation is %d.",
+				noun.Count(area.MustRemove, "user"), x.Name, area.Accounts(), area.Name, area.Allocation))
 		}
 	}
 	return list
@@ -64,8 +70,9 @@ func instancePage(v *visit) (*page, error) {
 		p.note("fail", nil, "%s", words)
 	}
 	p.Actions = slices.Concat(v.offer(fsm.MayReadKey, link{Text: "License key", To: here + "/key"}),
-		v.offer(fsm.MayManageInstances, link{Text: "Change", To: here + "/change"}, link{Text: "Remove", To: here + "/remove"}))
-	s := p.table("Users", "It has no users.", noun.InstanceAreas.Titles()...)
+		v.offer(fsm.MayManageInstances, link{Text: "Edit", To: here + "/change"},
+			link{Text: "Remove", To: here + "/remove"}))
+	s := p.table("Allocation", "No users are allocated to this instance.", noun.InstanceAreas.Titles()...)
 	contracts := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(x) {
 		v.add(s, noun.InstanceAreas.Values(area))
@@ -86,7 +93,8 @@ func keyPage(v *visit) (*page, error) {
 		return v.download(fmt.Sprintf("instance-%d.key", v.id()), []byte(a.Value.Key+"\n"))
 	}
 	return &page{
-		Title: fmt.Sprint("License key of instance ", v.id()), Lead: "Enter it in the application. The key changes when the instance's users change.",
+		Title:   fmt.Sprint("License key of instance ", v.id()),
+		Lead:    "Enter this key in the application. The key changes when the instance's allocation changes.",
 		Actions: []link{{Text: "Download", To: v.with("download", "true")}, {Text: "Back to the instance", To: address("instances", v.id())}},
 		Copy:    &field{Label: "License key", Value: a.Value.Key},
 	}, nil
@@ -109,7 +117,8 @@ func (f *form) allocation(c *apiv1.Contract, has map[string]apiv1.InstanceArea) 
 	// Who may not read the contract types the area's name.
 	other, many := "", uint64(0)
 	if c.Revision == 0 {
-		f.line("area", either(len(has) > 0, "Another area", "Area"), &other).about(apiv1.CodeAreaNotFound).hint("As the contract names it, such as primary.")
+		f.line("area", either(len(has) > 0, "Another area", "Area"), &other).about(apiv1.CodeAreaNotFound).
+			hint("The area's name in the contract, such as primary.")
 		number(f, "users", "Users in that area", &many).about(apiv1.CodeContractExhausted)
 	}
 	return func() apiv1.Quantities {
@@ -132,20 +141,26 @@ func createInstance(v *visit) (*form, error) {
 		return nil, err
 	}
 	x := apiv1.InstanceCreation{Contract: c.ID, Site: v.who.Site}
-	f := &form{Title: "Create an instance", Lead: "It gets its users from contract " + c.ID + ".", Verb: "Create the instance", Back: "/instances"}
+	f := &form{
+		Title: "Create an instance",
+		Lead:  "Its users are allocated from contract " + c.ID + ".",
+		Verb:  "Create the instance",
+		Back:  "/instances",
+	}
 	f.name("name", "Name", &x.Name).about(apiv1.CodeInstanceExists)
 	allocation := f.allocation(c, nil)
 	v.inputs(f, noun.InstanceCreationFields, &x)
 	f.do = func(ctx context.Context) (string, error) {
 		if x.Allocation = allocation(); len(x.Allocation) == 0 {
-			return "", wrong(either(len(c.Areas) > 0, f.Fields[1].Name, "area"), "An instance needs at least one user of the contract.")
+			return "", wrong(either(len(c.Areas) > 0, f.Fields[1].Name, "area"),
+				"Allocate at least one of the contract's users to the instance.")
 		}
 		a, err := v.api.CreateInstanceFor(ctx, x)
 		if err != nil {
 			return "", err
 		}
 		f.next = address("instances", a.Value.Serial)
-		return x.Name + " is created. Enter its license key in the application.", nil
+		return x.Name + " was created. Enter its license key in the application.", nil
 	}
 	return f, nil
 }
@@ -159,7 +174,7 @@ func changeInstance(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &form{Title: "Change " + x.Name, Verb: "Save", Back: address("instances", x.Serial), revision: x.Revision}
+	f := &form{Title: "Edit " + x.Name, Verb: "Save", Back: address("instances", x.Serial), revision: x.Revision}
 	was := x
 	allocation, shown := f.allocation(c, x.Areas), v.inputs(f, noun.InstanceChangeFields, &x)
 	typed := func() (change apiv1.InstanceChange) {
@@ -182,7 +197,7 @@ func changeInstance(v *visit) (*form, error) {
 	f.do = func(ctx context.Context) (string, error) {
 		change := typed()
 		_, err := v.api.ChangeInstance(ctx, x.Serial, change)
-		return x.Name + " is changed." + either(len(change.Allocation) > 0, " It has a new license key.", ""), err
+		return x.Name + " was updated." + either(len(change.Allocation) > 0, " It has a new license key.", ""), err
 	}
 	return f, nil
 }
@@ -194,16 +209,17 @@ func removeInstance(v *visit) (*form, error) {
 	}
 	f := &form{Title: "Remove " + x.Name + "?", Verb: "Remove the instance", Back: address("instances", x.Serial), next: "/instances", atOnce: true}
 	f.try = func(dry context.Context) ([]string, error) {
-		words := []string{"Its license key stops working for good."}
+		words := []string{"The instance's license key will stop working permanently."}
 		for _, area := range noun.AreasOf(x) {
-			words = append(words, fmt.Sprintf("Contract %s gets back %s in %s, where the instance has %s.", x.Contract, noun.Count(area.Allocation, "user"), area.Name, noun.Count(area.Accounts(), "active account")))
+			words = append(words, fmt.Sprintf("Contract %s will get back %s in %s, where the instance has %s.",
+				x.Contract, noun.Count(area.Allocation, "user"), area.Name, noun.Count(area.Accounts(), "active user")))
 		}
 		_, err := v.api.RemoveInstance(dry, x.Serial)
 		return words, err
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.RemoveInstance(ctx, x.Serial)
-		return x.Name + " is removed.", err
+		return x.Name + " was removed.", err
 	}
 	return f, nil
 }

@@ -37,27 +37,29 @@ func (v *visit) noteArea(p *page, x apiv1.Instance, area noun.InstanceArea, cont
 	words := fmt.Sprintf("Area %s of %s %s. ", area.Name, x.Name, either(room(area) == 0, "is full", "has room for "+noun.Number(room(area))))
 	switch {
 	case area.Waiting > 0:
-		words += fmt.Sprint(area.Waiting, either(area.Waiting == 1, " person waits.", " people wait."))
+		words += fmt.Sprint(area.Waiting, either(area.Waiting == 1, " person is waiting.", " people are waiting."))
 	case area.ShortSince != nil:
-		words += "It has turned people away since " + v.moment(*area.ShortSince) + "."
+		words += "Users have been denied since " + v.moment(*area.ShortSince) + "."
 	default:
 		words += "Nobody can be added or unblocked there."
 	}
 	switch {
 	case room(area) > 0:
-		form.Text = "Let them in"
+		form.Text = "Activate waiting users"
 	case free > 0 && !c.Ended:
-		words += " The contract has " + noun.Count(free, "user") + " to spare."
-		form.Text = either(area.Waiting > 0, "Give it more users and let them in", "Give it more users")
+		words += " The contract has " + noun.Count(free, "unallocated user") + "."
+		form.Text = either(area.Waiting > 0, "Allocate more and activate waiting users", "Allocate more users")
 	case c.Revision == 0:
-		form.Text = "Give it more users"
+		form.Text = "Allocate more users"
 	}
 	var actions []link
 	if form.Text != "" {
 		actions = v.offer(fsm.MayManageInstances, form)
 	}
 	if len(actions) == 0 || c.Revision == 0 {
-		actions = append(actions, v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + asking("contract", x.Contract, "area", area.Name), Of: area.Name})...)
+		actions = append(actions, v.offer(fsm.MayOpenRequests, link{
+			Text: "Request more", To: "/new/request" + asking("contract", x.Contract, "area", area.Name), Of: area.Name,
+		})...)
 	}
 	p.note(either(area.Waiting > 0, "fail", "warn"), actions, "%s", words)
 }
@@ -87,12 +89,17 @@ func admit(v *visit) (*form, error) {
 	}
 	a := &admission{visit: v, x: x, area: noun.InstanceArea{InstanceArea: area, Name: name}}
 	a.users = max(area.Allocation, a.area.Accounts()+max(area.Waiting, 1))
-	hint := fmt.Sprintf("It has %d now, and %d active.", area.Allocation, a.area.Accounts())
+	hint := fmt.Sprintf("Currently allocated: %d. Active: %d.", area.Allocation, a.area.Accounts())
 	if c.Revision != 0 {
 		a.users = min(a.users, area.Allocation+c.Areas[name].Free)
-		hint += fmt.Sprintf(" The contract has %d to spare.", c.Areas[name].Free)
+		hint += fmt.Sprintf(" Unallocated in the contract: %d.", c.Areas[name].Free)
 	}
-	f := &form{Title: "More users for " + x.Name, Verb: either(area.Waiting > 0, "Let them in", "Give it the users"), Back: address("instances", x.Serial), revision: x.Revision}
+	f := &form{
+		Title:    "More users for " + x.Name,
+		Verb:     either(area.Waiting > 0, "Activate waiting users", "Allocate the users"),
+		Back:     address("instances", x.Serial),
+		revision: x.Revision,
+	}
 	// Who can't read the contract may have been proposed more than it has.
 	f.try, f.do, f.atOnce = a.try, a.do, c.Revision != 0 && x.Site == ""
 	number(f, "users", "Users in "+name, &a.users).required().about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).hint(hint)
@@ -102,7 +109,7 @@ func admit(v *visit) (*form, error) {
 func (a *admission) resize(ctx context.Context) error {
 	switch {
 	case a.users < a.area.Allocation:
-		return wrong("users", "It has %d already. To take users away, change the instance.", a.area.Allocation)
+		return wrong("users", "The allocation is already %d. To reduce it, edit the instance.", a.area.Allocation)
 	case a.users == a.area.Allocation:
 		return nil
 	}
@@ -131,14 +138,15 @@ func (a *admission) try(dry context.Context) (words []string, err error) {
 		return nil, err
 	}
 	if a.users > a.area.Allocation {
-		words = append(words, fmt.Sprintf("%s gets %d users in %s instead of %d, and a new license key.", a.x.Name, a.users, a.area.Name, a.area.Allocation))
+		words = append(words, fmt.Sprintf("%s will get %d users in %s instead of %d, and a new license key.",
+			a.x.Name, a.users, a.area.Name, a.area.Allocation))
 	}
 	_, names, err := a.first()
 	if len(names) > 0 {
-		words = append(words, noun.Count(len(names), "account")+either(len(names) == 1, " becomes", " become")+" active: "+noun.Some(names)+".")
+		words = append(words, noun.Count(len(names), "user")+" will be activated: "+noun.Some(names)+".")
 	}
 	if left := a.area.Waiting - min(a.area.Waiting, uint64(len(names))); left > 0 {
-		words = append(words, fmt.Sprint(left, either(left == 1, " person still waits.", " people still wait.")))
+		words = append(words, fmt.Sprint(left, either(left == 1, " person", " people"), " will still be waiting."))
 	}
 	return words, err
 }
@@ -158,11 +166,11 @@ func (a *admission) do(ctx context.Context) (string, error) {
 	// A sync of those who wait activates them in their order, and can be repeated (rule A3).
 	done, err := a.api.SyncAccounts(client.WithRevision(a.ctx, 0), a.x.Serial, list)
 	if err != nil {
-		return said + " Nobody was let in yet. " + say(err), nil
+		return said + " No waiting users have been activated yet. " + say(err), nil
 	}
 	n := 0
 	for _, result := range done.Value.Results {
 		n += either(result == "activated", 1, 0)
 	}
-	return fmt.Sprintf("%s %s let in.", said, either(n == 1, "1 person was", fmt.Sprint(n, " people were"))), nil
+	return fmt.Sprintf("%s %s activated.", said, either(n == 1, "1 user was", fmt.Sprint(n, " users were"))), nil
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/noun"
@@ -22,20 +23,28 @@ func keysPage(v *visit) (*page, error) {
 		}
 		return v.download("cluster.pub", all)
 	}
-	p := &page{Title: "Keys", Lead: "Vendors sign contracts with their keys. This cluster signs license keys and borrowed seats with its own."}
-	s := p.table("Keys of vendors", "There is none.", "Key", "Name", "State", "Added")
+	p := &page{
+		Title: "Keys",
+		Lead: "Vendors sign contracts with their keys. " +
+			"This cluster signs license keys and borrowed seats with its own key.",
+	}
+	s := p.table("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
 	if a, err := v.api.VendorKeys(v.ctx, local); !s.failed(err) {
 		for _, x := range a.Value.VendorKeys {
-			s.add(x.ID, noun.Joined(": ", x.Vendor, x.Name), noun.Spoken(x.State)+either(x.Limits != nil, ", with limits", ""), v.momentOr(x.Added, either(x.Vendor == "", "with the cluster", "with the vendor")))
+			state := either(x.State == apiv1.VendorKeyStateInForce, "active", noun.Spoken(x.State))
+			s.add(x.ID, noun.Joined(": ", x.Vendor, x.Name), state+either(x.Limits != nil, ", with limits", ""),
+				v.momentOr(x.Added, either(x.Vendor == "", "with the cluster", "with the vendor")))
 		}
 	}
 	s.Actions = v.offer(fsm.MayChangeVendorKeys, link{Text: "Add or revoke a key", To: keysPath + "/vendor"})
 	s = p.table("Signing keys of this cluster", "", "Key", "State", "")
 	for i, x := range own.Value.SigningKeys {
 		if i == 0 {
-			s.add(x.ID, "signs", v.offer(fsm.MayAdminister, link{Text: "Replace", To: keysPath + "/rotate", Of: "the signing key"}))
+			s.add(x.ID, "current",
+				v.offer(fsm.MayAdminister, link{Text: "Replace", To: keysPath + "/rotate", Of: "the signing key"}))
 		} else {
-			s.add(x.ID, "what it signed still holds", v.offer(fsm.MayAdminister, link{Text: "Retire", To: keysPath + "/retire" + asking("key", x.ID), Of: x.ID}))
+			s.add(x.ID, "replaced; its signatures are still valid", v.offer(fsm.MayAdminister,
+				link{Text: "Retire", To: keysPath + "/retire" + asking("key", x.ID), Of: x.ID}))
 		}
 	}
 	s.Actions = []link{{Text: "Download the public keys", To: v.with("download", "true")}}
@@ -43,7 +52,12 @@ func keysPage(v *visit) (*page, error) {
 }
 
 func changeVendorKeys(v *visit) (*form, error) {
-	f := &form{Title: "Add or revoke a vendor's key", Lead: "This takes a statement that the vendor has signed.", Verb: "Apply the statement", Back: keysPath}
+	f := &form{
+		Title: "Add or revoke a vendor's key",
+		Lead:  "You need a key rotation record that the vendor has signed.",
+		Verb:  "Apply the record",
+		Back:  keysPath,
+	}
 	document := f.document([]string{signed.StatementKind, signed.LimitedKind})
 	f.try = func(ctx context.Context) ([]string, error) {
 		statement, err := document()
@@ -56,16 +70,16 @@ func changeVendorKeys(v *visit) (*form, error) {
 		}
 		var words []string
 		if x := a.Value.Added; x != nil {
-			words = append(words, "The cluster accepts contracts of key "+x.ID+".")
+			words = append(words, "The cluster will accept contracts signed with key "+x.ID+".")
 		}
 		if x := a.Value.Revoked; x != nil {
-			words = append(words, "The cluster refuses new contracts of key "+x.ID+".")
+			words = append(words, "The cluster will reject new contracts signed with key "+x.ID+".")
 		}
 		return append(words, noun.DroppedWithKey(a.Value)...), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
-		return "The statement is applied.", err
+		return "The key rotation record was applied.", err
 	}
 	return f, nil
 }
@@ -73,10 +87,11 @@ func changeVendorKeys(v *visit) (*form, error) {
 func rotateKey(v *visit) (*form, error) {
 	return &form{
 		Title: "Replace the signing key?", Verb: "Replace the key", Back: keysPath,
-		Lead: "What the present key has signed still holds. Programs that check with this cluster's public key, and not with their vendor's, need the new one.",
+		Lead: "Everything that the current key has signed stays valid. Programs that " +
+			"verify signatures with this cluster's public key, rather than their vendor's, need the new public key.",
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RotateSigningKey(ctx)
-			return "The cluster signs with a new key.", err
+			return "The cluster now signs with a new key.", err
 		},
 	}, nil
 }
@@ -87,11 +102,14 @@ func retireKey(v *visit) (*form, error) {
 		Title: "Retire this key?", Verb: "Retire the key", Back: keysPath, atOnce: true,
 		try: func(dry context.Context) ([]string, error) {
 			_, err := v.api.RetireSigningKey(dry, key)
-			return []string{"The cluster refuses license keys and borrowed seats that key " + key + " has signed. This can't be undone."}, err
+			return []string{
+				"The cluster will reject license keys and borrowed seats signed with key " +
+					key + ". This can't be undone.",
+			}, err
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RetireSigningKey(ctx, key)
-			return "The key is retired.", err
+			return "The key was retired.", err
 		},
 	}, nil
 }

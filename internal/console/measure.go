@@ -24,7 +24,7 @@ func amount[N uint32 | uint64](f *form, of *noun.Field, into *N) (x *field) {
 		if scale.Never {
 			most = scale.Spell(of.Max-365, of.Max) + ", or never"
 		}
-		return fmt.Sprintf("Write a number and a unit, from %s to %s.", scale.Spell(of.Min, of.Max), most)
+		return fmt.Sprintf("Enter a number and a unit, from %s to %s.", scale.Spell(of.Min, of.Max), most)
 	})
 	x.Short = true
 	return x

@@ -27,11 +27,11 @@ var parts = []part{
 		{Text: "Roles", To: "/cluster/roles"},
 		{Text: "Keys", To: "/cluster/keys"},
 		{Text: "Webhooks", To: "/cluster/webhooks"},
-		{Text: "Messages", To: "/cluster/deliveries"},
+		{Text: "Notifications", To: "/cluster/deliveries"},
 	},
 }
 
-var ownPart = part{{Text: "My seats", To: "/mine"}, {Text: "What is free", To: "/free"}}
+var ownPart = part{{Text: "My seats", To: "/mine"}, {Text: "Available seats", To: "/free"}}
 
 // opens reports whether the visitor may open the route of a path.
 func (v *visit) opens(path string) bool {
@@ -45,7 +45,7 @@ func (v *visit) parts() (own []part) {
 		own = append(own, part{{Text: "Overview", To: "/"}})
 	}
 	if v.who.Instance != 0 {
-		own = append(own, part{{Text: "Accounts", To: address("instances", v.who.Instance)}})
+		own = append(own, part{{Text: "Named users", To: address("instances", v.who.Instance)}})
 	}
 	for _, x := range parts {
 		var tabs []link

@@ -49,11 +49,11 @@ func overview(v *visit) (*page, error) {
 	}
 	switch n := len(p.Notes); {
 	case n > 0:
-		p.Title = noun.Count(n, "thing") + either(n == 1, " needs you", " need you")
+		p.Title = noun.Count(n, "item") + either(n == 1, " needs attention", " need attention")
 	case v.cutOff:
-		p.Title = "This server is cut off"
+		p.Title = "This node is isolated by a network outage"
 	default:
-		p.Title, p.Lead = "Nothing needs you", "No pool refuses people, and nobody waits for a seat."
+		p.Title, p.Lead = "Nothing needs attention", "No pool is denying checkouts, and nobody is waiting for a seat."
 	}
 	v.firstSeat(p)
 	return p, nil
@@ -64,8 +64,11 @@ func (v *visit) elsewhere() (*page, error) {
 	if menu, _ := v.menu(); len(menu) > 0 {
 		return v.redirect(menu[0].To)
 	}
-	p := &page{Title: "This token is for a program", Lead: "It names no person, so it has no seats of its own."}
-	p.Lead += either(len(v.who.Pools) > 0, " It takes seats from these pools.", "")
+	p := &page{
+		Title: "This token is for a program",
+		Lead:  "It isn't tied to a person, so there are no personal seats to show.",
+	}
+	p.Lead += either(len(v.who.Pools) > 0, " It can check out seats from these pools.", "")
 	for _, name := range v.who.Pools {
 		p.Actions = append(p.Actions, link{Text: name, To: address("pools", name)})
 	}
@@ -75,15 +78,16 @@ func (v *visit) elsewhere() (*page, error) {
 // few adds the first notes of another page, and says if there are more, or if not all could be looked at.
 func (p *page) few(of *page, unread bool, kind, to string) {
 	p.Notes = append(p.Notes, of.Notes[:min(len(of.Notes), fewNotes)]...)
-	switch all := []link{{Text: "See the " + kind, To: to}}; {
+	switch all := []link{{Text: "View all " + kind, To: to}}; {
 	case len(of.Notes) > fewNotes:
-		p.note(of.Notes[fewNotes].Level, all, "%d more of this kind. The list of %s has them all.", len(of.Notes)-fewNotes, kind)
+		p.note(of.Notes[fewNotes].Level, all,
+			"And %d more like this. See the list of %s.", len(of.Notes)-fewNotes, kind)
 	case unread:
-		p.note("warn", all, "This page looks only at the first %d %s.", mostListed, kind)
+		p.note("warn", all, "This page checks only the first %d %s.", mostListed, kind)
 	}
 }
 
-// noteStatus tells of a cut, a wrong time, and a history that is too short.
+// noteStatus reports a network partition, a wrong time, and a history that is too short.
 func (v *visit) noteStatus(p *page) error {
 	a, err := v.api.Status(v.ctx)
 	if err != nil {
@@ -96,13 +100,13 @@ func (v *visit) noteStatus(p *page) error {
 	}
 	if a.Value.History != nil && v.may(fsm.MayRead) {
 		if what, next := noun.Reach(a.Value.ID, a.Value.History); next != "" {
-			p.note("warn", nil, "Old decisions will be deleted too soon: %s. %s", what, next)
+			p.note("warn", nil, "Old audit entries will be deleted too soon: %s. %s", what, next)
 		}
 	}
 	return nil
 }
 
-// noteFullPools names the pools that refuse people, the worst first (rule P9).
+// noteFullPools names the pools that deny checkouts, the worst first (rule P9).
 func (v *visit) noteFullPools(p *page) error {
 	a, err := v.api.Pools(v.ctx, client.PoolPage{Limit: mostListed}, client.OnlyFull(), local)
 	if err != nil {
@@ -111,17 +115,20 @@ func (v *visit) noteFullPools(p *page) error {
 	var found page
 	for _, level := range []string{"fail", "warn"} {
 		for _, x := range a.Value.Pools {
-			// noteSupplies tells of stale pools, one server at a time.
+			// noteSupplies reports stale pools, one server at a time.
 			if trouble(x) != level || x.Watch != nil && x.Watch.Stale {
 				continue
 			}
-			name, waits, refusals := x.Definition.Name, "Nobody waits.", noun.Refusals(x)
+			name, waits, refusals := x.Definition.Name, "Nobody is waiting.", noun.Refusals(x)
 			if x.Use.Waiting > 0 && len(found.Notes) < fewNotes {
 				// One person may wait several times (rule Q5).
-				waits = noun.Count(x.Use.Waiting, "request") + either(x.Use.Waiting == 1, " waits", " wait") + v.firstWaiting(x) + "."
+				waits = noun.Count(x.Use.Waiting, "request") +
+					either(x.Use.Waiting == 1, " is waiting", " are waiting") + v.firstWaiting(x) + "."
 			}
-			found.note(level, []link{{Text: "See who has seats", To: address("pools", name), Of: name}},
-				"Pool %s %s. %s", name, either(len(refusals) > 0, noun.PoolState(x).Words, "is not full, but has a queue"+either(len(x.Definition.Limits) > 0, ": see its limits", "")), waits)
+			found.note(level, []link{{Text: "View seats in use", To: address("pools", name), Of: name}},
+				"Pool %s %s. %s", name, either(len(refusals) > 0, noun.PoolState(x).Words,
+					"isn't full, but has a queue"+either(len(x.Definition.Limits) > 0, ": check its limits", "")),
+				waits)
 		}
 	}
 	p.few(&found, a.Value.Next != "", "pools", "/pools?full=true")
@@ -135,7 +142,7 @@ func (v *visit) firstWaiting(x apiv1.Pool) string {
 	}
 	for _, t := range a.Value.Tickets {
 		if t.State == apiv1.TicketStateWaiting {
-			return fmt.Sprintf(", first %s, since %s", t.User, v.moment(t.Since))
+			return fmt.Sprintf("; %s is first in the queue, since %s", t.User, v.moment(t.Since))
 		}
 	}
 	return ""
@@ -150,7 +157,8 @@ func (v *visit) noteInstances(p *page) error {
 	contracts := map[string]*apiv1.Contract{}
 	for _, x := range a.Value.Instances {
 		for _, words := range excess(x) {
-			found.note("fail", []link{{Text: "See its accounts", To: address("instances", x.Serial), Of: x.Name}}, "%s", words)
+			found.note("fail", []link{{Text: "View users", To: address("instances", x.Serial), Of: x.Name}},
+				"%s", words)
 		}
 		v.noteShortages(&found, x, contracts)
 	}
@@ -181,7 +189,8 @@ func (v *visit) noteDeliveries(p *page) error {
 		}
 		if i := slices.IndexFunc(a.Value.Deliveries, func(x apiv1.Delivery) bool { return x.Reason != "" }); i >= 0 {
 			x := a.Value.Deliveries[i]
-			p.note("warn", []link{{Text: "See the messages", To: "/cluster/deliveries"}}, "A message to %s could not be delivered.", cmp.Or(x.Address, x.Webhook))
+			p.note("warn", []link{{Text: "View notifications", To: "/cluster/deliveries"}},
+				"A notification to %s couldn't be delivered.", cmp.Or(x.Address, x.Webhook))
 			break
 		}
 	}
@@ -197,20 +206,23 @@ func (v *visit) members() ([]apiv1.Member, error) {
 			return a.Value.Members, nil
 		}
 	}
-	return nil, refuse(http.StatusServiceUnavailable, "Server %s answers. It can't find out how the other sites are.", v.seen.Node)
+	return nil, refuse(http.StatusServiceUnavailable,
+		"Node %s is responding, but it can't get the status of the other sites.", v.seen.Node)
 }
 
 func (v *visit) sites(p *page) {
-	s := p.table("Sites", "", "Site", "Server", "State")
+	s := p.table("Sites", "", "Site", "Node", "State")
 	members, err := v.members()
 	s.failed(err)
 	for _, m := range members {
-		s.add(cmp.Or(m.Site, m.ID), m.ID, either(m.Healthy, "answers", "is away"))
+		s.add(cmp.Or(m.Site, m.ID), m.ID, either(m.Healthy, "healthy", "unreachable"))
 		if !m.Healthy {
-			p.note("fail", []link{{Text: "See what to do", To: "/cluster/checks", Of: m.ID}}, "Server %s is away. The other sites go on.", m.ID)
+			p.note("fail", []link{{Text: "View health checks", To: "/cluster/checks", Of: m.ID}},
+				"Node %s is unreachable. The other sites keep working.", m.ID)
 		}
 		if ends := m.CertificateEnds; ends != nil && time.Until(*ends) < noun.CertificateSoon {
-			p.note("warn", []link{{Text: "See what to do", To: "/cluster/checks", Of: m.ID}}, "A certificate of server %s ends on %s.", m.ID, ends.In(v.zone).Format("2 Jan 2006"))
+			p.note("warn", []link{{Text: "View health checks", To: "/cluster/checks", Of: m.ID}},
+				"A certificate of node %s expires on %s.", m.ID, ends.In(v.zone).Format("2 Jan 2006"))
 		}
 	}
 	for _, line := range noun.Safeguards(members, time.Now()) {

@@ -63,9 +63,9 @@ func (v *visit) keptVerdicts(p *page, name string, patient bool) []report.Verdic
 	}
 	switch {
 	case x.basis != basis:
-		p.Verdict = &verdict{Title: "licet is working out its advice.", Text: "Look again in a moment."}
+		p.Verdict = &verdict{Title: "licet is calculating its recommendations.", Text: "Check again in a moment."}
 	case x.err != nil:
-		p.Verdict = &verdict{Title: "There is no verdict at the moment.", Text: say(x.err)}
+		p.Verdict = &verdict{Title: "No recommendation is available at the moment.", Text: say(x.err)}
 	default:
 		return x.verdicts
 	}
@@ -124,7 +124,8 @@ func (v *visit) noteAdvice(p *page) error {
 		x := &product{name: j.Product, vendor: j.Vendor, shared: j.Vendor != "", units: either(j.Units, j.Product, ""), verdict: &j}
 		level, words := x.advice()
 		found.note(cmp.Or(level, "warn"), []link{{Text: "See why", To: x.address(), Of: x.name}},
-			"%s: %s%s.%s", x.name, strings.ToLower(words[:1]), words[1:], either(x.amount() == "", "", " That "+x.amount()+" a year."))
+			"%s: %s%s.%s", x.name, strings.ToLower(words[:1]),
+			words[1:], either(x.amount() == "", "", " This "+x.amount()+" a year."))
 		few, many, cost, saving = few+min(j.Buy, 1), many+min(j.Drop, 1), cost+j.Cost, saving+j.Saving
 	}
 	p.few(&found, false, "products", "/products")
@@ -137,10 +138,11 @@ func (v *visit) noteAdvice(p *page) error {
 		p.Verdict.Title, p.Verdict.Text = "You could save "+report.Money(saving, list[0].Currency)+" a year.", counts
 	}
 	if cost > 0 {
-		p.Verdict.Text += " The seats that you lack cost " + report.Money(cost, list[0].Currency) + " a year."
+		p.Verdict.Text += " The additional seats that you need cost " +
+			report.Money(cost, list[0].Currency) + " a year."
 	}
 	if slices.ContainsFunc(list, func(x report.Verdict) bool { return x.Buy+x.Drop > 0 && x.Price == 0 }) {
-		p.Verdict.Text += " Some products have no price yet, so their amounts are missing."
+		p.Verdict.Text += " Some products have no price yet, so they aren't included in these amounts."
 	}
 	return nil
 }

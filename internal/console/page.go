@@ -71,7 +71,8 @@ type link struct {
 }
 
 // destructive matches the names of buttons that take something away from somebody.
-var destructive = lazy.Regexp(`^(End|Delete|Remove|Revoke|Retire|Block|Forget|Withdraw|Stop|Restore|Declare|Give back|Take .*(out|away|back))\b`)
+var destructive = lazy.Regexp(
+	`^(Delete|Remove|Revoke|Retire|Block|Erase|Withdraw|Stop|Deactivate|Restore|Mark as down|Release|Take out)\b`)
 
 // Look is the class of the link's button.
 func (x link) Look() string {
@@ -269,8 +270,9 @@ func (v *visit) draw(p *page) {
 	}
 	var out bytes.Buffer
 	if err := layout().ExecuteTemplate(&out, "page.html", frame); err != nil {
-		v.Log.Error("a page could not be drawn", "path", v.r.URL.Path, "error", err)
-		http.Error(v.w, "This page could not be drawn. The server's log says why.", http.StatusInternalServerError)
+		v.Log.Error("failed to render a console page", "path", v.r.URL.Path, "error", err)
+		http.Error(v.w, "This page couldn't be rendered. See the server's log for the cause.",
+			http.StatusInternalServerError)
 		return
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -31,7 +31,7 @@ func (v *visit) portray(name string) (*page, error) {
 	f.choose(v.query)
 	a, err := v.api.PersonSummary(v.ctx, q, local)
 	if err != nil && q.Product != "" {
-		product.Error, q.Product = "This is not the name of a product.", ""
+		product.Error, q.Product = "This isn't a valid product name.", ""
 		a, err = v.api.PersonSummary(v.ctx, q, local)
 	}
 	if err != nil {
@@ -58,13 +58,13 @@ func (v *visit) portray(name string) (*page, error) {
 
 func (x *portrait) tools() (list []link) {
 	here := personPath(x.Name)
-	list = x.offer(fsm.MayRead, link{Text: "Everything in the audit", To: "/audit" + asking("user", x.Name)})
-	list = append(list, x.offer(fsm.MayReadPeople, link{Text: "Download what is stored", To: here + "/stored"})...)
+	list = x.offer(fsm.MayRead, link{Text: "View in the audit trail", To: "/audit" + asking("user", x.Name)})
+	list = append(list, x.offer(fsm.MayReadPeople, link{Text: "Download personal data", To: here + "/stored"})...)
 	if x.opens("/new/role") {
-		list = append(list, link{Text: "Give a role", To: "/new/role" + asking("person", x.Name)})
+		list = append(list, link{Text: "Assign a role", To: "/new/role" + asking("person", x.Name)})
 	}
 	if x.opens("/people/{name}/forget") {
-		list = append(list, link{Text: "Forget this person", To: here + "/forget"})
+		list = append(list, link{Text: "Erase personal data", To: here + "/forget"})
 	}
 	return list
 }
@@ -76,7 +76,7 @@ func (x *portrait) holds() string {
 	for _, l := range x.Leases {
 		seats += max(l.Count, 1)
 	}
-	amount := either(seats == 0, "no seat", noun.Count(seats, "seat"))
+	amount := either(seats == 0, "no seats", noun.Count(seats, "seat"))
 	if len(x.Leases) > 1 && slices.ContainsFunc(x.Leases, func(l apiv1.Lease) bool { return l.Seat != "" }) {
 		amount = noun.Count(len(x.Leases), "session")
 	}
@@ -85,11 +85,12 @@ func (x *portrait) holds() string {
 
 func (x *portrait) seatTables() {
 	if x.More {
-		x.page.note("warn", nil, "There are more seats or requests than this page lists.")
+		x.page.note("warn", nil, "This page doesn't list all seats and requests.")
 	}
 	s := x.page.table(x.holds(), "No program has a seat under the name "+x.Name+".", noun.MyLeases.Titles("")...)
 	if x.own && len(x.Leases) > 0 {
-		s.Lead = "Did you leave a program open on another machine? Give its seat back here, and somebody else can work."
+		s.Lead = "Did you leave a program open on another machine? " +
+			"Release its seat here so that somebody else can use it."
 	}
 	for _, l := range x.Leases {
 		x.add(s, noun.MyLeases.Values(l, x.seatActions(l)))
@@ -99,9 +100,10 @@ func (x *portrait) seatTables() {
 	if !x.own && len(x.Tickets) == 0 {
 		return
 	}
-	s = x.page.table(either(x.own, "What you wait for", "Waits for"), "You wait for nothing.", noun.MyTickets.Titles("")...)
+	s = x.page.table(either(x.own, "Your queued requests", "Queued requests"),
+		"You aren't waiting for a seat.", noun.MyTickets.Titles("")...)
 	if !x.own {
-		s.Head = []string{"Program", "Place", "Expected", ""}
+		s.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
 	for _, t := range x.Tickets {
 		leave := link{Text: "Stop waiting", To: address("mine", "tickets", t.ID), Of: t.Product}
@@ -114,7 +116,7 @@ func (x *portrait) seatTables() {
 func (x *portrait) seatActions(l apiv1.Lease) []link {
 	of := l.Product + " on " + l.Client
 	if x.own && !l.Borrow && !l.Revoked && !l.Outside {
-		return []link{{Text: "Give back", To: address("mine", "seats", l.ID), Of: of}}
+		return []link{{Text: "Release", To: address("mine", "seats", l.ID), Of: of}}
 	}
 	if !x.may(fsm.MayListSeats) {
 		return nil
@@ -130,23 +132,24 @@ func (x *portrait) seatActions(l apiv1.Lease) []link {
 func (x *portrait) answer(c apiv1.PersonChance) string {
 	switch {
 	case c.Granted:
-		return "Pool " + c.Pool + " has a seat."
+		return "Pool " + c.Pool + " has a free seat."
 	case c.Pool == "":
-		return "No pool " + either(x.own, "that you may use", "that you look after") + " has this product."
+		return "No pool " + either(x.own, "that you may use", "that you manage") + " has this product."
 	}
-	return x.reason(refusal{c.Code, c.Detail, c.Facts}, false) + either(c.OtherPool == "", "", " Pool "+c.OtherPool+" has a seat, but the program doesn't ask there.")
+	return x.reason(refusal{c.Code, c.Detail, c.Facts}, false) + either(c.OtherPool == "",
+		"", " Pool "+c.OtherPool+" has a free seat, but the program doesn't use that pool.")
 }
 
 func (x *portrait) chanceTable() {
 	title := either(x.own, "Would you get a seat now?", "Would they get a seat now?")
-	s := x.page.table(title, "Name a product above to find out.", "Product", "Answer", "Why", "As last asked")
+	s := x.page.table(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
 	for _, c := range x.Chances {
 		asked := noun.Joined(", ", either(c.Count > 1, noun.Count(c.Count, "seat"), ""), either(c.Project == "", "", "project "+c.Project),
 			either(c.BorrowDays == 0, "", "to borrow for "+noun.Count(c.BorrowDays, "day")), either(c.Client == "", "", "on "+c.Client))
 		product := cell{Text: c.Product, To: either(c.Pool == "" || c.Code == apiv1.CodeProductNotInPool || c.Code == apiv1.CodePoolNotFound, "", x.productLink(c.Product).To)}
 		answer := cell{Text: either(c.Granted, "Yes", "No"), Level: either(c.Granted, "", "fail")}
 		if !c.Granted && slices.ContainsFunc(x.Leases, func(l apiv1.Lease) bool { return l.Product == c.Product }) {
-			answer = cell{Text: "No further one"}
+			answer = cell{Text: "No additional seat"}
 		}
 		s.add(product, answer, x.withPool(x.answer(c), c.Pool).cell(), asked)
 	}
@@ -154,9 +157,10 @@ func (x *portrait) chanceTable() {
 
 func (x *portrait) storyTable() {
 	since := x.Since.In(x.zone).Format("2 Jan 2006")
-	s := x.page.table("What happened", either(x.query.Has("before"), "Nothing else since ", "Nothing since ")+since+".", "When", "What")
+	s := x.page.table("History", either(x.query.Has("before"), "Nothing else since ", "Nothing since ")+since+".",
+		"When", "What")
 	if s.Ordered = true; x.Incomplete {
-		s.Lead = "This server does not have all decisions of this time, so the list may lack some."
+		s.Lead = "Some audit entries for this period are missing on this server, so the list may be incomplete."
 	}
 	for _, e := range x.Events {
 		when := x.linked(fsm.MayRead, x.moment(e.Time), address("audit", e.Row))
@@ -181,29 +185,32 @@ func (x *portrait) accountTables() {
 		about = append(about, either(len(x.Groups) == 1, "Group: ", "Groups: ")+noun.Some(x.Groups))
 	}
 	if len(x.Accounts) > 0 {
-		s := x.page.table("Accounts", "", "Instance", "Area", "State", "Last login")
+		s := x.page.table("Named-user licenses", "", "Instance", "Area", "State", "Last login")
 		var instances []string
 		for _, a := range x.Accounts {
 			instances = append(instances, a.Instance)
 			to := x.thing("instance", noun.Number(a.Account.Serial)).To
 			x.add(s, []any{a.Instance, a.Account.Area, accountWords(a.Account), noun.LastLogin(a.Account)}).To = either(to == "", "", to+asking("find", a.Account.Name))
 		}
-		about = append(about, "Account on "+noun.Some(instances))
+		about = append(about, "Named user on "+noun.Some(instances))
 	}
 	x.page.Lead = strings.Join(about, " · ")
 }
 
 func accountWords(a apiv1.Account) string {
 	if a.Dormant {
-		return "blocked until the next login, as it was not used for long"
+		return "blocked as dormant until the next login"
 	}
 	return cmp.Or(blockReasons[a.Reason], string(a.State))
 }
 
-// blockReasons say why an account is blocked.
+// blockReasons say why a user is blocked.
 var blockReasons = map[string]string{
-	"admin": "blocked by an administrator", "limit": "blocked, as its area is full", "directory": "blocked, as the directory doesn't list it",
-	"dormant": "blocked, as it was not used for long", "no": "active",
+	"admin":     "blocked by an administrator",
+	"limit":     "blocked because the area is full",
+	"directory": "blocked because the directory doesn't list the user",
+	"dormant":   "blocked as dormant",
+	"no":        "active",
 }
 
 // downloadPerson gives what `licet person show` writes.

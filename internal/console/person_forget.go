@@ -15,11 +15,18 @@ func forgetPerson(v *visit) (*form, error) {
 	name := v.r.PathValue("name")
 	// The node searches its whole history for the person's machines and former names.
 	v.allow(uploadTime)
-	f := &form{Title: "Forget " + name + "?", Lead: "Do this when somebody has left and asks for it. You can't undo it.", Verb: "Forget this person", Back: address("people", name), atOnce: true}
+	f := &form{
+		Title:  "Erase the personal data of " + name + "?",
+		Lead:   "Do this when somebody has left and asks for their data to be erased. This can't be undone.",
+		Verb:   "Erase personal data",
+		Back:   address("people", name),
+		atOnce: true,
+	}
 	f.try = func(dry context.Context) ([]string, error) {
 		a, err := v.api.ForgetPerson(dry, name)
 		if client.CodeOf(err) == apiv1.CodePersonHasSeats {
-			return nil, refuse(http.StatusConflict, "%s still holds a seat or waits for one, so nothing can be erased yet. End their seats on their page, or wait until they end.", name)
+			return nil, refuse(http.StatusConflict, "%s still holds a seat or is waiting for one, so nothing "+
+				"can be erased yet. Revoke their seats on their page, or wait until the seats are released.", name)
 		}
 		if err != nil {
 			return nil, err
@@ -39,18 +46,23 @@ func forgetPerson(v *visit) (*form, error) {
 // forgetting says what a dry run would erase.
 func forgetting(name string, x apiv1.PersonForgotten) []string {
 	words := []string{
-		"The name " + name + " goes from the audit trail and the reports, on all servers.",
-		either(x.Records == 0, "No account, list, role or token has this name. If you expected one, check the spelling.",
-			"It goes from "+noun.Count(x.Records, "other place")+", too. Their accounts are deleted, and they lose their role and their place in groups and lists."),
+		"The name " + name + " will be erased from the audit trail and the reports on all nodes.",
+		either(x.Records == 0, "No named user, list, role or token has this name. "+
+			"If you expected one, check the spelling.",
+			"The name will also be erased from "+noun.Count(x.Records, "other place")+". The person "+
+				"will be deleted from all instances, lose their role, and be removed from groups and lists."),
 	}
 	if len(x.Customers) > 0 {
-		words = append(words, noun.Namesakes(x.Customers)+" To forget only one customer's, ask its administrator, or use licet person forget with --customer.")
+		words = append(words, noun.Namesakes(x.Customers)+" To erase the data at only one customer, "+
+			"ask that customer's administrator, or use licet person forget with --customer.")
 	}
 	if len(x.AlsoErased) > 0 {
-		words = append(words, "Their former names, machines and tokens go with it: "+strings.Join(x.AlsoErased, ", ")+".")
+		words = append(words, "Their former names, hosts and tokens will also be erased: "+
+			strings.Join(x.AlsoErased, ", ")+".")
 	}
 	if len(x.OtherNames) > 0 {
-		words = append(words, "Their accounts have further names, which stay until you forget them, too: "+strings.Join(x.OtherNames, ", ")+".")
+		words = append(words, "Their user records contain other names, which are kept until you erase them too: "+
+			strings.Join(x.OtherNames, ", ")+".")
 	}
 	for _, kept := range x.KeptMachines {
 		words = append(words, noun.KeptMachine(kept))
@@ -60,29 +72,38 @@ func forgetting(name string, x apiv1.PersonForgotten) []string {
 
 // forgottenPage says what is left to do.
 func (v *visit) forgottenPage(x apiv1.PersonForgotten) *page {
-	p := &page{Title: "The person is forgotten", Lead: "Each server clears its disk as soon as it runs. Exports and copies of the audit trail keep the name."}
+	p := &page{
+		Title: "The personal data was erased",
+		Lead: "Each node erases the name from its disk as soon as it is running. " +
+			"Exports and copies of the audit trail still contain the name.",
+	}
 	also := func(name string) []link {
-		return []link{{Text: "Forget it, too", To: address("people", name, "forget"), Of: name}}
+		return []link{{Text: "Erase this name too", To: address("people", name, "forget"), Of: name}}
 	}
 	for _, name := range x.OtherNames {
-		p.note("warn", also(name), "Their accounts also had the name %s. It stays, because it may be somebody else's.", name)
+		p.note("warn", also(name), "Their user records also contained the name %s. "+
+			"It was kept because it may belong to somebody else.", name)
 	}
 	for _, name := range x.NotErased {
-		p.note("warn", also(name), "%s stays in notes and reasons, because the upgrade is not final yet.", name)
+		p.note("warn", also(name), "%s was kept in notes and reasons because the upgrade hasn't been finalised yet.",
+			name)
 	}
 	for _, kept := range x.KeptMachines {
 		to := either(kept.Kind == "group", address("groups", kept.Name), address("pools", kept.Name, "access"))
-		p.note("warn", []link{{Text: "See the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}}, "%s", noun.KeptMachine(kept))
+		p.note("warn", []link{{Text: "View the " + kept.Kind, To: to, Of: kept.Name, NewTab: true}},
+			"%s", noun.KeptMachine(kept))
 	}
 	if x.UnsearchedFrom > 0 {
-		p.note("warn", nil, "The time ran out before the whole history was searched. The name is gone, but recent machines and former names may stay.")
+		p.note("warn", nil, "The search timed out before it covered the whole history. "+
+			"The name was erased, but recent hosts and former names may remain.")
 	}
 	if x.BackupsWithheld {
 		p.Lead = noun.HostsBackups
 		return p
 	}
 	p.note("warn", nil, "%s", noun.ScheduledBackups)
-	s := p.table("Backups that may still hold the name", "The cluster knows of no other backup.", "Taken", "By", "From server")
+	s := p.table("Backups that may still contain the name",
+		"The cluster knows of no other backup.", "Taken", "By", "Node")
 	for _, b := range x.Backups {
 		s.add(v.moment(b.Time), b.Actor, b.Node)
 	}

@@ -23,22 +23,26 @@ const (
 
 func TestAPersonsPageBeginsWithWhatIsWrong(t *testing.T) {
 	personAs(t, helpDesk, stillFull+`,"events":[`+refusedThrice+`]`, "/people/ann",
-		"Was refused cad 3 times, last on", "Pool lyon had 25 of 25 seats in use. It would not work now either.", "See who has the seats", "Holds no seat",
-		"Pool lyon has 25 of 25 seats in use. Pool paris has a seat, but", "Was refused cad on ws-1 3 times.", "not Forget", "not audit")
+		"ann was denied cad 3 times, most recently on",
+		"Pool lyon had 25 of 25 seats in use. A checkout would still be denied now.",
+		"View seats in use", "Holds no seats",
+		"Pool lyon has 25 of 25 seats in use. Pool paris has a free seat, but",
+		"Was denied cad on ws-1 3 times.", "not Erase", "not audit")
 	personAs(t, helpDesk, stillFull+`,"tickets":[{"product":"cad","pool":"lyon","position":2,"estimated_wait":900}]`, "/people/ann",
-		"Waits for cad, second in line.", "The wait is about 15 min.", "not Stop waiting")
-	personAs(t, helpDesk, stillFull, "/people/ann?product=cad", "No, ann would get no seat of cad.")
+		"ann is waiting for cad, second in the queue.", "The estimated wait is 15 min.", "not Stop waiting")
+	personAs(t, helpDesk, stillFull, "/people/ann?product=cad", "No, ann wouldn't get a seat of cad.")
 	personAs(t, helpDesk, `"events":[{"row":9,"time":"NOW","seat":{"event":"lease_began","user":"ann","pool":"lyon","product":"cad","client":"ws-1"}},`+refusedThrice+`]`,
-		"/people/ann", "Took cad from pool lyon on ws-1.", "not last on")
-	personAs(t, helpDesk, `"events":[]`, "/people/ann", "Nothing that you may see has this name.")
+		"/people/ann", "Checked out cad from pool lyon on ws-1.", "not most recently on")
+	personAs(t, helpDesk, `"events":[]`, "/people/ann", "Nothing that you have access to has this name.")
 }
 
 func TestMyPageIsAPersonsPage(t *testing.T) {
 	const ended = `{"time":"NOW","by":"dana","note":"it hung","seat":{"event":"lease_ended","cause":"revoked","user":"ann","product":"solver","client":"node-17"}}`
 	for _, path := range []string{"/mine", "/people/ANN"} {
 		personAs(t, ann, stillFull+`,"leases":[{"id":4,"product":"viewer","count":3}],"events":[`+ended+`,`+refusedThrice+`]`, path,
-			"You lost a seat of solver", "dana ended your seat of solver on node-17, and noted “it hung”.", "You were refused cad on ws-1 3 times.",
-			"You have 3 seats", "Give back", "Would you get a seat now?", "not See who")
+			"You lost a seat of solver", "dana revoked your seat of solver on node-17, with the note “it hung”.",
+			"You were denied cad on ws-1 3 times.",
+			"You have 3 seats", "Release", "Would you get a seat now?", "not View seats")
 	}
 }
 
@@ -63,15 +67,18 @@ func TestTheSearchLeadsToWhatARoleMayOpen(t *testing.T) {
 
 func TestForgettingSaysWhatStays(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{"/v1/people/forget": answers(200, `{"kept_machines":[{"machine":"ann-pc","kind":"group","name":"lab"}]}`)})
-	wantPage(t, send("GET", "/people/ann/forget", ""), 200, "ann-pc stays in group lab", "Scheduled backups keep the name")
-	wantPage(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"), 200, "is forgotten", `"/groups/lab"`, "Scheduled backups keep the name")
+	wantPage(t, send("GET", "/people/ann/forget", ""),
+		200, "ann-pc stays in group lab", "Scheduled backups still contain the name")
+	wantPage(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"),
+		200, "was erased", `"/groups/lab"`, "Scheduled backups still contain the name")
 }
 
 func TestForgettingAtAHost(t *testing.T) {
 	const admin = `{"role":"site-operator","customer":"rose"}`
-	personAs(t, admin, `"events":[`+refusedThrice+`]`, "/people/ann", "Forget this person", "not Download what")
+	personAs(t, admin, `"events":[`+refusedThrice+`]`, "/people/ann", "Erase personal data", "not Download personal")
 	send := scripted(t, map[string]http.HandlerFunc{"/v1/tokens/self": answers(200, admin), "/v1/people/forget": answers(200, `{"backups_withheld":true}`)})
-	wantWords(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"), "is forgotten", "whoever runs this cluster", "not no other backup")
+	wantWords(t, send("POST", "/people/ann/forget", "_id=a&_confirms=a"),
+		"was erased", "the operator of this cluster", "not no other backup")
 	send = scripted(t, map[string]http.HandlerFunc{"/v1/people/forget": answers(200, `{"customers":["rose","tulip"]}`)})
 	wantWords(t, send("GET", "/people/ann/forget", ""), "2 hosted customers", "rose, tulip")
 }

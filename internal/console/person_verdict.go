@@ -20,7 +20,12 @@ func (x *portrait) verdict(asked bool) *verdict {
 		if c.Granted {
 			return &verdict{Level: "ok", Title: "Yes, " + who + " would get a seat of " + c.Product + ".", Text: x.answer(c)}
 		}
-		return &verdict{Level: "fail", Title: "No, " + who + " would get no seat of " + c.Product + ".", Text: x.answer(c), Actions: x.remedies(c.Pool, c.Code)}
+		return &verdict{
+			Level:   "fail",
+			Title:   "No, " + who + " wouldn't get a seat of " + c.Product + ".",
+			Text:    x.answer(c),
+			Actions: x.remedies(c.Pool, c.Code),
+		}
 	}
 	if len(x.Tickets) > 0 {
 		return x.waiting(x.Tickets[0])
@@ -32,7 +37,10 @@ func (x *portrait) verdict(asked bool) *verdict {
 		return x.lockedOut(x.Accounts[i])
 	}
 	if len(x.Leases)+len(x.Events)+len(x.Accounts)+len(x.Groups) == 0 && !x.own {
-		return &verdict{Title: "Nothing that you may see has this name.", Text: "Programs may use a login in place of an address. Search for a part of the name."}
+		return &verdict{
+			Title: "Nothing that you have access to has this name.",
+			Text:  "Programs may use a login instead of an e-mail address. Try searching for part of the name.",
+		}
 	}
 	return nil
 }
@@ -56,15 +64,24 @@ func (x *portrait) chanceOf(product string) (c apiv1.PersonChance, known bool) {
 
 func (x *portrait) waiting(t apiv1.Ticket) *verdict {
 	if t.State == apiv1.TicketStateOffered {
-		return &verdict{Level: "ok", Title: "A seat of " + t.Product + " is offered.", Text: "The program on " + t.Client + " can take it until " + x.moment(t.Ends) + "."}
+		return &verdict{
+			Level: "ok",
+			Title: "A seat of " + t.Product + " is on offer.",
+			Text:  "The program on " + t.Client + " can claim it until " + x.moment(t.Ends) + ".",
+		}
 	}
-	out := &verdict{Level: "warn", Title: fmt.Sprint(either(x.own, "You wait", "Waits"), " for ", t.Product, ", ", ordinal(t.Position), " in line.")}
+	out := &verdict{
+		Level: "warn",
+		Title: fmt.Sprint(either(x.own, "You are", x.Name+" is"),
+			" waiting for ", t.Product, ", ", ordinal(t.Position), " in the queue."),
+	}
 	c, known := x.chanceOf(t.Product)
 	if known && !c.Granted {
 		out.Text = x.answer(c)
 	}
 	if t.EstimatedWait > 0 {
-		out.Text = noun.Joined(" ", out.Text, "The wait is about "+noun.Lasting(time.Duration(min(t.EstimatedWait, math.MaxInt32))*time.Second)+".")
+		out.Text = noun.Joined(" ", out.Text,
+			"The estimated wait is "+noun.Lasting(time.Duration(min(t.EstimatedWait, math.MaxInt32))*time.Second)+".")
 	}
 	out.Actions = x.remedies(t.Pool, apiv1.CodePoolFull)
 	return out
@@ -77,33 +94,44 @@ func ordinal(n uint64) string {
 	return "number " + noun.Number(n)
 }
 
-// setback tells of a refusal or a lost seat, and whether it would work now.
+// setback reports a denial or a lost seat, and whether it would work now.
 func (x *portrait) setback(e apiv1.PersonEvent) *verdict {
-	out := &verdict{Level: "fail", Title: either(x.own, "You lost", "Lost") + " a seat of " + e.Seat.Product + " on " + x.moment(e.Time) + "."}
+	out := &verdict{
+		Level: "fail",
+		Title: either(x.own, "You", x.Name) + " lost a seat of " + e.Seat.Product + " on " + x.moment(e.Time) + ".",
+	}
 	out.Text = x.seatEvent(e, plainly(e.By), false).String()
 	if e.Seat.Event == "refused" {
-		times := either(e.Times > 1, " "+noun.Count(e.Times, "time")+", last", "")
-		out.Title = either(x.own, "You were", "Was") + " refused " + e.Seat.Product + times + " on " + x.moment(e.Time) + "."
+		times := either(e.Times > 1, " "+noun.Count(e.Times, "time")+", most recently", "")
+		out.Title = either(x.own, "You were", x.Name+" was") + " denied " +
+			e.Seat.Product + times + " on " + x.moment(e.Time) + "."
 		out.Text = x.reason(refusal{apiv1.Code(e.Seat.Cause), e.Detail, e.Facts}, true)
 	}
 	switch c, known := x.chanceOf(e.Seat.Product); {
 	case known && c.Granted:
-		out.Level, out.Text = "ok", out.Text+" It would work now."
+		out.Level, out.Text = "ok", out.Text+" A checkout would succeed now."
 	case known:
-		out.Text, out.Actions = out.Text+" It would not work now either.", x.remedies(c.Pool, c.Code)
+		out.Text, out.Actions = out.Text+" A checkout would still be denied now.", x.remedies(c.Pool, c.Code)
 	}
 	return out
 }
 
 func (x *portrait) lockedOut(a apiv1.PersonAccount) *verdict {
-	out := &verdict{Level: "warn", Title: either(x.own, "You can't", "Can't") + " log in to " + a.Instance + ".", Text: "All users of its area " + a.Account.Area + " are taken."}
+	out := &verdict{
+		Level: "warn",
+		Title: either(x.own, "You", x.Name) + " can't log in to " + a.Instance + ".",
+		Text:  "All named-user licenses in area " + a.Account.Area + " are in use.",
+	}
 	if x.opens("/instances/{id}/admit") {
-		out.Actions = []link{{Text: "Let people in", To: address("instances", a.Account.Serial, "admit") + asking("area", a.Account.Area)}}
+		out.Actions = []link{{
+			Text: "Activate waiting users",
+			To:   address("instances", a.Account.Serial, "admit") + asking("area", a.Account.Area),
+		}}
 	}
 	return out
 }
 
-// remedies lead to where the cause of a refusal can be seen or changed.
+// remedies lead to where the cause of a denial can be seen or changed.
 func (x *portrait) remedies(pool string, code apiv1.Code) []link {
 	if pool == "" || code == apiv1.CodePoolNotFound || !x.may(fsm.MayListSeats) {
 		return nil
@@ -111,9 +139,9 @@ func (x *portrait) remedies(pool string, code apiv1.Code) []link {
 	to := x.thing("pool", pool).To
 	switch {
 	case fsm.Code(code).Is(fsm.SeeAccess):
-		return either(to == "", nil, []link{{Text: "See who may use the pool", To: to + "/access"}})
+		return either(to == "", nil, []link{{Text: "View access rules", To: to + "/access"}})
 	case fsm.Code(code).Is(fsm.SeeHolders):
-		return []link{{Text: "See who has the seats", To: either(to == "", "/seats"+asking("pool", pool), to)}}
+		return []link{{Text: "View seats in use", To: either(to == "", "/seats"+asking("pool", pool), to)}}
 	}
-	return either(to == "", nil, []link{{Text: "See the pool", To: to}})
+	return either(to == "", nil, []link{{Text: "View the pool", To: to}})
 }

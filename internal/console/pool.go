@@ -14,18 +14,25 @@ import (
 )
 
 func poolsPage(v *visit) (*page, error) {
-	p := &page{Title: "Pools", Lead: "A pool lends a contract's seats to people while they use a program.", Filter: v.finder("Find a pool"), Live: true}
+	p := &page{
+		Title:  "Pools",
+		Lead:   "A pool grants a contract's seats to people for as long as they use a program.",
+		Filter: v.finder("Find a pool"),
+		Live:   true,
+	}
 	p.Actions = v.offer(fsm.MayManagePools, link{Text: "Create a pool", To: "/new/pool" + asking("contract", v.query.Get("contract"))})
 	if v.who.Customer == "" {
-		p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Share your own seats", To: "/new/own-pool"})...)
+		p.Actions = append(p.Actions,
+			v.offer(fsm.MayManagePools, link{Text: "Create a resource pool", To: "/new/own-pool"})...)
 	}
 	p.Actions = append(p.Actions, v.offer(fsm.MayReadSeats, link{Text: "Which pool serves a product?", To: "/choice"})...)
-	v.poolTable(p, pageRows).Title = noun.Joined(" of ", either(v.query.Has("full"), "Pools without a free seat, or with a queue", "All pools"), v.query.Get("contract"))
+	v.poolTable(p, pageRows).Title = noun.Joined(" of ",
+		either(v.query.Has("full"), "Pools that are full or have a queue", "All pools"), v.query.Get("contract"))
 	return p, nil
 }
 
 func (v *visit) poolTable(p *page, rows int) *section {
-	s := p.table("Pools", "No pool is found.", noun.Pools.Titles()...)
+	s := p.table("Pools", "No pools found.", noun.Pools.Titles()...)
 	options := []client.ReadOption{v.search(), local}
 	if v.query.Has("full") {
 		options = append(options, client.OnlyFull())
@@ -86,12 +93,12 @@ func allReserved(x apiv1.Pool, p noun.PoolProduct) bool {
 	return all >= x.Definition.Size || p.Cap != 0 && own >= p.Cap
 }
 
-// poolTerm says until when a pool lends seats: to its own last day, or else to its contract's.
+// poolTerm says until when a pool grants seats: to its own last day, or else to its contract's.
 func (v *visit) poolTerm(x *apiv1.Pool) string {
 	own := x.Definition.ValidUntil
 	switch {
 	case x.Ends == nil:
-		return "it ends"
+		return "it expires"
 	case own == nil || own.After(*x.Ends):
 		return noun.WithGrace(*cmp.Or(x.Expiry, x.Ends), *x.Ends)
 	case noun.Midnight(own.UTC()):
@@ -102,17 +109,19 @@ func (v *visit) poolTerm(x *apiv1.Pool) string {
 	return v.moment(*own)
 }
 
-// noteLimits says why a pool refuses people, or has less than its definition says (rule P9).
+// noteLimits says why a pool denies checkouts, or has less than its definition says (rule P9).
 func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 	for _, w := range noun.StaleServers([]apiv1.Pool{*x}) {
-		p.note("fail", nil, "This pool is stale: the page shows what was last seen, and jobs get no seats. %s", w.Next)
+		p.note("fail",
+			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s", w.Next)
 	}
 	if x.Watch != nil && x.Watch.Stale {
 		return
 	}
 	var why []link
 	if x.Use.LimitedBy != "" && x.Use.LimitedBy != "caps" || trouble(*x) == "fail" && x.Use.Waiting == 0 {
-		why = v.offer(fsm.MayList, link{Text: "See the contract's pools", To: "/pools" + asking("contract", x.Definition.Contract)})
+		why = v.offer(fsm.MayList,
+			link{Text: "View the contract's pools", To: "/pools" + asking("contract", x.Definition.Contract)})
 	}
 	// The note on its capacity gives this reason, with the numbers.
 	said := either(noun.Has(*x) > 0 && len(x.Definition.Products) == 1, ": "+noun.LimitedBy(x.Use.LimitedBy), "")
@@ -122,7 +131,8 @@ func (v *visit) noteLimits(p *page, x *apiv1.Pool) {
 	}
 	for _, product := range noun.ProductsOf(*x) {
 		if most := min(product.PoolSize, cmp.Or(product.Cap, product.PoolSize)); product.LimitedBy != "" && product.Has() > 0 {
-			p.note("warn", why, "It can give out only %d of its %s for %s: %s.", product.Has(), noun.Count(most, noun.Measure(*x)), product.Name, noun.LimitedBy(product.LimitedBy))
+			p.note("warn", why, "This pool can grant only %d of its %s for %s: %s.",
+				product.Has(), noun.Count(most, noun.Measure(*x)), product.Name, noun.LimitedBy(product.LimitedBy))
 			why = nil
 		}
 	}
@@ -144,29 +154,33 @@ func poolPage(v *visit) (*page, error) {
 	}
 	d, here := x.Definition, address("pools", x.Definition.Name)
 	p := &page{Title: "Pool " + d.Name, Live: true}
-	from := either(fsm.IsOwn(d.Contract), "of your own", "from contract "+strings.Join(noun.ContractsOf(d), " and ")+", until "+v.poolTerm(x))
+	from := either(fsm.IsOwn(d.Contract), "as a shared resource",
+		"from contract "+strings.Join(noun.ContractsOf(d), " and ")+", until "+v.poolTerm(x))
 	if x.Watch != nil {
 		from = v.watched(x.Watch)
 	}
 	p.Lead = fmt.Sprintf("%d of %s in use, %s. %s", x.Use.Used, noun.Count(noun.Has(*x), noun.Measure(*x)), from, d.Note)
-	p.Actions = slices.Concat(v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/change"}), []link{{Text: "Who may use it", To: here + "/access"}},
-		v.offer(fsm.MayReport, link{Text: "Its use over time", To: "/reports/usage" + asking("pool", d.Name)}),
-		v.offer(fsm.MayRead, link{Text: "Who was refused", To: "/audit" + asking("pool", d.Name, "show", refusals)}))
+	p.Actions = slices.Concat(v.offer(fsm.MayManagePools, link{Text: "Edit", To: here + "/change"}),
+		[]link{{Text: "Access rules", To: here + "/access"}},
+		v.offer(fsm.MayReport, link{Text: "Usage over time", To: "/reports/usage" + asking("pool", d.Name)}),
+		v.offer(fsm.MayRead, link{Text: "Denials", To: "/audit" + asking("pool", d.Name, "show", refusals)}))
 	switch x.State {
 	case apiv1.PoolStateActive:
-		p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Stop giving out seats", To: here + "/stop"})...)
+		p.Actions = append(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Deactivate", To: here + "/stop"})...)
 	case apiv1.PoolStateInactive:
-		p.note("warn", v.offer(fsm.MayManagePools, link{Text: "Start giving out seats", To: here + "/start"}), "This pool gives out no seats.")
+		p.note("warn", v.offer(fsm.MayManagePools, link{Text: "Activate", To: here + "/start"}),
+			"This pool is inactive and grants no seats.")
 	default:
 		p.note("fail", nil, "This pool %s.", noun.PoolState(*x).Words)
 	}
 	v.noteLimits(p, x)
 	if d.RideOut > 0 {
-		p.Lead = noun.Joined(" ", strings.TrimSpace(p.Lead), "Its seats ride out a cut for "+inTime(d.RideOut)+".")
+		p.Lead = noun.Joined(" ", strings.TrimSpace(p.Lead),
+			"During a network outage, its seats stay valid for "+inTime(d.RideOut)+".")
 	}
 	p.Actions = append(p.Actions, v.offer(either(noun.Fixed(d), fsm.MayAdminister, fsm.MayManagePools), link{Text: "Delete", To: here + "/delete"})...)
 	if v.may(fsm.MayReadUse) {
-		p.Filter = v.finder("Find a person or machine")
+		p.Filter = v.finder("Find a user or host")
 		v.holderTable(p, d.Name)
 		v.queueTable(p, *x)
 		v.projectTable(p, d.Name)
@@ -180,22 +194,22 @@ func poolPage(v *visit) (*page, error) {
 	return p, nil
 }
 
-// watched says whose seats a watched pool has, and how old its figures are.
+// watched says which server a monitored pool belongs to, and how old its data is.
 func (v *visit) watched(x *apiv1.Watch) string {
-	return "watched on server " + x.Server + " and last seen " + v.momentOr(x.Seen, "just now")
+	return "monitored on server " + x.Server + " and last seen " + v.momentOr(x.Seen, "just now")
 }
 
 // switchPool is a form that does something to a whole pool.
 func (v *visit) switchPool(verb, effect, done string, change func(context.Context, string) (*client.Answer[apiv1.PoolChange], error)) *form {
 	name := v.r.PathValue("pool")
 	return &form{
-		Title: "Pool " + name + ": " + strings.ToLower(verb) + "?", Verb: verb, Back: address("pools", name), atOnce: true,
+		Title: verb + " pool " + name + "?", Verb: verb, Back: address("pools", name), atOnce: true,
 		try: func(dry context.Context) ([]string, error) {
 			a, err := change(dry, name)
 			if err != nil {
 				return nil, err
 			}
-			return append([]string{effect}, affected(a.Value, "This concerns")...), nil
+			return append([]string{effect}, affected(a.Value, "This affects")...), nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := change(ctx, name)
@@ -210,7 +224,7 @@ func affected(x apiv1.PoolChange, how string) (words []string) {
 		words = append(words, noun.Joined(": ", how+" "+noun.Count(x.LeasesTotal, "seat")+" in use", noun.Some(x.Users))+".")
 	}
 	if x.TicketsTotal > 0 {
-		words = append(words, "The queue loses "+noun.Count(x.TicketsTotal, "waiting request")+".")
+		words = append(words, noun.Count(x.TicketsTotal, "waiting request")+" will be removed from the queue.")
 	}
 	return words
 }
@@ -220,27 +234,29 @@ func startPool(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	effect, done := "Everybody whom the pool allows can take its seats.", "gives out seats"
+	effect, done := "Everybody who has access to the pool will be able to check out seats.", "is active"
 	if noun.Has(*x) == 0 {
 		why := noun.WhyNone(x.Use.LimitedBy)
-		effect, done = "It has no seat to give yet: "+why+".", "is started, but has no seat to give: "+why
+		effect, done = "The pool has no seats to grant yet: "+why+".", "is active, but has no seats to grant: "+why
 	}
-	return v.switchPool("Start giving out seats", effect, done, v.api.ActivatePool), nil
+	return v.switchPool("Activate", effect, done, v.api.ActivatePool), nil
 }
 
 func stopPool(v *visit) (*form, error) {
-	return v.switchPool("Stop giving out seats", "Nobody gets a new seat from this pool.", "gives out no seats", v.api.DeactivatePool), nil
+	return v.switchPool("Deactivate", "The pool will deny all new checkouts.", "is inactive", v.api.DeactivatePool), nil
 }
 
 func deletePool(v *visit) (*form, error) {
-	effect := "The pool is gone for good, and all its seats end."
+	effect := "The pool will be permanently deleted, and all its leases will end."
 	// If the pool can't be read, the form says why.
 	if x, err := v.pool(); err == nil && x.Watch != nil {
-		effect = "The pool's settings are lost, and its jobs end. It comes back if its feature is observed again."
+		effect = "The pool's settings will be lost, and its jobs will end. " +
+			"The pool is recreated if the monitored server reports its feature again."
 	}
-	f := v.switchPool("Delete", effect, "is deleted", func(ctx context.Context, name string) (*client.Answer[apiv1.PoolChange], error) {
-		return v.api.DeletePool(ctx, name, true)
-	})
+	f := v.switchPool("Delete", effect, "was deleted",
+		func(ctx context.Context, name string) (*client.Answer[apiv1.PoolChange], error) {
+			return v.api.DeletePool(ctx, name, true)
+		})
 	f.next = "/pools"
 	return f, nil
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-const accessRule = "Keeping out beats allowing, but an address beats a domain. As soon as you allow somebody, all others are kept out. *.acme.example stands for the subdomains of acme.example."
+const accessRule = "An exclusion overrides an allow rule, but a rule for an address overrides a rule for its domain. " +
+	"As soon as you allow anybody, everybody else is excluded. *.acme.example matches the subdomains of acme.example."
 
 func accessPage(v *visit) (*page, error) {
 	x, err := v.pool()
@@ -19,18 +20,23 @@ func accessPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	d, here := x.Definition, address("pools", x.Definition.Name)
-	p := &page{Title: "Who may use pool " + d.Name, Lead: accessRule, Actions: []link{{Text: "Back to the pool", To: here}}}
+	p := &page{
+		Title:   "Access rules of pool " + d.Name,
+		Lead:    accessRule,
+		Actions: []link{{Text: "Back to the pool", To: here}},
+	}
 	p.Actions = slices.Concat(p.Actions, v.offer(fsm.MayManagePools, link{Text: "Logins and groups", To: here + "/trust"}), v.offer(fsm.MayReadGroups, link{Text: "Groups", To: "/groups"}))
 	if noun.TrustsCaller(d) && len(noun.GroupsOf(d)) > 0 {
-		p.note("warn", nil, "This pool believes anybody who says that they are in a group.")
+		p.note("warn", nil, "This pool trusts the groups sent by clients, so anybody can claim to be in a group.")
 	}
 	v.tryCheckout(p, d)
-	s := p.table("Lists", "", "For", "Allowed", "Kept out", "")
+	s := p.table("Allow and exclude lists", "", "Applies to", "Allowed", "Excluded", "")
 	add := func(name, product, of string, r *apiv1.Restriction) {
 		r = cmp.Or(r, new(apiv1.Restriction))
-		s.add(name, cmp.Or(noun.Joined(", ", noun.Included(r)...), either(product == "", "everybody", "as the pool")),
+		s.add(name, cmp.Or(noun.Joined(", ", noun.Included(r)...),
+			either(product == "", "everybody", "same as the pool")),
 			noun.Joined(", ", noun.Excluded(r)...),
-			v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/access/change" + asking(of, product), Of: name}))
+			v.offer(fsm.MayManagePools, link{Text: "Edit", To: here + "/access/change" + asking(of, product), Of: name}))
 	}
 	add("the whole pool", "", "product", d.Restriction)
 	reserved := p.table("Reserved seats", "No seats are reserved.", noun.Reservations.Titles("")...)
@@ -43,7 +49,8 @@ func accessPage(v *visit) (*page, error) {
 		}
 	}
 	for _, r := range noun.ReservationsOf(*x) {
-		v.add(reserved, noun.Reservations.Values(r, v.offer(fsm.MayManagePools, link{Text: "Change", To: here + "/reserve" + asking("product", r.Product, "name", r.Name), Of: r.Name})))
+		v.add(reserved, noun.Reservations.Values(r, v.offer(fsm.MayManagePools,
+			link{Text: "Edit", To: here + "/reserve" + asking("product", r.Product, "name", r.Name), Of: r.Name})))
 	}
 	v.limitTable(p, *x)
 	return p, nil
@@ -53,10 +60,10 @@ func accessPage(v *visit) (*page, error) {
 func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
 	ask, group, ip := apiv1.Checkout{Pool: d.Name}, "", ""
 	f := &form{Verb: "Would they get a seat?"}
-	f.line("user", "Person", &ask.User)
+	f.line("user", "User", &ask.User)
 	f.choice("product", "Product", &ask.Product, sorted(d.Products)...)
 	f.line("project", "Project, if any", &ask.Project)
-	f.line("client", "Machine, if it matters", &ask.Client)
+	f.line("client", "Host, if it matters", &ask.Client)
 	f.line("address", "IP address, if not yours", &ip)
 	number(f, "borrow_days", "Days to borrow, if any", &ask.BorrowDays)
 	if noun.TrustsCaller(d) {
@@ -79,7 +86,8 @@ func (v *visit) tryCheckout(p *page, d apiv1.PoolDefinition) {
 	default:
 		for _, c := range a.Value.Conditions {
 			if c.Outcome == apiv1.ConditionOutcomeFails {
-				p.note("fail", nil, "No, %s would get no seat of %s. %s", ask.User, ask.Product, v.retold(refusal{c.Code, c.Detail, c.Facts}))
+				p.note("fail", nil, "No, %s wouldn't get a seat of %s. %s",
+					ask.User, ask.Product, v.retold(refusal{c.Code, c.Detail, c.Facts}))
 			}
 		}
 	}
@@ -99,7 +107,11 @@ func changeAccess(v *visit) (*form, error) {
 		return nil, errNoPage
 	}
 	r := cmp.Or(*lists, new(apiv1.Restriction))
-	f := &form{Title: either(borrow, "Who may borrow ", "Who may use ") + noun.Joined(" of ", name, "pool "+d.Name), Lead: accessRule + " Write one on each line.", Back: address("pools", d.Name, "access")}
+	f := &form{
+		Title: either(borrow, "Who may borrow ", "Who may use ") + noun.Joined(" of ", name, "pool "+d.Name),
+		Lead:  accessRule + " Enter one entry per line.",
+		Back:  address("pools", d.Name, "access"),
+	}
 	v.inputs(f, noun.RestrictionFields, r)
 	return v.replacing(f, x, func() error {
 		if *lists = r; has {
@@ -115,7 +127,11 @@ func reserve(v *visit) (*form, error) {
 		return nil, err
 	}
 	d, name, r := &x.Definition, v.query.Get("product"), apiv1.Reservation{}
-	f := &form{Title: "Reserve seats of pool " + d.Name, Lead: "Nobody else gets these seats, even while they are free.", Back: address("pools", d.Name, "access")}
+	f := &form{
+		Title: "Reserve seats in pool " + d.Name,
+		Lead:  "Nobody else gets these seats, even while they are free.",
+		Back:  address("pools", d.Name, "access"),
+	}
 	old := d.Products[name]
 	i := slices.IndexFunc(old.Reservations, func(r apiv1.Reservation) bool { return r.Name == v.query.Get("name") })
 	if i >= 0 {
@@ -123,8 +139,9 @@ func reserve(v *visit) (*form, error) {
 	} else {
 		f.choice("product", "Product", &name, sorted(d.Products)...)
 	}
-	f.name("name", "Name of the reservation", &r.Name)
-	number(f, "seats", either(x.Units == "", "Seats", "Units"), &r.Seats).required().hint(either(i >= 0, "0 ends the reservation.", ""))
+	f.name("name", "Reservation name", &r.Name)
+	number(f, "seats", either(x.Units == "", "Seats", "Units"), &r.Seats).required().
+		hint(either(i >= 0, "Enter 0 to remove the reservation.", ""))
 	v.inputs(f, noun.ReservationFields, &r)
 	return v.replacing(f, x, func() error {
 		product := d.Products[name]

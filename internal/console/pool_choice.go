@@ -13,13 +13,14 @@ import (
 func choicePage(v *visit) (*page, error) {
 	p := &page{
 		Title: "Which pool serves a product?", Actions: v.offer(fsm.MayList, link{Text: "All pools", To: "/pools"}),
-		Lead: "A program that names no pool gets its seat from the first pool that has one. To change a pool's place, change the pool.",
+		Lead: "A program that doesn't specify a pool gets its seat from the first pool with a free one. " +
+			"To change the order, edit the pools.",
 	}
 	ask, groups := apiv1.Checkout{Client: "any-machine"}, ""
 	f := &form{Verb: "Show the pools"}
 	f.line("product", "Product", &ask.Product)
-	f.line("user", "Person", &ask.User)
-	f.line("vendor", "Vendor, if several have it", &ask.Vendor)
+	f.line("user", "User", &ask.User)
+	f.line("vendor", "Vendor, if ambiguous", &ask.Vendor)
 	f.line("project", "Project, if any", &ask.Project)
 	f.line("groups", "Group, if any", &groups)
 	if p.Filter = f; !f.choose(v.query) || ask.Product == "" {
@@ -34,11 +35,12 @@ func choicePage(v *visit) (*page, error) {
 	if a.Value.Granted {
 		p.note("ok", nil, "Yes, %s would get a seat of %s from pool %s.", ask.User, ask.Product, a.Value.Pool)
 	} else {
-		p.note("fail", nil, "No, %s would get no seat of %s. %s", ask.User, ask.Product, v.firstFailure(a.Value.Conditions))
+		p.note("fail", nil, "No, %s wouldn't get a seat of %s. %s",
+			ask.User, ask.Product, v.firstFailure(a.Value.Conditions))
 	}
-	s := p.table("The pools, in the order of trying", "", "Pool", "Answer")
+	s := p.table("Pools, in the order that licet tries them", "", "Pool", "Answer")
 	for _, x := range a.Value.Pools {
-		v.add(s, []any{x.Pool, either(x.Granted, "It has a seat.", v.firstFailure(x.Conditions))}).To = v.poolPath(x.Pool)
+		v.add(s, []any{x.Pool, either(x.Granted, "A seat is free.", v.firstFailure(x.Conditions))}).To = v.poolPath(x.Pool)
 	}
 	return p, nil
 }

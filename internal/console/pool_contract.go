@@ -16,9 +16,16 @@ func addContract(v *visit) (*form, error) {
 		return nil, err
 	}
 	name, id, size := x.Definition.Name, "", uint64(0)
-	f := &form{Title: "Add a purchase to pool " + name, Lead: "The pool then draws on that contract, too. The contract must be loaded first.", Back: address("pools", name)}
-	f.line("contract", "Contract", &id).required().about(apiv1.CodeContractNotFound, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted).hint("Its name, as in the list of contracts.")
-	sizeInput(f, x, &size).hint("Empty: the pool grows by all that the contract has free.")
+	f := &form{
+		Title: "Add a contract to pool " + name,
+		Lead: "The pool will also use the seats of this contract, such as an additional purchase. " +
+			"Load the contract first.",
+		Back: address("pools", name),
+	}
+	f.line("contract", "Contract", &id).required().
+		about(apiv1.CodeContractNotFound, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted).
+		hint("The contract's ID, as shown in the list of contracts.")
+	sizeInput(f, x, &size).hint("Leave empty to add all of the contract's unallocated seats.")
 	return v.replacing(f, x, func() error {
 		c, err := v.contractNamed(noun.SiblingOf(x.Definition.Contract, id))
 		if err != nil {
@@ -38,13 +45,18 @@ func removeContract(v *visit) (*form, error) {
 		return nil, err
 	}
 	name, id, size := x.Definition.Name, "", uint64(0)
-	f := &form{Title: "Take a contract out of pool " + name, Lead: "Seats in use move to the pool's other contracts.", Back: address("pools", name)}
-	f.line("contract", "Contract", &id).required().about(apiv1.CodeContractInUse).hint("The pool draws on " + strings.Join(noun.ContractsOf(x.Definition), ", ") + ".")
-	sizeInput(f, x, &size).hint("Empty: as many as now.")
+	f := &form{
+		Title: "Remove a contract from pool " + name,
+		Lead:  "Seats in use move to the pool's other contracts.",
+		Back:  address("pools", name),
+	}
+	f.line("contract", "Contract", &id).required().about(apiv1.CodeContractInUse).
+		hint("The pool uses " + strings.Join(noun.ContractsOf(x.Definition), ", ") + ".")
+	sizeInput(f, x, &size).hint("Leave empty to keep the current size.")
 	return v.replacing(f, x, func() error {
 		d, err := noun.WithoutContract(*x, id, time.Now())
 		if err != nil {
-			return wrong("contract", "That is not possible: %v.", err)
+			return wrong("contract", "The contract can't be removed: %v.", err)
 		}
 		d.Size = cmp.Or(size, d.Size)
 		x.Definition = d
@@ -53,7 +65,8 @@ func removeContract(v *visit) (*form, error) {
 }
 
 func sizeInput(f *form, x *apiv1.Pool, size *uint64) *field {
-	return number(f, "size", either(x.Units == "", "Seats", "Units")+" of the pool afterwards", size).about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded)
+	return number(f, "size", "New pool size in "+either(x.Units == "", "seats", "units"), size).
+		about(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded)
 }
 
 // supply adds to a pool's page what it has of each contract.
@@ -62,9 +75,10 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 	if fsm.IsOwn(x.Definition.Contract) {
 		return
 	}
-	add := v.offer(either(noun.Fixed(x.Definition), fsm.MayAdminister, fsm.MayManagePools), link{Text: "Add a purchase", To: here + "/add-contract"})
+	add := v.offer(either(noun.Fixed(x.Definition), fsm.MayAdminister, fsm.MayManagePools),
+		link{Text: "Add a contract", To: here + "/add-contract"})
 	for _, w := range noun.PoolWarnings(*x, time.Now()) {
-		p.note("warn", nil, "P%s. %s", w.What[1:], w.Next)
+		p.note("warn", nil, "%s %s", sentence(w.What), w.Next)
 	}
 	if p.Actions = append(p.Actions, add...); x.Supply == nil {
 		return
@@ -73,7 +87,7 @@ func (v *visit) supply(p *page, x *apiv1.Pool) {
 	for _, c := range x.Supply.Contracts {
 		*v.add(s, noun.PoolContracts.Values(c)) = v.linked(fsm.MayReadContracts, c.Contract, address("contracts", c.Contract))
 	}
-	s.Actions = v.offer(fsm.MayManagePools, link{Text: "Take a contract out", To: here + "/remove-contract"})
+	s.Actions = v.offer(fsm.MayManagePools, link{Text: "Remove a contract", To: here + "/remove-contract"})
 }
 
 func (v *visit) noteSupplies(p *page) error {
@@ -83,16 +97,19 @@ func (v *visit) noteSupplies(p *page) error {
 	}
 	var found page
 	for _, w := range noun.StaleServers(pools) {
-		found.note("fail", []link{{Text: "See the pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
+		found.note("fail", []link{{Text: "View pools", To: "/pools"}}, "%s %s", sentence(w.What), w.Next)
 	}
 	// These stop jobs, so they come first.
 	p.Notes, found.Notes = append(found.Notes, p.Notes...), nil
 	for _, x := range pools {
 		if d := x.Definition; v.who.Customer != "" && noun.Fixed(d) && d.ValidUntil != nil && d.ValidUntil.Sub(v.now).Abs() < endedLately {
-			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to prolong it.", d.Name, noun.LastDay(*d.ValidUntil))
+			found.note("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",
+				d.Name, noun.LastDay(*d.ValidUntil))
 		}
 		for _, w := range noun.PoolWarnings(x, time.Now()) {
-			found.note("warn", []link{{Text: "See the pool", To: address("pools", x.Definition.Name), Of: x.Definition.Name}}, "P%s. %s", w.What[1:], w.Next)
+			found.note("warn",
+				[]link{{Text: "View the pool", To: address("pools", x.Definition.Name), Of: x.Definition.Name}},
+				"%s %s", sentence(w.What), w.Next)
 		}
 	}
 	p.few(&found, false, "pools", "/pools")

@@ -24,9 +24,10 @@ func TestPagesOfPurchases(t *testing.T) {
 			answers(200, shrinkingPool)(w, r)
 		},
 	})
-	wantPage(t, send("GET", "/", ""), 200, "Pool cae shrinks from 100 to 40 of tokens")
-	wantPage(t, send("GET", "/pools/cae", ""), 200, "42 of 100 units in use", "solver (42 units)", "60 tokens", "Pool cae shrinks", "Add a purchase")
-	wantPage(t, send("GET", "/pools/cae/add-contract", ""), 200, "Units of the pool afterwards")
+	wantPage(t, send("GET", "/", ""), 200, "Pool cae will shrink from 100 to 40 units of tokens")
+	wantPage(t, send("GET", "/pools/cae", ""),
+		200, "42 of 100 units in use", "solver (42 units)", "60 tokens", "Pool cae will shrink", "Add a contract")
+	wantPage(t, send("GET", "/pools/cae/add-contract", ""), 200, "New pool size in units")
 	for form, want := range map[string][]string{"add-contract?contract=dec": {`"more_contracts":["oct","dec"]`, `"size":150`}, "remove-contract?contract=may&size=40": {`"contract":"oct"`, `"size":40`}} {
 		path, body, _ := strings.Cut(form, "?")
 		w := send("POST", "/pools/cae/"+path, body+"&revision=7")

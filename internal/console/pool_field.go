@@ -36,11 +36,11 @@ func (v *visit) poolFields(f *form, c *apiv1.Contract, d *apiv1.PoolDefinition) 
 	in := &poolInputs{visit: v, f: f, c: c, d: d}
 	in.chooseProducts()
 	in.field(noun.PoolDefinitionFields.Named("size"), d).about(apiv1.CodeContractExhausted, apiv1.CodeQuantityReached, apiv1.CodeShareExceeded)
-	f.fold("Limits and borrowing of each product")
+	f.fold("Caps and borrowing per product")
 	for _, x := range in.products {
 		in.productFields(x)
 	}
-	f.fold("Sharing, site, note and end")
+	f.fold("Sharing, site, note and expiry")
 	for _, of := range noun.PoolDefinitionFields {
 		if of.Heading != "" {
 			f.fold(of.Heading)
@@ -66,7 +66,10 @@ func (in *poolInputs) field(of *noun.Field, into any) *field {
 	case x == nil:
 	case of.Name == "seat":
 		x.Kind, x.Hint, x.Options = "select", "A pool can only be stricter than its contract.", []string{"", "session", "person_machine", "person", "machine"}
-		x.Words = map[string]string{"": "as the contract says", "session": "each session", "person_machine": "a person on a machine", "person": "a person", "machine": "a machine"}
+		x.Words = map[string]string{
+			"": "as in the contract", "session": "each session",
+			"person_machine": "each user on each host", "person": "each user", "machine": "each host",
+		}
 	case x.Kind == "text" && of.Kind != noun.KindNumber && of.Kind != noun.KindName:
 		x.checked(of)
 	}
@@ -100,16 +103,18 @@ func (in *poolInputs) chooseProducts() {
 	}
 	for _, x := range in.products {
 		x.lent = x.lent || len(in.d.Products) == 0 && (len(in.products) == 1 || x.name == in.query.Get("product"))
-		lend := in.f.tick("products."+x.name, "Lend "+x.name, &x.lent)
+		lend := in.f.tick("products."+x.name, "Include "+x.name, &x.lent)
 		if y, known := in.c.Products[x.name]; in.costs(x.name) {
 			line := in.c.Products[y.Terms.Uses]
-			lend.Hint = fmt.Sprintf("A seat takes %s. The contract has %d. Promised to pools: %d.", noun.Count(y.Terms.Cost, "unit"), line.Quantity, line.Promised)
+			lend.Hint = fmt.Sprintf("A seat costs %s. The contract has %d. Allocated to pools: %d.",
+				noun.Count(y.Terms.Cost, "unit"), line.Quantity, line.Promised)
 		} else if known {
-			lend.Hint = fmt.Sprintf("The contract has %d. Promised to pools: %d.", y.Quantity, y.Promised)
+			lend.Hint = fmt.Sprintf("The contract has %d. Allocated to pools: %d.", y.Quantity, y.Promised)
 		}
 	}
 	if in.c.Revision == 0 {
-		in.f.list("others", "Products to add", &in.others).proposing().about(apiv1.CodeProductNotGranted).hint("One on each line, as the contract names them.")
+		in.f.list("others", "Products to add", &in.others).proposing().about(apiv1.CodeProductNotGranted).
+			hint("One per line, as named in the contract.")
 	}
 }
 
@@ -129,7 +134,7 @@ func (in *poolInputs) productFields(x *productInputs) {
 		}
 		input.Name, input.Label = "products."+x.name+"."+of.Name, strings.ReplaceAll(of.Label, "PRODUCT", x.name)
 		if in.costs(x.name) && of.Name == "cap" {
-			input.Label, input.Hint = "Most units for "+x.name, "Empty: all units of the pool."
+			input.Label, input.Hint = "Maximum units for "+x.name, "Leave empty to allow all of the pool's units."
 		} else if in.costs(x.name) && of.Name == "low_water" {
 			input.Label = strings.Replace(input.Label, "Seats", "Units", 1)
 		}
@@ -169,17 +174,19 @@ func (in *poolInputs) contradictions() error {
 		all = append(all, wrong(first, "A pool needs at least one product of the contract."))
 	}
 	if d.IdleAlways && !idle {
-		all = append(all, wrong("idle_always", "Say above after how long a seat is idle."))
+		all = append(all, wrong("idle_always", "This option needs an idle timeout. Enter one above."))
 	}
 	return errors.Join(all...)
 }
 
 func timeContradictions(d *apiv1.PoolDefinition) (all []error) {
 	if d.MailOffers && cmp.Or(d.OfferTTL, fsm.DefaultOfferTTL) < fsm.MinMailedOffer {
-		all = append(all, wrong("offer_ttl", "Somebody who is told by mail needs at least %d minutes.", fsm.MinMailedOffer/60))
+		all = append(all, wrong("offer_ttl", "Allow at least %d minutes if people are notified by e-mail.",
+			fsm.MinMailedOffer/60))
 	}
 	if least, most := cmp.Or(d.TTLMin, fsm.DefaultTTLMin), cmp.Or(d.TTLMax, fsm.DefaultTTLMax); d.TTLDefault != 0 && (d.TTLDefault < least || d.TTLDefault > most) {
-		all = append(all, wrong("ttl_default", "This pool allows from %s to %s.", inTime(least), inTime(most)))
+		all = append(all,
+			wrong("ttl_default", "This pool allows lease times from %s to %s.", inTime(least), inTime(most)))
 	}
 	return all
 }
@@ -198,5 +205,6 @@ func beyondTerms(err error, d apiv1.PoolDefinition) error {
 	if name == "seat" || d.Products[product].IdleAfter != 0 {
 		name = "products." + product + "." + name
 	}
-	return wrong(name, "A pool can only be stricter than its contract. For %s, that allows %s.", product, noun.Spoken(facts["allowed"].String()))
+	return wrong(name, "A pool can only be stricter than its contract. For %s, the contract allows %s.",
+		product, noun.Spoken(facts["allowed"].String()))
 }

@@ -24,7 +24,8 @@ func createPool(v *visit) (*form, error) {
 	d := &defaults
 	d.Contract, d.Site = c.ID, v.who.Site
 	f := &form{Title: "Create a pool", Verb: "Create the pool", Back: "/pools"}
-	f.Lead = noun.Joined(" ", "It gets its seats from contract "+c.ID+", and grants them at once.", gracePeriodWords(d.RideOut))
+	f.Lead = noun.Joined(" ", "The pool gets its seats from contract "+c.ID+" and is active immediately.",
+		gracePeriodWords(d.RideOut))
 	f.name("name", "Name", &d.Name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	in := v.poolFields(f, c, d)
 	var losses []string
@@ -45,14 +46,15 @@ func createPool(v *visit) (*form, error) {
 	f.do = func(ctx context.Context) (string, error) {
 		a, err := pooldef.Create(ctx, v.api, *d)
 		f.next = address("pools", d.Name)
-		return "Pool " + d.Name + " is created." + withoutClient(a), err
+		return "Pool " + d.Name + " was created." + withoutClient(a), err
 	}
 	return f, nil
 }
 
-// withoutClient says if no program can reach a new pool. a is nil if the pool was refused.
+// withoutClient says if no program can reach a new pool. a is nil if the pool was rejected.
 func withoutClient(a *client.Answer[apiv1.PoolChange]) string {
-	return either(a != nil && a.Value.NoClient, " No desktop's or job's token can use it yet: create one under Tokens, or change the pools of one.", "")
+	return either(a != nil && a.Value.NoClient,
+		" No client token has access to it yet. Under Tokens, create a token or add the pool to an existing one.", "")
 }
 
 // sentBefore reports whether the form comes again because its outcome was unknown.
@@ -119,14 +121,15 @@ func changePool(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &form{Title: "Change pool " + x.Definition.Name, Back: address("pools", x.Definition.Name)}
+	f := &form{Title: "Edit pool " + x.Definition.Name, Back: address("pools", x.Definition.Name)}
 	in := v.poolFields(f, c, &x.Definition)
 	f.check = in.contradictions
 	fixed := noun.Fixed(x.Definition)
 	if v.may(fsm.MayAdminister) {
-		f.tick("fixed", "Only operators may change its size and end", &fixed)
+		f.tick("fixed", "Only operators may change the size and expiry date", &fixed)
 	} else if fixed {
-		f.Lead = "Whoever runs this license server has fixed its size and end. You can change the rest."
+		f.Lead = "The operator of this license server has locked the pool's size and expiry date. " +
+			"You can change the other settings."
 	}
 	return v.replacing(f, x, func() error {
 		// Saying it needs the newest rules, and would close the way back from an upgrade.
@@ -150,11 +153,11 @@ func (v *visit) replacing(f *form, x *apiv1.Pool, collect func() error) *form {
 		if err != nil {
 			return nil, beyondTerms(err, x.Definition)
 		}
-		return append(noun.Losses(a.Value.Losses), affected(a.Value, "The pool would now refuse")...), nil
+		return append(noun.Losses(a.Value.Losses), affected(a.Value, "The new rules would no longer allow")...), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
-		return "Pool " + x.Definition.Name + " is changed.", err
+		return "Pool " + x.Definition.Name + " was updated.", err
 	}
 	return f
 }

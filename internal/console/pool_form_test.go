@@ -31,10 +31,11 @@ func TestPoolFormKeepsAllRules(t *testing.T) {
 	})
 	wantPage(t, send("GET", "/pools/cae", ""), 200, "2 seats", "limit each is 2 units, but a seat of solver takes 42")
 	wantPage(t, send("GET", "/pools/cae/access", ""), 200, "2 units")
-	wantPage(t, send("GET", "/pools/cae/limit", ""), 200, "Most units")
+	wantPage(t, send("GET", "/pools/cae/limit", ""), 200, "Maximum units")
 	form := send("GET", "/pools/cae/change", "")
-	wantPage(t, form, 200, "A seat takes 42 units. The contract has 150.", "Most units for solver", `value="20 minutes"`)
-	if strings.Contains(form.Body.String(), "Lend tokens") {
+	wantPage(t, form, 200, "A seat costs 42 units. The contract has 150.",
+		"Maximum units for solver", `value="20 minutes"`)
+	if strings.Contains(form.Body.String(), "Include tokens") {
 		t.Error("the form offers the units as a program")
 	}
 	send("POST", "/pools/cae/change", "revision=7&size=100&order=2&pass_for=10+min&idle_after=15+min&idle_always=on"+

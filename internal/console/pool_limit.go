@@ -10,10 +10,11 @@ import (
 
 func (v *visit) limitTable(p *page, pool apiv1.Pool) {
 	here := address("pools", pool.Definition.Name, "limit")
-	s := p.table("Limits", "One person can take all seats.", noun.SeatLimits.Titles("")...)
+	s := p.table("Limits", "There are no limits, so one user can check out all seats.", noun.SeatLimits.Titles("")...)
 	s.Actions = v.offer(fsm.MayManagePools, link{Text: "Add a limit", To: here})
 	for _, x := range noun.LimitsOf(pool) {
-		v.add(s, noun.SeatLimits.Values(x, v.offer(fsm.MayManagePools, link{Text: "Change", To: here + asking("name", x.Name), Of: x.Name})))
+		v.add(s, noun.SeatLimits.Values(x,
+			v.offer(fsm.MayManagePools, link{Text: "Edit", To: here + asking("name", x.Name), Of: x.Name})))
 	}
 }
 
@@ -23,18 +24,23 @@ func changeLimit(v *visit) (*form, error) {
 		return nil, err
 	}
 	// No product's name has a space.
-	const allProducts, together = "all together", "all together"
+	const allProducts, together = "all products", "all together"
 	d, limit := &x.Definition, apiv1.SeatLimit{Each: fsm.EachPerson}
 	i := slices.IndexFunc(d.Limits, func(l apiv1.SeatLimit) bool { return l.Name == v.query.Get("name") })
 	if i >= 0 {
 		limit = d.Limits[i]
 	}
 	product, each := either(limit.Product == "", allProducts, limit.Product), either(limit.Each == "", together, limit.Each)
-	f := &form{Title: "Limit seats of pool " + d.Name, Lead: "A limit that names nobody is for everybody.", Back: address("pools", d.Name, "access")}
-	f.name("name", "Name of the limit", &limit.Name)
-	number(f, "seats", "Most "+noun.Measure(*x)+"s", &limit.Seats).required().hint(either(i >= 0, "0 ends the limit.", ""))
+	f := &form{
+		Title: "Limit seats in pool " + d.Name,
+		Lead:  "If you don't list anybody, the limit applies to everybody.",
+		Back:  address("pools", d.Name, "access"),
+	}
+	f.name("name", "Limit name", &limit.Name)
+	number(f, "seats", "Maximum "+noun.Measure(*x)+"s", &limit.Seats).required().
+		hint(either(i >= 0, "Enter 0 to remove the limit.", ""))
 	f.choice("product", "Product", &product, append([]string{allProducts}, sorted(d.Products)...)...)
-	f.choice("each", "Counted for each", &each, fsm.EachPerson, fsm.EachMachine, fsm.EachGroup, together)
+	f.choice("each", "Counted per", &each, fsm.EachPerson, fsm.EachMachine, fsm.EachGroup, together)
 	v.inputs(f, noun.SeatLimitFields, &limit)
 	return v.replacing(f, x, func() error {
 		limit.Product, limit.Each = either(product == allProducts, "", product), either(each == together, "", each)
@@ -63,8 +69,11 @@ func changeTrust(v *visit) (*form, error) {
 	}
 	d, trusts := &x.Definition, noun.TrustsCaller(x.Definition)
 	f := &form{Title: "Logins and groups in pool " + d.Name, Back: address("pools", d.Name, "access")}
-	f.line("login_domain", "Domain of logins", &d.LoginDomain).hint("With acme.example, ann is ann@acme.example. Empty: ann matches any address that begins with ann@.")
-	f.tick("trust_caller_groups", "Believe the groups that a request names", &trusts).hint("Anybody can then say that they are in any group.")
+	f.line("login_domain", "Login domain", &d.LoginDomain).
+		hint("With acme.example, the login ann counts as ann@acme.example. " +
+			"If you leave this empty, ann matches any address that starts with ann@.")
+	f.tick("trust_caller_groups", "Trust the groups sent by clients", &trusts).
+		hint("Anybody can then claim to be in any group.")
 	return v.replacing(f, x, func() error {
 		d.TrustCallerGroups = &trusts
 		return nil

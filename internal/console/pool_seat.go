@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// ownSeats returns the seats of a pool of own seats, with their leases.
+// ownSeats returns the seats of a resource pool, with their leases.
 func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
 	var leases []apiv1.Lease
 	for page := (client.LeasePage{Pool: d.Name, Limit: fsm.MaxListedSeats}); ; {
@@ -25,13 +25,13 @@ func (v *visit) ownSeats(d apiv1.PoolDefinition) ([]noun.OwnSeat, error) {
 	}
 }
 
-// ownSeatTable shows which job has each of a pool's own seats, and which are out of service (rules V6, V7).
+// ownSeatTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
 func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
 	if !noun.HasOwnSeats(pool) || d.Size > fsm.MaxListedSeats {
 		return
 	}
-	s := p.table("Its seats", "", noun.OwnSeats.Titles("")...)
+	s := p.table("Resources", "", noun.OwnSeats.Titles("")...)
 	list(v, s, "own", pageRows, func(after uint64, limit int) (next uint64, err error) {
 		all, err := v.ownSeats(d)
 		all = slices.DeleteFunc(all, func(x noun.OwnSeat) bool { return uint64(x.Number) <= after })
@@ -41,7 +41,7 @@ func (v *visit) ownSeatTable(p *page, pool apiv1.Pool) {
 		for _, x := range all {
 			change := link{Text: "Take out of service", To: address("pools", d.Name, "disable-seat"), Of: "seat " + x.Title()}
 			if x.Reason() != "" {
-				change.Text, change.To = "Put back", address("pools", d.Name, "enable-seat")
+				change.Text, change.To = "Return to service", address("pools", d.Name, "enable-seat")
 			}
 			change.To += asking("seat", fmt.Sprint(x.Number))
 			links := v.offer(fsm.MayManagePools, change)
@@ -77,23 +77,25 @@ func (v *visit) serviceForm(title, verb string, reason *string) (f *form, seat n
 }
 
 func enableSeat(v *visit) (*form, error) {
-	f, seat, err := v.serviceForm("Put seat %s back into service?", "Put it back", new(""))
+	f, seat, err := v.serviceForm("Return seat %s to service?", "Return to service", new(""))
 	if err == nil {
-		f.Lead = noun.Joined(": ", "It was taken out", seat.Reason())
+		f.Lead = noun.Joined(": ", "The seat was taken out of service", seat.Reason())
 	}
 	return f, err
 }
 
 func disableSeat(v *visit) (*form, error) {
 	reason := ""
-	f, seat, err := v.serviceForm("Take seat %s out of service?", "Take it out", &reason)
+	f, seat, err := v.serviceForm("Take seat %s out of service?", "Take out of service", &reason)
 	if err != nil {
 		return nil, err
 	}
-	f.Lead = "Nobody gets it until you put it back."
+	f.Lead = "Nobody can check out this seat until you return it to service."
 	if seat.Lease.ID != 0 {
-		f.Lead += " The job of " + seat.Lease.User + " may finish. To stop it now, end its seat afterwards."
+		f.Lead += " The job of " + seat.Lease.User + " is allowed to finish. " +
+			"To stop the job now, revoke its seat afterwards."
 	}
-	f.line("reason", "Reason", &reason).required().hint("Lists show it, and so does the refusal of whoever asks for this seat.")
+	f.line("reason", "Reason", &reason).required().
+		hint("The reason is shown in lists, and to anybody who requests this seat.")
 	return f, nil
 }

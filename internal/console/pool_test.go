@@ -20,18 +20,20 @@ const stoppedPool = `{"definition":{"name":"z-lyon","contract":"acme","size":10,
 // P9: no page calls a pool healthy that refuses everybody, and the worst comes first.
 func TestPagesSayWhatAPoolCanGive(t *testing.T) {
 	send := scripted(t, map[string]http.HandlerFunc{"/v1/pools": answers(200, `{"pools":[`+sharedPool+`,`+stoppedPool+`]}`), "/v1/pools/spare": answers(200, sharedPool)})
-	for _, path := range []string{"/", "/pools", "/pools/spare"} {
+	for path, full := range map[string]string{"/": "is full", "/pools": ">full: ", "/pools/spare": "is full"} {
 		w := send("GET", path, "")
-		wantPage(t, w, 200, "11 of 11", "is full", "the rest is promised to other pools")
-		if strings.Contains(w.Body.String(), "gives out seats") {
-			t.Errorf("%s says that a pool gives out seats", path)
+		wantPage(t, w, 200, "11 of 11", full, "the rest is allocated to other pools")
+		if strings.Contains(w.Body.String(), ">active<") {
+			t.Errorf("%s says only that a pool is active", path)
 		}
 	}
-	_, rest, _ := strings.Cut(send("GET", "/", "").Body.String(), "Pool z-lyon gives out no seats: more are in use than the contract grants.")
+	_, rest, _ := strings.Cut(send("GET", "/", "").
+		Body.String(), "Pool z-lyon can&#39;t grant seats: more seats are in use than the contract grants.")
 	if !strings.Contains(rest, "Pool spare is full") {
 		t.Error("the pool that has stopped is not the first on the overview")
 	}
-	wantPage(t, send("GET", "/pools/spare", ""), 200, "only 11 of its 15 seats for cad", "until 10 Jan 2027, with grace until 24 Jan 2027")
+	wantPage(t, send("GET", "/pools/spare", ""),
+		200, "only 11 of its 15 seats for cad", "until 10 Jan 2027, with a grace period until 24 Jan 2027")
 }
 
 // C5: a contract shows the day on its paper in every time zone, before, in and after its grace.
@@ -40,7 +42,11 @@ func TestContractShowsItsDay(t *testing.T) {
 	x := apiv1.Contract{ID: "acme", Start: expiry.AddDate(-1, 0, 0), Expiry: expiry, Ends: expiry.AddDate(0, 0, 14)}
 	for _, name := range []string{"Pacific/Honolulu", "UTC", "Europe/Paris", "Pacific/Kiritimati"} {
 		zone, _ := time.LoadLocation(name)
-		for days, want := range map[int]string{-9: "on 10 Jan 2027, with grace until 24 Jan 2027.", 3: "expired on 10 Jan 2027. It is in grace, and works until 24 Jan 2027.", 15: "ran until 10 Jan 2027, with grace until 24 Jan 2027."} {
+		for days, want := range map[int]string{
+			-9: "on 10 Jan 2027, with a grace period until 24 Jan 2027.",
+			3:  "expired on 10 Jan 2027. It keeps working until its grace period ends on 24 Jan 2027.",
+			15: "ran until 10 Jan 2027, with a grace period until 24 Jan 2027.",
+		} {
 			var p page
 			x.Ended = days > 14
 			(&visit{zone: zone, now: expiry.AddDate(0, 0, days)}).noteContract(&p, x)
@@ -54,7 +60,7 @@ func TestContractShowsItsDay(t *testing.T) {
 			}
 		}
 	}
-	if got := term(x); !strings.Contains(got, "from 11 Jan 2026 until 10 Jan 2027, with grace until 24 Jan 2027.") {
+	if got := term(x); !strings.Contains(got, "from 11 Jan 2026 until 10 Jan 2027, with a grace period until 24 Jan 2027.") {
 		t.Error(got)
 	}
 }
@@ -84,12 +90,13 @@ func TestNewPoolShowsAllMistakes(t *testing.T) {
 	})
 	const path = "/new/pool?contract=acme"
 	empty := send("GET", path, "")
-	wantPage(t, empty, 200, "keep working for 4 hours", "stay taken that long", `value="4 hours"`, `value="1000"`)
+	wantPage(t, empty, 200, "keep working for 4 hours", "stay in use for that long", `value="4 hours"`, `value="1000"`)
 	if asked, _, _ := strings.Cut(empty.Body.String(), "<details"); strings.Count(asked, `id="f-`) != 3 {
 		t.Errorf("the form asks for more or less than three things: %s", asked)
 	}
 	w := send("POST", path, "name=old&size=6&products.cad=on&site=Le+Havre&queue_limit=many&mail_offers=on&idle_always=on")
-	wantPage(t, w, 400, "Pool old exists.", "Only 5 are free.", "be a name in commands", "whole number", "at least 10 minutes", "after how long a seat is idle", `value="le-havre"`)
+	wantPage(t, w, 400, "Pool old exists.", "Only 5 are free.",
+		"a valid name", "whole number", "at least 10 minutes", "needs an idle timeout", `value="le-havre"`)
 	if n := strings.Count(w.Body.String(), `aria-invalid="true"`); n != 6 || created.Name != "" {
 		t.Errorf("%d fields are marked, and pool %q was created", n, created.Name)
 	}
@@ -121,17 +128,18 @@ func TestFullAreaGetsSpareUsers(t *testing.T) {
 			answers(200, `{"id":"acme","revision":1,"areas":{"primary":{"free":`+spare+`}}}`)(w, r)
 		},
 	})
-	wantPage(t, send("GET", "/", ""), 200, "Area primary of portal is full. 3 people wait.", "Ask for more")
+	wantPage(t, send("GET", "/", ""), 200, "Area primary of portal is full. 3 people are waiting.", "Request more")
 	spare = "2"
 	for _, path := range []string{"/", "/instances/1"} {
 		w := send("GET", path, "")
-		if wantPage(t, w, 200, "2 users to spare", "Give it more users and let them in"); strings.Contains(w.Body.String(), "Ask for more") {
+		if wantPage(t, w, 200, "2 unallocated users", "Allocate more and activate waiting users"); strings.Contains(w.Body.String(), "Request more") {
 			t.Errorf("%s offers to buy what the contract has", path)
 		}
 	}
 	const path = "/instances/1/admit?area=primary"
 	w := send("GET", path, "")
-	wantPage(t, w, 200, "gets 5 users in primary instead of 3", "2 accounts become active: zoe, bob.", "1 person still waits.")
+	wantPage(t, w, 200, "will get 5 users in primary instead of 3",
+		"2 users will be activated: zoe, bob.", "1 person will still be waiting.")
 	_, confirms, _ := strings.Cut(w.Body.String(), `name="_confirms" value="`)
 	send("POST", path, "users=5&_confirms="+confirms[:64])
 	if want := `{"allocation":{"primary":5}}{"accounts":[{"area":"primary","name":"zoe"},{"area":"primary","name":"bob"}]}`; sent != want {
@@ -146,5 +154,5 @@ func TestAQueueCountsPeople(t *testing.T) {
 		"/v1/pools/a/tickets": answers(200, `{"tickets":[{"user":"bob","state":"offered"},{"user":"ann","state":"waiting"},
 			{"user":"Ann","state":"waiting"},{"user":"ann@acme.example","state":"waiting"}]}`),
 	})
-	wantPage(t, send("GET", "/pools/a", ""), 200, "1 person waits with 3 requests.")
+	wantPage(t, send("GET", "/pools/a", ""), 200, "1 person is waiting, with 3 requests.")
 }

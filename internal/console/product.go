@@ -196,7 +196,10 @@ func (v *visit) allPools() (all []apiv1.Pool, err error) {
 }
 
 func productsPage(v *visit) (*page, error) {
-	p := &page{Title: "Products", Lead: "What you have, what is in use, and whether it was enough in the last 12 months."}
+	p := &page{
+		Title: "Products",
+		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
+	}
 	all, err := v.catalogue("", func() []report.Verdict { return v.keptVerdicts(p, "", true) })
 	if err != nil {
 		return nil, err
@@ -208,7 +211,8 @@ func productsPage(v *visit) (*page, error) {
 }
 
 func (v *visit) productTable(p *page, all []*product) *section {
-	s := p.table("All products", "No contract or pool has a product yet.", "Product", "Verdict", "A year", "Most at once")
+	s := p.table("All products", "No contract or pool has a product yet.",
+		"Product", "Recommendation", "Per year", "Peak")
 	vendors, pools := slices.ContainsFunc(all, func(x *product) bool { return x.vendor != fsm.FirstVendor }), v.may(fsm.MayList)
 	if pools {
 		s.Head = append(s.Head, "In use now", "Requests waiting", "Pools")
@@ -238,10 +242,10 @@ func productPage(v *visit) (*page, error) {
 	name, vendor := v.r.PathValue("product"), v.query.Get("vendor")
 	p := &page{Title: name}
 	if !v.may(fsm.MayList) && !v.may(fsm.MayReport) && !v.may(fsm.MayReadContracts) {
-		p.Lead = "Your role does not show how this product is used."
+		p.Lead = "Your role doesn't allow you to see this product's usage."
 		p.Actions = v.offer(fsm.MayReadSeats, link{Text: "Would somebody get a seat?", To: "/choice" + asking("product", name)})
 		if v.who.Person != "" {
-			p.Actions = append(p.Actions, link{Text: "What is free", To: "/free"})
+			p.Actions = append(p.Actions, link{Text: "Available seats", To: "/free"})
 		}
 		return p, nil
 	}
@@ -254,11 +258,11 @@ func productPage(v *visit) (*page, error) {
 	}
 	switch len(all) {
 	case 0:
-		return nil, refuse(errNoPage.Status, "No contract or pool that you may see has the product %.64s.", name)
+		return nil, refuse(errNoPage.Status, "No contract or pool that you have access to has the product %.64s.", name)
 	case 1:
 		return v.showProduct(p, all[0])
 	}
-	p.Lead = "Several vendors have a product of this name. Which do you mean?"
+	p.Lead = "Several vendors have a product with this name. Choose one."
 	v.productTable(p, all).Title = "Products called " + name
 	return p, nil
 }
@@ -287,7 +291,8 @@ func noteUnits(p *page, x *product) {
 		return link{Text: name, To: address("products", name) + asking("vendor", x.vendor)}
 	}
 	if x.cost > 0 {
-		text := fmt.Sprintf("A seat takes %s. The verdict is for all products that share those of ", noun.Count(x.cost, "unit"))
+		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
+			noun.Count(x.cost, "unit"))
 		p.Notes = append(p.Notes, note{Level: "ok", Text: text, Parts: []link{to(x.units), {Text: "."}}})
 		return
 	}
@@ -300,10 +305,11 @@ func noteUnits(p *page, x *product) {
 		}
 	}
 	for i, name := range sorted(costs) {
-		parts = append(parts, to(name), link{Text: fmt.Sprint(" takes ", costs[name], either(i+1 < len(costs), ", ", "."))})
+		parts = append(parts,
+			to(name), link{Text: fmt.Sprint(" costs ", costs[name], either(i+1 < len(costs), ", ", "."))})
 	}
 	if len(parts) > 0 {
-		p.Notes = append(p.Notes, note{Level: "ok", Text: "These are units. For a seat, ", Parts: parts})
+		p.Notes = append(p.Notes, note{Level: "ok", Text: "This product is counted in units. Per seat, ", Parts: parts})
 	}
 }
 
@@ -329,7 +335,7 @@ func (v *visit) productTerms(x *product) string {
 func (v *visit) productPools(p *page, x *product, full map[string]int) {
 	s := p.table("Pools", "", "Pool")
 	if len(x.pools) > 0 {
-		s.Head = append(s.Head, "In use now", "Can give")
+		s.Head = append(s.Head, "In use now", "Free")
 	}
 	if len(full) > 0 {
 		s.Head = append(s.Head, "Days full")
@@ -346,7 +352,8 @@ func (v *visit) productPools(p *page, x *product, full map[string]int) {
 		}
 	}
 	if _, unpooled := x.bought(v); unpooled > 0 {
-		s.Lead = fmt.Sprintf("%s %s promised to no pool.", noun.Count(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
+		s.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
+			noun.Count(unpooled, x.measure()), either(unpooled == 1, "is", "are"))
 	}
 	s.Half, s.Actions = true, x.actions
 	v.cutTo(s, fewRows)

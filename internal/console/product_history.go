@@ -20,7 +20,7 @@ import (
 // fewRows is how many rows a table has on a product's page.
 const fewRows = 8
 
-// period is a time that a product's page can show. Its words follow "Use".
+// period is a time that a product's page can show. Its words follow "Usage".
 type period struct {
 	key, option, words string
 	from, to           time.Time
@@ -88,7 +88,7 @@ func (v *visit) productHistory(p *page, x *product) (*page, error) {
 func (h *history) choose() bool {
 	f, periods := &form{Verb: "Show"}, h.periods()
 	key := periods[0].key
-	times := f.choice("time", "Time", &key)
+	times := f.choice("time", "Period", &key)
 	times.Words = map[string]string{}
 	for _, x := range periods {
 		times.Options, times.Words[x.key] = append(times.Options, x.key), x.option
@@ -128,7 +128,8 @@ func (h *history) caveats() string {
 }
 
 func (h *history) timeline() *section {
-	s := h.page.table(noun.Joined(" ", "Use", either(h.Pool == "", "", "of "+h.Pool), h.period.words), "No use is recorded for this time.")
+	s := h.page.table(noun.Joined(" ", "Usage", either(h.Pool == "", "", "of "+h.Pool), h.period.words),
+		"No usage was recorded in this period.")
 	a, err := h.ask(report.Question{Kind: "usage", By: "hour", Per: string(report.Total)})
 	if s.failed(err) || len(a.Points) == 0 {
 		return s
@@ -145,15 +146,15 @@ func (h *history) timeline() *section {
 	if first := a.Points[0].From; first.Sub(h.From) > day {
 		s.Lead = "The history begins on " + first.In(h.zone).Format("2 Jan 2006") + "."
 	}
-	// The sum can have seats to spare while one pool refuses people, and would seem to belie the verdict.
+	// The sum can have seats to spare while one pool denies checkouts, which seems to contradict the recommendation.
 	if short := h.neediest(); short != "" && h.Pool == "" && len(h.verdict.Pools) > 1 {
-		s.Lead = noun.Joined(" ", "This is all pools together; "+short+" is the one that runs short.", s.Lead)
+		s.Lead = noun.Joined(" ", "The chart shows all pools combined. The shortage is in "+short+".", s.Lead)
 		if h.page.Filter != nil {
-			s.Actions = []link{{Text: "Show " + short + " alone", To: h.with("pool", short)}}
+			s.Actions = []link{{Text: "Show only " + short, To: h.with("pool", short)}}
 		}
 	}
 	s.Lead, s.Figure = noun.Joined(" ", s.Lead, h.caveats()), chart.Timeline(a.Points, h.zone, h.measure())
-	h.page.figure(fmt.Sprint(peak), noun.Joined(" ", "most at once", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
+	h.page.figure(fmt.Sprint(peak), noun.Joined(" ", "at peak", either(h.Pool == "", "", "in "+h.Pool), h.period.words))
 	return s
 }
 
@@ -180,15 +181,17 @@ func (h *history) curve() {
 		if pool.Pool != cmp.Or(h.Pool, h.neediest(), pool.Pool) {
 			continue
 		}
-		s := h.page.table("Each number of "+h.measure()+"s in "+pool.Pool, "", "Size", "Missed", "Hours that people wait", "Minutes that a job waits", "Point")
+		s := h.page.table("Simulated sizes of "+pool.Pool+", in "+h.measure()+"s",
+			"", "Size", "Unserved requests", "Hours that users wait", "Average job wait in minutes", "Note")
 		s.Lead, s.Half, s.Ordered = reportnoun.Aim(h.verdict.Target), true, true
 		for _, x := range pool.Trial.Curve {
 			if h.Pool != "" || x.More == 0 || max(x.More-pool.Change(), pool.Change()-x.More) <= 2 {
 				s.add(x.Size, x.Unmet, x.PeopleWait/3600, either[any](x.Jobs > 0, x.JobWait/60, ""), reportnoun.Mark(pool, x))
 			}
 		}
-		if s.Actions = h.offer(fsm.MayAdminister, link{Text: "Change the target", To: "/cluster/settings"}); len(s.Rows) < len(pool.Trial.Curve) {
-			s.Actions = append(s.Actions, link{Text: "Show all numbers", To: h.with("pool", pool.Pool)})
+		s.Actions = h.offer(fsm.MayAdminister, link{Text: "Edit the target", To: "/cluster/settings"})
+		if len(s.Rows) < len(pool.Trial.Curve) {
+			s.Actions = append(s.Actions, link{Text: "Show all sizes", To: h.with("pool", pool.Pool)})
 		}
 		return
 	}
@@ -200,7 +203,7 @@ func (h *history) week() {
 	if h.verdict != nil && len(h.verdict.Pools) > 1 {
 		r.Pool = cmp.Or(r.Pool, h.neediest())
 	}
-	s := h.page.table(noun.Joined(" in ", "The week", r.Pool), "No use is recorded for this time.")
+	s := h.page.table(noun.Joined(" in ", "Weekly pattern", r.Pool), "No usage was recorded in this period.")
 	s.Half = true
 	if a, err := r.ask(report.Question{Kind: "week", Zone: h.zone}); !s.failed(err) {
 		s.Figure = chart.Week(a.Week, h.measure())
@@ -210,7 +213,8 @@ func (h *history) week() {
 // refusals lists the people who got no seat at once, those who went without most often first.
 func (h *history) refusals() (*section, error) {
 	when := h.period.words
-	s := h.page.table("Who was refused "+when, "Nobody was refused, and nobody had to wait.", "Person", "Missed", "Requests", "Main reason")
+	s := h.page.table("Denials "+when, "Nobody was denied, and nobody had to wait.",
+		"Person", "Missed", "Requests", "Main reason")
 	s.Half = true
 	a, err := h.denials()
 	if err != nil {
@@ -234,16 +238,18 @@ func (h *history) refusals() (*section, error) {
 		s.add(h.reported(x.Of), x.True, x.Requests, noun.Joined(": see the pool's ", either(x.Reason == report.Queueing, "had to wait", noun.Spoken(x.Reason)), noun.Spoken(x.Setting)))
 	}
 	if len(people) > 0 {
-		s.Lead = noun.Joined(" ", "A need is missed if it gets no seat within ten minutes. Jobs wait by design.", noted(a.Notes))
+		s.Lead = noun.Joined(" ", "“Missed” counts true denials: requests that got no seat within ten minutes. "+
+			"Jobs are expected to wait, so they don't count.", noted(a.Notes))
 	}
-	h.page.figure(fmt.Sprint(missed), either(missed == 1, "need", "needs")+" missed for want of "+h.measure()+"s "+when)
+	h.page.figure(fmt.Sprint(missed), either(missed == 1, "request", "requests")+" unserved for lack of "+
+		h.measure()+"s "+when)
 	return s, nil
 }
 
 // seatHours lists who should pay, the largest share first.
 func (h *history) seatHours() (*section, error) {
 	hours, payer := h.hours(), payers[h.payer]
-	s := h.page.table(hours+" "+h.period.words, "Nobody used it in this time.", payer, hours, "Share")
+	s := h.page.table(hours+" "+h.period.words, "Nobody used this product in this period.", payer, hours, "Share")
 	s.Half = true
 	a, err := h.ask(report.Question{Kind: "seat-hours", By: h.payer})
 	if err != nil {
@@ -263,7 +269,7 @@ func (h *history) seatHours() (*section, error) {
 	names := sorted(sums)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums[b], sums[a]) })
 	for _, name := range names {
-		who := cell{Text: cmp.Or(name, "none named")}
+		who := cell{Text: cmp.Or(name, "not specified")}
 		if h.payer == "user" {
 			who = h.reported(name)
 		}
@@ -272,7 +278,7 @@ func (h *history) seatHours() (*section, error) {
 		s.add([]any{who, cell{Text: h.amount(sums[name]), Number: true}, share, cell{Text: fmt.Sprintf("%.2f", amounts[name]), Number: true}}[:len(s.Head)]...)
 	}
 	if len(names) > 0 {
-		s.Lead = noun.Joined(" ", "For charging back: "+h.amount(all)+" hours in all.", h.caveats())
+		s.Lead = noun.Joined(" ", "Total for chargeback: "+h.amount(all)+" hours.", h.caveats())
 	}
 	return s, nil
 }

@@ -18,14 +18,20 @@ func setPrice(v *visit) (*form, error) {
 	if price := v.priceOf(name, change.Vendor); price > 0 {
 		typed = fmt.Sprintf("%.2f", price)
 	}
-	f := &form{Title: "The price of " + name, Lead: "With it, verdicts and seat hours have amounts.", Verb: "Save", Back: address("products", name) + asking("vendor", change.Vendor)}
-	f.line("price", "One seat or unit for a year, in "+settings.Value.Currency, &typed).hint("Leave it empty for none. The currency is in the settings.")
+	f := &form{
+		Title: "Price of " + name,
+		Lead:  "licet uses the price to show costs in recommendations and for seat hours.",
+		Verb:  "Save",
+		Back:  address("products", name) + asking("vendor", change.Vendor),
+	}
+	f.line("price", "Price per seat or unit per year, in "+settings.Value.Currency, &typed).
+		hint("Leave empty for no price. You can change the currency in the cluster's settings.")
 	f.do = func(ctx context.Context) (_ string, err error) {
 		if change.Cents, err = reportnoun.Cents(cmp.Or(typed, "0")); err != nil {
 			return "", wrong("price", "%s.", err)
 		}
 		_, err = v.api.PutPrice(ctx, name, change)
-		return "The price is saved.", err
+		return "The price was saved.", err
 	}
 	return f, nil
 }

@@ -44,9 +44,10 @@ func TestProductOfTwoVendors(t *testing.T) {
 		wantPage(t, send("GET", path, ""), 200, `href="/products/cad?vendor=first"`, "Move 6 seats to Lyon", `href="/products/cad?vendor=north"`, "Buy 2 more seats")
 	}
 	w := send("GET", "/products/cad?vendor=first", "")
-	wantPage(t, w, 200, "cad from your first vendor", "From 1 Mar 2026 on.", "8 of 20", "at most 9 of 20", "The week in a", "&lt;ann&gt;</a>", ">person-0123456789ab</td>", "3,000", "75.0 %", "none named")
-	wantPage(t, w, 200, "a is the one that runs short", `href="/products/cad?pool=a&amp;vendor=first"`)
-	if !regexp.MustCompile(`button first"[^>]*>Move 6 seats to Lyon</a> <a[^>]*>Ask for more`).MatchString(w.Body.String()) || strings.Contains(w.Body.String(), "oslo") {
+	wantPage(t, w, 200, "cad from your first vendor", "From 1 Mar 2026 on.", "8 of 20", "peak 9 of 20",
+		"Weekly pattern in a", "&lt;ann&gt;</a>", ">person-0123456789ab</td>", "3,000", "75.0 %", "not specified")
+	wantPage(t, w, 200, "The shortage is in a.", `href="/products/cad?pool=a&amp;vendor=first"`)
+	if !regexp.MustCompile(`button first"[^>]*>Move 6 seats to Lyon</a> <a[^>]*>Request more`).MatchString(w.Body.String()) || strings.Contains(w.Body.String(), "oslo") {
 		t.Error(w.Body)
 	}
 	wantPage(t, send("GET", "/products/paint", ""), 404, "has the product paint")
@@ -54,17 +55,17 @@ func TestProductOfTwoVendors(t *testing.T) {
 
 func TestProductOffersOnlyWhatTheRoleMay(t *testing.T) {
 	for role, want := range map[string]string{
-		`{"role":"auditor"}`:                          "You need no more seats",
-		`{"role":"auditor","only":"reports"}`:         "You need no more seats",
+		`{"role":"auditor"}`:                          "You don&#39;t need more seats",
+		`{"role":"auditor","only":"reports"}`:         "You don&#39;t need more seats",
 		`{"role":"site-operator","only":"help-desk"}`: "Would somebody get a seat?",
 	} {
 		send := scripted(t, reportsOfCad(t, role))
 		w := send("GET", "/products/cad?vendor=first", "")
-		if wantPage(t, w, 200, want); strings.Contains(w.Body.String(), "/move?") || strings.Contains(w.Body.String(), "Ask for more") {
+		if wantPage(t, w, 200, want); strings.Contains(w.Body.String(), "/move?") || strings.Contains(w.Body.String(), "Request more") {
 			t.Errorf("%s: %s", role, w.Body)
 		}
 		wantPage(t, send("GET", "/products/cad/move?move=6+b+8+a+7", ""), 403, "Your role")
-		if want == "You need no more seats" {
+		if want == "You don&#39;t need more seats" {
 			wantPage(t, send("GET", "/reports/what-if", ""), 200, "<option>a</option>")
 		}
 	}

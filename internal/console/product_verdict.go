@@ -21,11 +21,11 @@ import (
 	"github.com/licet/licet/internal/report"
 )
 
-// advice is the verdict in a few words, with how much attention it needs.
+// advice is the recommendation in a few words, with how much attention it needs.
 func (x *product) advice() (level, words string) {
 	switch verdict := x.verdict; {
 	case verdict == nil:
-		return "", either(len(x.pools) == 0, "No pool lends it", "")
+		return "", either(len(x.pools) == 0, "Not in any pool", "")
 	case verdict.Advice == report.Move:
 		return "warn", x.moving() + either(verdict.Drop > 0, fmt.Sprint(", and drop ", verdict.Drop), "")
 	case verdict.Advice == report.Buy && len(verdict.Moves) > 0:
@@ -37,13 +37,13 @@ func (x *product) advice() (level, words string) {
 	case verdict.Advice == report.Keep:
 		return "ok", "You have enough " + x.measure() + "s"
 	case verdict.Advice == report.TooEarly:
-		return "", "It is too early for a verdict"
+		return "", "It is too early for a recommendation"
 	case x.neediest() != "":
-		return "warn", "Give " + x.neediest() + " more of the " + x.measure() + "s that you own"
+		return "warn", "Allocate more of your " + x.measure() + "s to " + x.neediest()
 	case slices.ContainsFunc(verdict.Pools, func(p report.PoolVerdict) bool { return p.Watched }):
-		return "warn", "It was often full"
+		return "warn", "All seats were often in use"
 	}
-	return "warn", "People got no seat: look at the refusals"
+	return "warn", "Some requests went unserved: check the denials"
 }
 
 // amount says what the advice costs or saves in a year. Of products that share units, the one that grants them has it.
@@ -67,7 +67,7 @@ func (x *product) curves(p *page, only string) (drawn []report.PoolVerdict) {
 	return drawn
 }
 
-// reasons is the verdict in full.
+// reasons is the recommendation in full.
 func (x *product) reasons() string {
 	v := x.verdict
 	return spokenDates(v.Sentence+" "+v.Why) + either(v.Advice == report.TooEarly, "", " Certainty: "+v.Sure+".")
@@ -114,17 +114,25 @@ func (v *visit) judge(p *page, x *product) {
 	if x.verdict == nil {
 		if len(x.pools) == 0 && len(x.contracts) > 0 && v.may(fsm.MayList) {
 			create := link{Text: "Create a pool", To: "/new/pool" + asking("contract", x.contracts[0].ID, "product", x.name)}
-			p.Verdict = &verdict{Level: "warn", Title: words + ".", Text: "Nobody gets a seat until one does.", Actions: v.offer(fsm.MayManagePools, create)}
+			p.Verdict = &verdict{
+				Level:   "warn",
+				Title:   words + ".",
+				Text:    "Nobody can check out this product until you add it to a pool.",
+				Actions: v.offer(fsm.MayManagePools, create),
+			}
 		}
 		return
 	}
 	p.Verdict = &verdict{Level: level, Title: words + ".", Text: x.reasons()}
-	price := link{Text: either(x.verdict.Price > 0, "Change the price", "Note the price"), To: address("products", x.line(), "price") + asking("vendor", x.vendor)}
+	price := link{
+		Text: either(x.verdict.Price > 0, "Edit the price", "Set the price"),
+		To:   address("products", x.line(), "price") + asking("vendor", x.vendor),
+	}
 	if p.Actions = v.offer(fsm.MayAdminister, price); x.verdict.Price > 0 {
 		p.Lead = noun.Joined(" ", p.Lead, "A "+x.measure()+" costs "+report.Money(x.verdict.Price, x.verdict.Currency)+" a year.")
 	}
 	if x.verdict.Advice == report.Move {
-		p.Verdict.Title = fmt.Sprintf("You need no more %ss. %s.", x.measure(), words)
+		p.Verdict.Title = fmt.Sprintf("You don't need more %ss. %s.", x.measure(), words)
 	}
 	if len(x.verdict.Moves) > 0 {
 		p.Verdict.Actions = v.offer(fsm.MayManagePools, link{Text: x.moving(), To: x.moveAddress()})
@@ -150,12 +158,13 @@ func (v *visit) askForMore(p *page, x *product) []link {
 	if a, err := v.api.LicenseRequests(v.ctx, contract, client.NumberPage{Limit: mostListed}, local); err == nil {
 		for _, r := range a.Value.Requests {
 			if r.State == "open" && r.Product == x.line() {
-				p.note("ok", []link{{Text: "See the requests", To: "/requests"}}, "You have asked the vendor for %s already.", noun.Count(r.Seats, "more "+x.measure()))
+				p.note("ok", []link{{Text: "View requests", To: "/requests"}},
+					"You have already asked the vendor for %s.", noun.Count(r.Seats, "more "+x.measure()))
 			}
 		}
 	}
 	query := asking("contract", contract, "product", x.line(), "seats", either(x.verdict.Buy > 0, fmt.Sprint(x.verdict.Buy), ""))
-	return v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request" + query})
+	return v.offer(fsm.MayOpenRequests, link{Text: "Request more", To: "/new/request" + query})
 }
 
 // neediest names the pool that lacks the most, if any does.
@@ -206,12 +215,19 @@ func moveSeats(v *visit) (*form, error) {
 		_, err := v.redirect(x.address())
 		return nil, err
 	}
-	f := &form{Title: "Move " + x.name + " between pools?", Lead: "All these pools change together, and nobody loses a seat in use.", Verb: "Move them", Back: x.address(), atOnce: true}
+	f := &form{
+		Title:  "Move " + x.name + " between pools?",
+		Lead:   "All these pools are changed in one step, and nobody loses a seat that is in use.",
+		Verb:   "Move the seats",
+		Back:   x.address(),
+		atOnce: true,
+	}
 	move := func(ctx context.Context) ([]string, error) {
 		a, err := v.api.MoveSeats(ctx, x.name, moves...)
 		switch {
 		case client.CodeOf(err) == apiv1.CodePoolChanged:
-			return nil, refuse(http.StatusPreconditionFailed, "Somebody has changed pool %s since you read the verdict, so nothing was moved. Open the page of %s again for a new verdict.",
+			return nil, refuse(http.StatusPreconditionFailed, "Somebody has changed pool %s since the "+
+				"recommendation was made, so nothing was moved. Open the page of %s again for a new recommendation.",
 				problemOf(err).Facts["pool"], x.name)
 		case err != nil:
 			return nil, err
@@ -224,7 +240,7 @@ func moveSeats(v *visit) (*form, error) {
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := move(ctx)
-		return "The move is done. Those who waited get the new seats first.", err
+		return "The seats were moved. Waiting requests get the new seats first.", err
 	}
 	return f, nil
 }
@@ -237,10 +253,11 @@ func moved(product string, moves []apiv1.SeatMove, pools []apiv1.Pool) (words []
 		for _, m := range moves {
 			had += either(m.From == x.Definition.Name, m.Seats, 0) - either(m.To == x.Definition.Name, m.Seats, 0)
 		}
-		words = append(words, fmt.Sprintf("Pool %s has %s of %s instead of %d.", x.Definition.Name, noun.Count(has, noun.Measure(x)), product, had))
+		words = append(words, fmt.Sprintf("Pool %s will have %s of %s instead of %d.",
+			x.Definition.Name, noun.Count(has, noun.Measure(x)), product, had))
 	}
 	if slices.ContainsFunc(moves, func(m apiv1.SeatMove) bool { return m.From == "" }) {
-		words = append(words, "This uses what the contract has promised to no pool.")
+		words = append(words, "This uses seats of the contract that aren't allocated to any pool.")
 	}
 	return words
 }

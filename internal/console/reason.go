@@ -21,37 +21,48 @@ type refusal struct {
 // refusal, and <is|was> has the present and the past.
 var reasons = map[apiv1.Code]string{
 	apiv1.CodePoolFull:         "pool {pool} <has|had> {used} of {limit} {seats} in use{offered}{asked}",
-	apiv1.CodeCapReached:       "pool {pool} <lends|lent> at most {limit} {seats} of {product}, and <has|had> {used} in use{offered}{asked}",
+	apiv1.CodeCapReached:       "pool {pool} <allows|allowed> at most {limit} {seats} of {product}, and <has|had> {used} in use{offered}{asked}",
 	apiv1.CodeQuantityReached:  "{used} of the contract's {limit} {seats} of {product} <are|were> in use{offered}{asked}",
 	apiv1.CodeSeatsReserved:    "the free {seats} of {product} in pool {pool} <are|were> reserved for others",
 	apiv1.CodeSeatInUse:        "seat {seat} of pool {pool} <is|was> in use",
 	apiv1.CodeSeatOutOfService: "seat {seat} of pool {pool} <is|was> out of service: {note}",
-	apiv1.CodePoolStale:        "pool {pool} <is|was> stale: nobody <knows|knew> what server {server} <has|had> free",
-	apiv1.CodeQueueAhead:       "others <are|were> waiting in pool {pool}, and seats go to those who came first",
-	apiv1.CodeQueueFull:        "pool {pool} <has|had> no free seat, and no room in its queue",
-	apiv1.CodeLimitReached:     "pool {pool} <allows|allowed> {max} {seats} for {whose} by its limit {name}, and <has|had> given {used}",
-	apiv1.CodeUserBarred:       "{of} {name} <is|was> closed to this person, as {rule}",
-	apiv1.CodeBorrowBarred:     "this person <may not|was not allowed to> borrow {product} from pool {pool}, as {rule}",
-	apiv1.CodePoolInactive:     "pool {pool} <is|was> stopped",
+	apiv1.CodePoolStale:        "pool {pool} <is|was> stale: the number of free seats on server {server} <is|was> unknown",
+	apiv1.CodeQueueAhead:       "others <are|were> waiting in pool {pool}, and the queue is first come, first served",
+	apiv1.CodeQueueFull:        "pool {pool} <has|had> no free seat, and its queue <is|was> full",
+	apiv1.CodeLimitReached:     "pool {pool} <allows|allowed> {max} {seats} for {whose} under its limit {name}, with {used} in use",
+	apiv1.CodeUserBarred:       "this person <has|had> no access to {of} {name}, because {rule}",
+	apiv1.CodeBorrowBarred:     "this person <may not|was not allowed to> borrow {product} from pool {pool}, because {rule}",
+	apiv1.CodePoolInactive:     "pool {pool} <is|was> inactive",
 	apiv1.CodePoolNotFound:     "there <is|was> no pool {pool}",
 	apiv1.CodeNoPool:           "no pool that the program may use <has|had> {product}",
-	apiv1.CodeTTLOutOfBounds:   "the program <asks|asked> to renew its seat more often or more rarely than pool {pool} <allows|allowed>",
+	apiv1.CodeTTLOutOfBounds:   "the program <asks|asked> for a shorter or longer lease time than pool {pool} <allows|allowed>",
 }
 
 // bareReasons are for the items of a bulk, of which a row tells only the code.
 var bareReasons = map[apiv1.Code]string{
-	apiv1.CodePoolFull: "The pool was full.", apiv1.CodeCapReached: "The pool lent no more of this product.", apiv1.CodeQuantityReached: "All of the contract's seats were in use.",
-	apiv1.CodeSeatsReserved: "The free seats were reserved for others.", apiv1.CodeQueueAhead: "Others were waiting.", apiv1.CodeQueueFull: "The queue was full.",
-	apiv1.CodeLimitReached: "A limit of the pool was reached.", apiv1.CodeUserBarred: "The pool was closed to this person.", apiv1.CodePoolInactive: "The pool was stopped.",
-	apiv1.CodeSeatInUse: "The seat that was asked for was in use.", apiv1.CodeSeatOutOfService: "A seat was out of service.",
-	apiv1.CodePoolStale: "The pool was stale.",
+	apiv1.CodePoolFull:         "The pool was full.",
+	apiv1.CodeCapReached:       "The pool's cap for this product was reached.",
+	apiv1.CodeQuantityReached:  "All of the contract's seats were in use.",
+	apiv1.CodeSeatsReserved:    "The free seats were reserved for others.",
+	apiv1.CodeQueueAhead:       "Others were waiting.",
+	apiv1.CodeQueueFull:        "The queue was full.",
+	apiv1.CodeLimitReached:     "A limit of the pool was reached.",
+	apiv1.CodeUserBarred:       "This person had no access to the pool.",
+	apiv1.CodePoolInactive:     "The pool was inactive.",
+	apiv1.CodeSeatInUse:        "The requested seat was in use.",
+	apiv1.CodeSeatOutOfService: "A seat was out of service.",
+	apiv1.CodePoolStale:        "The pool was stale.",
 }
 
-// barriers are the rules by which a pool keeps somebody out.
+// barriers are the rules by which a pool excludes somebody.
 var barriers = map[string]string{
-	"not_included": "they <are|were> not among those who are allowed", "exclude_emails": "their address <is|was> kept out",
-	"exclude_users": "their login <is|was> kept out", "exclude_groups": "one of their groups <is|was> kept out",
-	"exclude_machines": "the machine <is|was> kept out", "exclude_networks": "the network <is|was> kept out", "exclude_domains": "their domain <is|was> kept out",
+	"not_included":     "they <are|were> not on the allow list",
+	"exclude_emails":   "their address <is|was> excluded",
+	"exclude_users":    "their login <is|was> excluded",
+	"exclude_groups":   "one of their groups <is|was> excluded",
+	"exclude_machines": "the host <is|was> excluded",
+	"exclude_networks": "the network <is|was> excluded",
+	"exclude_domains":  "their domain <is|was> excluded",
 }
 
 var (
@@ -75,11 +86,11 @@ func (v *visit) reason(r refusal, past bool) string {
 			most := cmp.Or(r.facts["limit"], r.facts["max"]).String()
 			return plainly(either(units, "unit", "seat") + either(most == "1" && r.code != apiv1.CodeSeatsReserved, "", "s"))
 		case "offered":
-			return plainly(either(fact == "0", "", ", and "+fact+" offered to those who waited"))
+			return plainly(either(fact == "0", "", ", and "+fact+" offered to waiting requests"))
 		case "asked":
 			return plainly(either(fact == "0" || fact == "1", "", tense("; the request <is|was> for ")+fact))
 		case "rule":
-			return plainly(tense(either(barriers[fact] == "", "a list <keeps|kept> them out", barriers[fact])))
+			return plainly(tense(either(barriers[fact] == "", "an access rule <excludes|excluded> them", barriers[fact])))
 		}
 		return plainly(fact)
 	}).String())

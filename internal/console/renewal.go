@@ -21,7 +21,7 @@ import (
 )
 
 // ErrNoProducts says that a page for a renewal would be empty.
-var ErrNoProducts = errors.New("there is no product to renew among those that you have chosen and may see")
+var ErrNoProducts = errors.New("your selection has no products to renew, or you don't have access to them")
 
 var renewalLink = link{Text: "Prepare the renewal", To: "/reports/renewal"}
 
@@ -79,9 +79,12 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 	}
 	p.Title = noun.Joined(" with ", noun.Joined(" of contract ", "Renewal", contract), either(vendor == "", "", all[0].maker()))
 	if slices.ContainsFunc(a.Verdicts, lacksCurves) {
-		p.Lead = "A node of an earlier version has answered, which names no seats to drop. Make this page again after the upgrade."
+		p.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
+			"Generate it again after the upgrade."
 	} else if len(a.Verdicts) > 0 {
-		p.Lead = fmt.Sprintf("This advice rests on the use from %s to %s. %s", noun.FirstDay(a.From.Truncate(day)), noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
+		p.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
+			noun.FirstDay(a.From.Truncate(day)),
+			noun.FirstDay(a.Until.Truncate(day)), reportnoun.Aim(a.Verdicts[0].Target))
 	}
 	v.renewalTable(p, all, a.Currency).Lead = noted(r.notes)
 	for _, x := range all {
@@ -90,7 +93,7 @@ func (v *visit) renewal(p *page, vendor, contract string) error {
 		}
 		h := &history{reading: reading{visit: v, Span: report.Span{Product: x.name, From: a.From}, ofVendor: either(x.shared, x.vendor, "")}, product: x, page: new(page)}
 		_, advice := x.advice()
-		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No use is recorded for this time.")
+		s := p.table(x.name+": "+strings.ToLower(advice[:1])+advice[1:], "No usage was recorded in this period.")
 		s.Lead, s.Figure = x.reasons(), h.timeline().Figure
 		if len(x.verdict.Moves) > 0 {
 			s.Lead += " Move " + reportnoun.Moves(x.verdict.Moves) + "."
@@ -113,7 +116,8 @@ func (x *product) isRenewedWith(vendor, contract string) bool {
 }
 
 func (v *visit) renewalTable(p *page, all []*product, currency string) *section {
-	s := p.table("What to order", "", "Product", "Contract ends", "You have", "Most at once", "You need", "Price", "A year")
+	s := p.table("What to order", "", "Product",
+		"Contract expires", "You have", "Peak", "You need", "Price", "Per year")
 	s.Ordered = true
 	var today, change float64
 	var unpriced []string
@@ -126,7 +130,8 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		if j == nil {
 			bought, _ := x.bought(v)
 			price := v.priceOf(x.name, x.vendor)
-			s.add(name, ends, bought, "", "no pool lends it", cell{Text: either(price > 0, report.Money(price, currency), ""), Number: true}, "")
+			s.add(name, ends, bought, "", "not in any pool",
+				cell{Text: either(price > 0, report.Money(price, currency), ""), Number: true}, "")
 			today += price * float64(bought)
 			continue
 		}
@@ -138,12 +143,12 @@ func (v *visit) renewalTable(p *page, all []*product, currency string) *section 
 		}
 	}
 	if today > 0 {
-		p.figure(report.Money(today, currency), "a year today")
-		p.figure(report.Money(max(0, today+change), currency), "a year as advised")
-		p.figure(report.Money(math.Abs(change), currency), either(change > 0, "more", "saved")+" each year")
+		p.figure(report.Money(today, currency), "per year now")
+		p.figure(report.Money(max(0, today+change), currency), "per year as recommended")
+		p.figure(report.Money(math.Abs(change), currency), either(change > 0, "more", "saved")+" per year")
 	}
 	if len(unpriced) > 0 && v.who.Customer == "" {
-		p.Lead += " No price is noted for " + noun.Some(unpriced) + "."
+		p.Lead += " No price is set for " + noun.Some(unpriced) + "."
 	}
 	return s
 }

@@ -30,16 +30,25 @@ type reportKind struct {
 const lastYear = math.MaxUint32
 
 var reportKinds = []reportKind{
-	{"usage", "Usage", "How many seats were in use? Choose a pool to see it day by day, and up to 2 days to see hours.", 30, usageReport},
-	{"refusals", "Refusals", "Why did people get no seat, and would more seats have helped?", 30, refusalReport},
-	{"idle", "Idle seats", "Who holds a seat, and seems not to use it?", 0, idleReport},
-	{"forecast", "Forecast", "When will the seats run out? This needs three weeks of use.", lastYear, forecastReport},
-	{"what-if", "What if", "How many would have gone without a seat if a pool had more, or fewer?", lastYear, whatIfReport},
+	{
+		"usage", "Usage", "How many seats were in use? " +
+			"Choose a pool for daily values, and a period of up to 2 days for hourly values.", 30, usageReport,
+	},
+	{"refusals", "Denials", "Why were people denied a seat, and would more seats have helped?", 30, refusalReport},
+	{"idle", "Idle seats", "Who holds a seat but doesn't seem to be using it?", 0, idleReport},
+	{
+		"forecast", "Forecast", "When will the seats run out? A forecast needs three weeks of usage data.",
+		lastYear, forecastReport,
+	},
+	{
+		"what-if", "What if", "How many requests would have gone unserved if a pool had more or fewer seats?",
+		lastYear, whatIfReport,
+	},
 }
 
 func reportsPage(*visit) (*page, error) {
-	p := &page{Title: "Reports", Lead: "A report takes longer the more days it covers."}
-	s := p.table("Choose a question", "", "Report", "Question")
+	p := &page{Title: "Reports", Lead: "The more days a report covers, the longer it takes."}
+	s := p.table("Choose a report", "", "Report", "Question")
 	s.Ordered = true
 	s.add(cell{Text: "Products", To: "/products"}, "Do we need to buy more, when is it busy, and who pays for what?")
 	s.add(cell{Text: "Renewal", To: "/reports/renewal"}, "What should we buy, move or drop? One page to print.")
@@ -67,7 +76,9 @@ func reportPage(v *visit) (*page, error) {
 	if i < 0 {
 		return nil, errNoPage
 	}
-	kind, r, s := reportKinds[i], &reading{visit: v}, &section{Title: "Result", Empty: "There is nothing to report for this choice."}
+	kind, r, s := reportKinds[i], &reading{visit: v}, &section{
+		Title: "Result", Empty: "There is no data for this selection.",
+	}
 	p := &page{Title: kind.title, Lead: kind.question, Filter: &form{Verb: "Show"}}
 	pools, err := r.poolNames()
 	if err != nil {
@@ -161,7 +172,7 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 	end, days := &tonight, kind.days
 	if kind.days > 0 {
 		days = either(days == lastYear, 0, days)
-		x := number(f, "days", either(days == 0, "Days, if not a year", "Days"), &days)
+		x := number(f, "days", either(days == 0, "Days (default: one year)", "Days"), &days)
 		x.Required = days > 0
 		f.lastDay("to", "Up to", r.zone, &end).required()
 	}
@@ -169,7 +180,7 @@ func (r *reading) choose(f *form, kind reportKind) bool {
 		number(f, "seats", "Also try this many seats", &r.seats)
 	}
 	if kind.path == "idle" && r.may(fsm.MaySeeNames) {
-		f.tick("names", "Show names in place of pseudonyms (this is written down)", &r.names)
+		f.tick("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.names)
 	}
 	if !f.choose(r.query) {
 		return false
@@ -204,7 +215,7 @@ func (r *reading) ask(q report.Question) (*report.Answer, error) {
 		r.notes = []string{fault.Detail}
 		return new(report.Answer), nil
 	case fault.Code == report.NoPool:
-		err = wrong("pool", "There was no pool of this name at that time.")
+		err = wrong("pool", "No pool with this name existed in that period.")
 	case fault.Code == report.TooLong:
 		err = wrong("pool", "This report would be too long. Choose a pool, or fewer days.")
 	}

@@ -75,7 +75,8 @@ func forecastReport(r *reading, s *section) error {
 
 func (v *visit) forecasts(s *section, days []report.Point) {
 	columns, list := reportnoun.Forecasts(report.ByPool), report.Forecasts(days)
-	s.Head, s.Empty, s.Figure = columns.Titles(), "No whole day of use is recorded for this choice.", chart.Peaks(list).Figure()
+	s.Head, s.Empty, s.Figure = columns.Titles(),
+		"No full day of usage has been recorded for this selection.", chart.Peaks(list).Figure()
 	for _, x := range list {
 		*v.add(s, columns.Values(x)) = v.linked(fsm.MayReadPool, x.Pool, address("pools", x.Pool))
 	}

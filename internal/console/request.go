@@ -11,8 +11,13 @@ import (
 )
 
 func requestsPage(v *visit) (*page, error) {
-	p := &page{Title: "Requests to the vendor", Lead: "Tell your vendor the number of a request. It is answered when the contract that names this number is loaded.", Live: true}
-	p.Actions = v.offer(fsm.MayOpenRequests, link{Text: "Ask for more", To: "/new/request"})
+	p := &page{
+		Title: "Requests to the vendor",
+		Lead: "Give your vendor the request's number. " +
+			"The request is marked as answered when you load a contract that refers to that number.",
+		Live: true,
+	}
+	p.Actions = v.offer(fsm.MayOpenRequests, link{Text: "Request more", To: "/new/request"})
 	own, err := v.ownContract()
 	if err != nil {
 		return nil, err
@@ -39,7 +44,7 @@ func (v *visit) ownContract() (*apiv1.Contract, error) {
 }
 
 func (v *visit) requestTable(p *page, contract string) {
-	s := p.table("Requests", "Nobody has asked for anything.", noun.Requests.Titles("")...)
+	s := p.table("Requests", "There are no requests.", noun.Requests.Titles("")...)
 	list(v, s, "requests", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.LicenseRequests(v.ctx, contract, client.NumberPage{After: after, Limit: limit}, local)
 		if err != nil {
@@ -80,9 +85,15 @@ func openRequest(v *visit) (*form, error) {
 	if v.query.Has("product") {
 		what, x.Seats = seats+v.query.Get("product"), v.after("seats")
 	}
-	f := &form{Title: "Ask the vendor for more", Lead: "The request is for contract " + c.ID + ".", Verb: "Send the request", Back: "/requests"}
+	f := &form{
+		Title: "Request more from the vendor",
+		Lead:  "The request is for contract " + c.ID + ".",
+		Verb:  "Send the request",
+		Back:  "/requests",
+	}
 	f.choice("area", "What do you need?", &what, options...).required()
-	number(f, "seats", "How many?", &x.Seats).required().about(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).hint("At least 5 users, unless you move them.")
+	number(f, "seats", "How many?", &x.Seats).required().about(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).
+		hint("At least 5 users, unless you move them from another area.")
 	if len(c.Areas) > 1 {
 		f.choice("from", "Move them from another area?", &x.From, append([]string{buy}, sorted(c.Areas)...)...)
 	}
@@ -95,7 +106,7 @@ func openRequest(v *visit) (*form, error) {
 		}
 		x.From = strings.TrimPrefix(x.From, buy)
 		_, err := v.api.OpenRequest(ctx, x)
-		return "Your request is open. Its answer will appear here.", err
+		return "Your request is open. The vendor's answer will appear here.", err
 	}
 	return f, nil
 }
@@ -110,7 +121,7 @@ func closeRequest(v *visit) (*form, error) {
 	f.line("note", "Reason", &x.Note)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.CloseRequest(ctx, v.id(), x)
-		return "The request is " + x.As + ".", err
+		return "The request was " + x.As + ".", err
 	}
 	return f, nil
 }

@@ -22,12 +22,15 @@ import (
 const revisionField, shownField = "revision", "_shown"
 
 // overtaken is for a change that came between the console's own read and write.
-const overtaken = "Somebody else changed this a moment ago, so nothing was saved. Send the form again to see what they did."
+const overtaken = "Somebody else changed this a moment ago, so nothing was saved. " +
+	"Submit the form again to see their changes."
 
 var (
-	errMeanwhile = refuse(http.StatusPreconditionFailed, "Somebody else has changed this meanwhile, so nothing was saved. "+
-		"The form has their changes and what you typed. Check it, and send it again.")
-	errDeleted = refuse(http.StatusPreconditionFailed, "Somebody else has deleted this meanwhile, so nothing was saved. Send the form again to create it anew.")
+	errMeanwhile = refuse(http.StatusPreconditionFailed,
+		"Somebody else has changed this in the meantime, so nothing was saved. "+
+			"The form now shows both their changes and yours. Check it and submit it again.")
+	errDeleted = refuse(http.StatusPreconditionFailed,
+		"Somebody else has deleted this in the meantime, so nothing was saved. Submit the form again to recreate it.")
 )
 
 // keepBase adds the hidden fields that say what the form began with. They keep what a browser
@@ -79,7 +82,7 @@ func (v *visit) rebase(f *form, sent url.Values) (saved bool, err error) {
 	}
 	merged, saved := f.merge(sent)
 	if saved {
-		v.tell("This is saved already.")
+		v.tell("Your changes have already been saved.")
 		return true, nil
 	}
 	f.advance(merged)
@@ -135,7 +138,7 @@ func (x *field) reads(value string) string {
 func (x *field) changedFrom(was string) string {
 	switch {
 	case x.Kind == "checkbox":
-		return x.Label + either(was == "", ": they ticked it.", ": they took the tick away.")
+		return x.Label + either(was == "", ": they ticked it.", ": they unticked it.")
 	case was == "" && x.Words[was] == "":
 		return fmt.Sprintf("%s: they entered %s.", x.Label, x.reads(x.Value))
 	case x.Value == "" && x.Words[x.Value] == "":

@@ -89,7 +89,7 @@ func TestTwoAdministratorsChangeOneGroup(t *testing.T) {
 	paths["/v1/groups/lab"] = answers(404, `{"code":"group_not_found"}`)
 	wantPage(t, send("POST", path, typed), 412, "has deleted this", "eva", `name="revision" value="1"`)
 	paths["/v1/groups/lab"] = answers(412, `{"code":"changed_meanwhile","facts":{"how":"created"}}`)
-	wantPage(t, send("POST", "/new/group", "group=lab&users=ann"), 400, "There is a group of this name already.")
+	wantPage(t, send("POST", "/new/group", "group=lab&users=ann"), 400, "A group with this name already exists.")
 }
 
 // E1, E4: after an unknown outcome the form keeps its base, so that it still can't undo a colleague.

@@ -23,10 +23,13 @@ type colleagueRole struct {
 
 var colleagueRoles = []colleagueRole{
 	{"read-only", "Auditor (read-only)", "read everything except license keys, and change nothing", fsm.Auditor, ""},
-	{"help-desk", "Help desk", "find people and seats, explain a refusal, and end a seat", fsm.SiteOperator, fsm.OnlyHelpDesk},
-	{"reports", "Reader of reports", "read reports, with pseudonyms in place of names", fsm.Auditor, fsm.OnlyReports},
-	{"site-operator", "Site operator", "manage instances and pools, with their accounts and seats", fsm.SiteOperator, ""},
-	{"operator", "Operator", "change everything, and give others a role", fsm.Operator, ""},
+	{
+		"help-desk", "Help desk", "find people and seats, explain a denial, and revoke a seat",
+		fsm.SiteOperator, fsm.OnlyHelpDesk,
+	},
+	{"reports", "Report reader", "read reports, with pseudonyms instead of names", fsm.Auditor, fsm.OnlyReports},
+	{"site-operator", "Site operator", "manage instances and pools, with their users and seats", fsm.SiteOperator, ""},
+	{"operator", "Operator", "change everything, and assign roles to others", fsm.Operator, ""},
 }
 
 func roleOf(x apiv1.Token) colleagueRole {
@@ -37,15 +40,21 @@ func roleOf(x apiv1.Token) colleagueRole {
 	return colleagueRoles[i]
 }
 
-const noIssuer = "Signing in with a company account is not set up on this server, so these roles do nothing here. Until it is, give your colleague a token."
+const noIssuer = "Sign-in with a company account isn't set up on this node, so these roles have no effect here. " +
+	"Until it is set up, give your colleague a token."
 
 func rolesPage(v *visit) (*page, error) {
-	p := &page{Title: "Roles", Lead: "Colleagues sign in with their company account. A role given here replaces the one that their groups give them."}
-	p.Actions = v.offer(fsm.MayMakeTokens, link{Text: "Give a role", To: "/new/role", Main: true})
+	p := &page{
+		Title: "Roles",
+		Lead: "Colleagues sign in with their company account. " +
+			"A role that you assign here overrides the role that they get from their groups.",
+	}
+	p.Actions = v.offer(fsm.MayMakeTokens, link{Text: "Assign a role", To: "/new/role", Main: true})
 	if v.Issuer == nil {
 		p.note("warn", v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"}), noIssuer)
 	}
-	s := p.table("Roles given here", "Nobody has been given a role here.", "Person", "Role", "Only for", "Until", "Last used", "")
+	s := p.table("Assigned roles", "No roles have been assigned here.",
+		"Person", "Role", "Only for", "Until", "Last used", "")
 	for after := uint64(0); ; {
 		a, err := v.api.Tokens(v.ctx, client.NumberPage{After: after, Limit: mostListed}, local)
 		if err != nil {
@@ -55,7 +64,8 @@ func rolesPage(v *visit) (*page, error) {
 			if x.Person != "" {
 				until := cell{Text: v.momentOr(x.Expires, "further notice"), Level: either(x.State == apiv1.TokenStateExpired, "warn", "")}
 				s.add(v.person(x.Person), roleOf(x).name, noun.Joined(", ", x.Site, x.Customer), until, v.momentOr(x.Used, "not yet"),
-					v.offer(fsm.MayMakeTokens, link{Text: "Take it away", To: address("cluster", "roles", x.ID, "remove"), Of: x.Person}))
+					v.offer(fsm.MayMakeTokens,
+						link{Text: "Remove", To: address("cluster", "roles", x.ID, "remove"), Of: x.Person}))
 			}
 		}
 		if after = a.Value.Next; after == 0 {
@@ -72,31 +82,36 @@ func rolesPage(v *visit) (*page, error) {
 
 func giveRole(v *visit) (*form, error) {
 	x := apiv1.TokenCreation{Person: v.query.Get("person"), Name: colleagueRoles[0].key}
-	f := &form{Title: "Give a role", Lead: either(v.Issuer == nil, noIssuer, ""), Verb: "Give the role", Back: rolesPath}
+	f := &form{
+		Title: "Assign a role", Lead: either(v.Issuer == nil, noIssuer, ""), Verb: "Assign the role", Back: rolesPath,
+	}
 	f.line("person", "Person", &x.Person).required().hint("The name of their company account, usually the e-mail address.")
 	choice := f.choice("role", "Role", &x.Name).required()
 	choice.Words = map[string]string{}
 	for _, r := range colleagueRoles {
 		choice.Options, choice.Words[r.key] = append(choice.Options, r.key), r.name
 	}
-	f.line("site", "Only at this site", &x.Site).proposing().hint("A site operator needs one. A help desk or a reader of reports can have one.")
-	f.lastDay("expires", "Until", v.zone, &x.Expires).about(apiv1.CodeTokenExpired).hint("Empty: until you take it away.")
+	f.line("site", "Only at this site", &x.Site).proposing().
+		hint("Required for a site operator. Optional for the help desk and for a report reader.")
+	f.lastDay("expires", "Until", v.zone, &x.Expires).about(apiv1.CodeTokenExpired).
+		hint("If you leave this empty, the role doesn't expire.")
 	f.check = func() error { return chooseRole(&x) }
 	f.try = func(ctx context.Context) ([]string, error) {
 		a, err := v.api.CreateToken(ctx, x)
 		if client.CodeOf(err) == apiv1.CodePersonHasRole {
-			return nil, wrong("person", "This person has a role already. Take it away first, in the list of roles.")
+			return nil, wrong("person", "This person already has a role. Remove it from the list of roles first.")
 		}
 		if err != nil {
 			return nil, err
 		}
 		made := a.Value
-		words := made.Person + " can " + roleOf(made).may + either(made.Site == "", "", ", at site "+made.Site) + ", until " + v.momentOr(made.Expires, "you take the role away") + "."
+		words := made.Person + " can " + roleOf(made).may + either(made.Site == "", "", ", at site "+made.Site) +
+			", until " + v.momentOr(made.Expires, "you remove the role") + "."
 		return append([]string{words}, v.ownRole(made)...), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
-		return x.Person + " has the role.", err
+		return "The role was assigned to " + x.Person + ".", err
 	}
 	return f, nil
 }
@@ -111,7 +126,7 @@ func chooseRole(x *apiv1.TokenCreation) error {
 	x.Role, x.Only = apiv1.AccessRole(r.role), r.only
 	switch {
 	case x.Site == "" && r.role == fsm.SiteOperator && r.only == "":
-		return wrong("site", "Name the site that they look after.")
+		return wrong("site", "Enter the site that they manage.")
 	case x.Site != "" && r.role != fsm.SiteOperator && r.only == "":
 		return wrong("site", "This role is for all sites. Leave the site empty, or choose another role.")
 	}
@@ -120,28 +135,30 @@ func chooseRole(x *apiv1.TokenCreation) error {
 
 // ownRole warns those who are about to change their own role.
 func (v *visit) ownRole(x apiv1.Token) []string {
-	return either(names.Key(x.Person) == names.Key(v.who.Person), []string{"This is your own account. You may not be able to undo it yourself."}, nil)
+	return either(names.Key(x.Person) == names.Key(v.who.Person),
+		[]string{"This is your own account. You may not be able to undo this change yourself."}, nil)
 }
 
 func removeRole(v *visit) (*form, error) {
 	a, err := v.api.Token(v.ctx, v.id(), local)
 	if client.CodeOf(err) == apiv1.CodeTokenNotFound || err == nil && a.Value.Person == "" {
-		return nil, refuse(http.StatusNotFound, "Nobody has this role any more.")
+		return nil, refuse(http.StatusNotFound, "This role assignment no longer exists.")
 	}
 	if err != nil {
 		return nil, err
 	}
 	x := a.Value
 	return &form{
-		Title: "Take away the role of " + x.Person + "?", Verb: "Take the role away", Back: rolesPath, atOnce: true,
+		Title: "Remove the role of " + x.Person + "?", Verb: "Remove the role", Back: rolesPath, atOnce: true,
 		try: func(dry context.Context) ([]string, error) {
 			_, err := v.api.RevokeToken(dry, x.ID)
-			words := x.Person + " loses the role “" + roleOf(x).name + "” at once. They keep what their groups give them, and tokens that they made go on working."
+			words := x.Person + " will lose the role “" + roleOf(x).name + "” immediately. " +
+				"They keep any role that they get from their groups, and tokens that they created keep working."
 			return append([]string{words}, v.ownRole(x)...), err
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RevokeToken(ctx, x.ID)
-			return "The role of " + x.Person + " is taken away.", err
+			return "The role of " + x.Person + " was removed.", err
 		},
 	}, nil
 }

@@ -11,16 +11,22 @@ import (
 
 // searchPage answers the box that every page has.
 func searchPage(v *visit) (*page, error) {
-	p := &page{Title: "Search", Lead: "Type a part of the name of a person, a machine, a pool or a product into the search box."}
+	p := &page{
+		Title: "Search", Lead: "Type part of the name of a user, a host, a pool or a product into the search box.",
+	}
 	if part := strings.TrimSpace(v.query.Get("q")); part != "" {
-		p.Title, p.Lead = "Found for “"+part+"”", ""
+		p.Title, p.Lead = "Results for “"+part+"”", ""
 		return p, v.addFound(p, part, true)
 	}
 	return p, nil
 }
 
 func peoplePage(v *visit) (*page, error) {
-	p := &page{Title: "People", Lead: "Find somebody to see what they hold, what they wait for, and why they were refused.", Filter: v.finder("Part of a name or machine")}
+	p := &page{
+		Title:  "People",
+		Lead:   "Find a person to see which seats they hold, what they are waiting for, and why they were denied.",
+		Filter: v.finder("Part of a user or host name"),
+	}
 	if part := strings.TrimSpace(v.query.Get("find")); part != "" {
 		return p, v.addFound(p, part, false)
 	}
@@ -33,7 +39,7 @@ func (v *visit) addFound(p *page, part string, all bool) error {
 	a, err := v.api.Find(v.ctx, part, local)
 	if client.CodeOf(err) == apiv1.CodeBadRequest {
 		p.Title = "Search"
-		p.table("Nothing is found", "No name is this long, or has such characters.")
+		p.table("No results", "The search text is too long, or contains characters that aren't allowed in names.")
 		return nil
 	} else if err != nil {
 		return err
@@ -50,7 +56,8 @@ func (v *visit) addFound(p *page, part string, all bool) error {
 	if len(p.Sections) > 0 {
 		return nil
 	}
-	s := p.table("Nothing is found", "You find only what your role may see. Somebody without a seat or an account is found for a month after their last request.")
+	s := p.table("No results", "The search covers only what your role has access to. "+
+		"A person without a seat or a named-user license can be found for a month after their last request.")
 	if v.may(fsm.MayListSeats) {
 		s.Actions = []link{{Text: "Open the page of " + part + " anyway", To: personPath(part)}}
 	}
@@ -61,16 +68,17 @@ func (v *visit) foundPeople(p *page, people []apiv1.FoundPerson) {
 	if len(people) == 0 {
 		return
 	}
-	s := p.table("People", "", "Person", "Now", "Last seen")
+	s := p.table("People", "", "User", "Now", "Last seen")
 	for _, x := range people {
 		name := v.person(x.Name)
 		if name.To == "" && v.who.Instance != 0 {
 			name.To = address("instances", v.who.Instance) + asking("find", x.Name)
 		}
 		name.Text = either(x.DisplayName == "", x.Name, x.DisplayName+" ("+x.Name+")")
-		now := noun.Joined(", ", either(x.Leases == 0, "", "has seats in "+noun.Count(x.Leases, "program")), either(x.Tickets == 0, "", "waits for a seat"),
-			either(x.HasAccount, "has an account", ""), either(x.Listed, "is in a group or on a pool's list", ""))
-		s.add(name, either(now == "", "holds nothing", now), v.momentOr(x.LastSeen, ""))
+		now := noun.Joined(", ", either(x.Leases == 0, "", "has seats in "+noun.Count(x.Leases, "program")),
+			either(x.Tickets == 0, "", "is waiting for a seat"),
+			either(x.HasAccount, "is a named user", ""), either(x.Listed, "is in a group or on a pool's list", ""))
+		s.add(name, either(now == "", "holds no seats", now), v.momentOr(x.LastSeen, ""))
 	}
 }
 
@@ -78,7 +86,7 @@ func (v *visit) foundMachines(p *page, machines []apiv1.FoundMachine) {
 	if len(machines) == 0 {
 		return
 	}
-	s := p.table("Machines", "", "Machine", "Used by")
+	s := p.table("Hosts", "", "Host", "Used by")
 	for _, x := range machines {
 		var people phrase
 		for i, name := range x.People {

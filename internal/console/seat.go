@@ -13,10 +13,10 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// seatsPage is where a help desk finds a seat that hangs.
+// seatsPage is where a help desk finds a stuck seat.
 func seatsPage(v *visit) (*page, error) {
-	p := &page{Title: "Seats", Lead: "Find a seat that hangs, and end it.", Filter: &form{Verb: "Find"}}
-	p.Filter.line("find", "Person or machine", new(string))
+	p := &page{Title: "Seats", Lead: "Find a stuck seat and revoke it.", Filter: &form{Verb: "Find"}}
+	p.Filter.line("find", "User or host", new(string))
 	pool := v.query.Get("pool")
 	if pool != "" {
 		p.Title = "Seats of pool " + pool
@@ -29,7 +29,8 @@ func seatsPage(v *visit) (*page, error) {
 }
 
 func (v *visit) holderTable(p *page, pool string) {
-	s := p.table("Who has seats", either(v.query.Get("find") == "", "Nobody has a seat.", "Nobody with a seat matches your search."), noun.Leases.Titles("")...)
+	s := p.table("Seats in use", either(v.query.Get("find") == "",
+		"No seats are in use.", "Nobody with a seat matches your search."), noun.Leases.Titles("")...)
 	list(v, s, "seats", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Leases(v.ctx, client.LeasePage{Pool: pool, After: after, Limit: limit}, v.search(), local)
 		if err != nil {
@@ -42,7 +43,7 @@ func (v *visit) holderTable(p *page, pool string) {
 		return a.Value.Next, nil
 	})
 	if part := v.query.Get("find"); len(s.Rows) == 0 && part != "" {
-		s.Actions = []link{{Text: "Search among all people", To: "/people" + asking("find", part)}}
+		s.Actions = []link{{Text: "Search all people", To: "/people" + asking("find", part)}}
 	}
 }
 
@@ -53,19 +54,22 @@ func (v *visit) linkProduct(s *section, product string) {
 	}
 }
 
-// endLink is not for a seat that was given back or revoked, and ends by itself, nor for one of another server.
+// endLink is not for a seat that was checked in or revoked, and ends by itself, nor for one of another server.
 func (v *visit) endLink(x apiv1.Lease) []link {
 	if x.Lingering || x.Revoked || x.Outside {
 		return nil
 	}
-	return v.offer(fsm.MayEndSeats, link{Text: "End", To: address("seats", x.ID, "end"), Of: x.User + " on " + x.Client})
+	return v.offer(fsm.MayEndSeats,
+		link{Text: "Revoke", To: address("seats", x.ID, "end"), Of: x.User + " on " + x.Client})
 }
 
 func (v *visit) queueTable(p *page, pool apiv1.Pool) {
 	d := pool.Definition
-	s := p.table("Who waits", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody waits."), noun.Tickets.Titles()...)
+	s := p.table("Queue", either(d.QueueLimit == 0, "This pool has no queue.", "Nobody is waiting."),
+		noun.Tickets.Titles()...)
 	if n, err := v.peopleWaiting("", pool); err == nil && n > 0 {
-		s.Lead = fmt.Sprint(n, either(n == 1, " person waits", " people wait"), " with ", noun.Count(pool.Use.Waiting, "request"), ".")
+		s.Lead = fmt.Sprint(n, either(n == 1, " person is waiting", " people are waiting"),
+			", with ", noun.Count(pool.Use.Waiting, "request"), ".")
 	}
 	list(v, s, "queue", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Tickets(v.ctx, d.Name, after, limit, local)
@@ -126,19 +130,27 @@ func endSeat(v *visit) (*form, error) {
 		return nil, err
 	}
 	x, reason := a.Value, ""
-	f := &form{Title: "End the seat of " + x.User + "?", Verb: "End the seat", Back: either(v.may(fsm.MayReadPool), address("pools", x.Pool), "/seats"), atOnce: true}
+	f := &form{
+		Title:  "Revoke the seat of " + x.User + "?",
+		Verb:   "Revoke the seat",
+		Back:   either(v.may(fsm.MayReadPool), address("pools", x.Pool), "/seats"),
+		atOnce: true,
+	}
 	if v.query.Get("back") == "person" {
 		f.Back = personPath(x.User)
 	}
-	f.line("reason", "Reason", &reason).hint("Optional. The program is told, and it goes into the audit trail.")
+	f.line("reason", "Reason", &reason).
+		hint("Optional. The reason is sent to the program and recorded in the audit trail.")
 	f.try = func(dry context.Context) ([]string, error) {
 		done, err := v.api.Revoke(dry, x.ID, reason)
 		if err == nil && done.Value.Kept {
 			return []string{"This program may close, and unsaved work may be lost.", "Other programs share the seat, so it stays in use."}, nil
 		}
 		return []string{
-			fmt.Sprintf("%s loses %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
-			either(x.Borrow, "The seat is borrowed: the program on that machine may still run until "+v.moment(x.Ends)+". Another machine can borrow it at once.", "The program may close, and unsaved work may be lost."),
+			fmt.Sprintf("%s will lose %s on %s.", x.User, noun.Held(x.Product, x.Project, x.Count), x.Client),
+			either(x.Borrow, "The seat is borrowed: the program on that host may still run until "+
+				v.moment(x.Ends)+". Another host can borrow the seat immediately.",
+				"The program may close, and unsaved work may be lost."),
 		}, err
 	}
 	f.do = func(ctx context.Context) (string, error) {
@@ -146,7 +158,7 @@ func endSeat(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "The seat of " + x.User + " " + cmp.Or(v.endsWhenBack(a.Value), "has ended") + ".", nil
+		return "The seat of " + x.User + " " + cmp.Or(v.endsWhenBack(a.Value), "was revoked") + ".", nil
 	}
 	return f, nil
 }
@@ -158,11 +170,16 @@ func convertProject(v *visit) (*form, error) {
 	}
 	d, to := x.Definition, apiv1.Conversion{Project: v.query.Get("project")}
 	delete(d.Products, v.query.Get("from"))
-	f := &form{Title: "Convert project " + to.Project, Lead: "It swaps its token for one of another kind. Nobody is disconnected.", Verb: "Convert", Back: address("pools", d.Name)}
+	f := &form{
+		Title: "Convert project " + to.Project,
+		Lead:  "The project exchanges its token for a token of another type. Nobody is disconnected.",
+		Verb:  "Convert",
+		Back:  address("pools", d.Name),
+	}
 	f.choice("product", "New token", &to.Product, sorted(d.Products)...).required().about(apiv1.CodeCapReached, apiv1.CodeProjectShared, apiv1.CodeQuantityReached)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.ConvertProject(ctx, d.Name, to)
-		return "Project " + to.Project + " has a token of " + to.Product + ".", err
+		return "Project " + to.Project + " now has a token of " + to.Product + ".", err
 	}
 	return f, nil
 }

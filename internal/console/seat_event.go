@@ -10,40 +10,40 @@ import (
 
 // seatEvents say what happened to a seat, by event or by event and cause.
 var seatEvents = map[string]string{
-	"refused":                 "{user} was refused {what}[ on {machine}]{times}",
-	"lease_began":             "{user} took {what} from {pool} on {machine}{times}",
-	"lease_seen":              "{user} was seen with {what} of {pool} on {machine}{times}",
-	"lease_lingers":           "{user} gave back {what} on {machine}{times}; {pool} kept it ready for a while",
+	"refused":                 "{user} was denied {what}[ on {machine}]{times}",
+	"lease_began":             "{user} checked out {what} from {pool} on {machine}{times}",
+	"lease_seen":              "{user} was seen using {what} in {pool} on {machine}{times}",
+	"lease_lingers":           "{user} checked in {what} on {machine}{times}; {pool} held it for the linger time",
 	"lease_ended":             "{whose} {seat} on {machine} ended{times}",
-	"lease_ended returned":    "{user} gave back {what} on {machine}{times}",
-	"lease_ended revoked":     "{by} ended {whose} {seat} on {machine}[, and noted “{note}”]",
-	"lease_withdrawn revoked": "{by} ended {whose} {seat} on {machine}[, and noted “{note}”]",
-	"lease_ended idle":        "{whose} {seat} on {machine} went back{times}, because nobody was using the program",
-	"lease_ended ran_out":     "{whose} {seat} on {machine} ran out{times}[; the program was last heard on {heard}]",
-	"lease_ended lingered":    "{whose} {seat}, which was kept ready, went back to {pool}",
-	"lease_ended replaced":    "{whose} {seat} on {machine} made way for a new one, such as a borrow",
-	"lease_ended pool_ended":  "{whose} {seat} on {machine} ended with {pool}[, after a change by {by}]",
-	"cost_changed":            "{whose} {seat} in {pool} moved to a contract with another cost in units",
+	"lease_ended returned":    "{user} checked in {what} on {machine}{times}",
+	"lease_ended revoked":     "{by} revoked {whose} {seat} on {machine}[, with the note “{note}”]",
+	"lease_withdrawn revoked": "{by} revoked {whose} {seat} on {machine}[, with the note “{note}”]",
+	"lease_ended idle":        "{whose} {seat} on {machine} was reclaimed{times} because the program was idle",
+	"lease_ended ran_out":     "{whose} {seat} on {machine} expired{times}[; the program was last seen on {heard}]",
+	"lease_ended lingered":    "{whose} {seat} was released to {pool} after the linger time",
+	"lease_ended replaced":    "{whose} {seat} on {machine} was replaced by a new lease, such as a borrowed seat",
+	"lease_ended pool_ended":  "{whose} {seat} on {machine} ended because {pool} was no longer available[, after a change by {by}]",
+	"cost_changed":            "{whose} {seat} in {pool} moved to a contract with a different cost in units",
 	"ticket_began":            "{user} joined the queue for {what} in {pool}{times}",
-	"lease_withdrawn":         "{whose} {seat} on {machine} was ended[ by {by}]; {pool} kept it until the program had surely stopped",
+	"lease_withdrawn":         "{whose} {seat} on {machine} was withdrawn[ by {by}]; {pool} held it until the program was certain to have stopped",
 	"ticket_moved":            "{whose} place in the queue for {what} moved to {pool}",
 	"offer_made":              "{user} was offered {what} in {pool}{times}",
 	"offer_withdrawn":         "{whose} offer of {what} in {pool} was withdrawn",
-	"ticket_ended":            "{whose} wait for {what} ended",
+	"ticket_ended":            "{whose} queued request for {what} ended",
 	"ticket_ended returned":   "{user} left the queue for {what}{times}",
-	"ticket_ended claimed":    "{user} accepted the offer of {what}",
-	"ticket_ended ran_out":    "{whose} place in the queue for {what} ran out, because the program stopped asking",
-	"ticket_ended pool_ended": "{whose} wait for {what} ended with {pool}[, after a change by {by}]",
-	"ticket_ended impossible": "{whose} wait for {what} ended, because {pool} could not serve it any more[ after a change by {by}]",
+	"ticket_ended claimed":    "{user} claimed the offer of {what}",
+	"ticket_ended ran_out":    "{whose} place in the queue for {what} expired because the program stopped polling",
+	"ticket_ended pool_ended": "{whose} queued request for {what} ended because {pool} was no longer available[, after a change by {by}]",
+	"ticket_ended impossible": "{whose} queued request for {what} ended because {pool} could no longer serve it[ after a change by {by}]",
 	"project_converted":       "{user} {swapped} a token of {what}",
 }
 
-// seatEvent tells an event. On a person's own page, it leaves their name out.
+// seatEvent describes an event. On a person's own page, it leaves their name out.
 func (n *narrator) seatEvent(e apiv1.PersonEvent, by phrase, named bool) phrase {
 	x := e.Seat
 	template := cmp.Or(seatEvents[x.Event+" "+x.Cause], seatEvents[x.Event], "{whose} {seat} changed")
 	if strings.HasPrefix(template, "{by}") && by == nil {
-		template = "{whose} {seat} on {machine} was taken back"
+		template = "{whose} {seat} on {machine} was revoked"
 	}
 	if !named {
 		own := n.isSelf(x.User)
@@ -79,7 +79,8 @@ func (n *narrator) seatGap(gap string, e apiv1.PersonEvent, by phrase) phrase {
 		return plainly(n.momentOr(x.LastHeard, ""))
 	}
 	return plainly(map[string]string{
-		"machine": x.Client, "note": e.Note, "swapped": either(x.Seats < 0, "gave up", "took"), "times": either(e.Times > 1, " "+noun.Count(e.Times, "time"), ""),
+		"machine": x.Client, "note": e.Note, "swapped": either(x.Seats < 0, "released", "checked out"),
+		"times": either(e.Times > 1, " "+noun.Count(e.Times, "time"), ""),
 	}[gap])
 }
 

@@ -38,14 +38,21 @@ func secretPage(v *visit) (*page, error) {
 	}
 	if again {
 		return &page{
-			Title: "A secret is shown only once", Lead: "If you have not copied it, create another, and revoke or delete this one.",
-			Actions: []link{{Text: "Go to the first page", To: "/"}},
+			Title:   "A secret is shown only once",
+			Lead:    "If you didn't copy it, create a new one, and revoke or delete the old one.",
+			Actions: []link{{Text: "Go to the home page", To: "/"}},
 		}, nil
 	}
-	p := &page{Title: x.Title, Lead: "Copy it now. It is shown only this once.", Actions: []link{{Text: "Back to the list", To: x.Back}}, Copy: &field{Label: x.Label, Value: x.Value}}
+	p := &page{
+		Title:   x.Title,
+		Lead:    "Copy it now. It won't be shown again.",
+		Actions: []link{{Text: "Back to the list", To: x.Back}},
+		Copy:    &field{Label: x.Label, Value: x.Value},
+	}
 	if x.Back == "/" {
-		p.Lead, p.Actions = "Download the connection file now. It is offered only this once.", nil
-		p.table("Then run a job", "The overview has the command.").Actions = []link{{Text: "Go on to the next step", To: x.Back}}
+		p.Lead, p.Actions = "Download the connection file now. You won't be able to download it again.", nil
+		p.table("Then run a job",
+			"The overview page shows the command.").Actions = []link{{Text: "Continue to the next step", To: x.Back}}
 	}
 	if x.Value == "" {
 		p.Copy = nil

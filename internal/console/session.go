@@ -104,7 +104,8 @@ func signIn(v *visit) (*page, error) {
 	f.do = func(context.Context) (string, error) {
 		err := v.begin(session{Token: text.Word([]byte(token))})
 		if client.CodeOf(err) == apiv1.CodeUnauthorized {
-			err = wrong("token", "This token is unknown, has ended or was revoked. Copy all of it again, or ask for a new one.")
+			err = wrong("token", "This token is unknown, has expired or was revoked. "+
+				"Check that you copied all of it, or ask for a new one.")
 		}
 		return "", err
 	}
@@ -173,14 +174,17 @@ func fromIssuer(v *visit) (*page, error) {
 		return nil, errNoPage
 	}
 	if !v.kept(attemptCookie, &a) || v.query.Get("state") != a.State {
-		return v.signInFailed(refuse(http.StatusUnauthorized, "This sign-in was not begun in this browser at this address, or took more than 15 minutes. Begin again."))
+		return v.signInFailed(refuse(http.StatusUnauthorized, "This sign-in "+
+			"wasn't started in this browser at this address, or took more than 15 minutes. Sign in again."))
 	}
 	if fewer, ok := a.Retry(v.query.Get("error")); ok {
 		return v.sendToIssuer(attempt{fewer, a.Next})
 	}
 	v.forget(attemptCookie)
 	if v.query.Has("error") {
-		return v.signInFailed(refuse(http.StatusUnauthorized, "Your company's sign-in refused: %s.", oidc.Explanation(v.query.Get("error"), v.query.Get("error_description"))))
+		return v.signInFailed(refuse(http.StatusUnauthorized,
+			"Your company's identity provider rejected the sign-in: %s.",
+			oidc.Explanation(v.query.Get("error"), v.query.Get("error_description"))))
 	}
 	who, token, err := v.Issuer.Redeem(v.ctx, a.Attempt, v.query.Get("code"))
 	if err == nil {
@@ -197,7 +201,7 @@ func fromIssuer(v *visit) (*page, error) {
 
 // signInFailed gives the log the same cause as the page.
 func (v *visit) signInFailed(err error) (*page, error) {
-	v.Log.Warn("a sign-in through the issuer failed", "from", v.r.RemoteAddr, "reason", say(err))
+	v.Log.Warn("sign-in through the identity provider failed", "from", v.r.RemoteAddr, "reason", say(err))
 	return nil, err
 }
 

@@ -198,11 +198,11 @@ func TestFailedSignInSaysWhy(t *testing.T) {
 	bob := claims{"email": "bob@example.com", "groups": []string{"staff"}}
 	for want, p := range map[string]provider{
 		"has not verified the address":       {id: bob, userInfo: claims{"email_verified": false}},
-		"counts only with email_verified":    {id: bob, userInfo: claims{"email": "eve@example.com", "email_verified": true}},
+		"requires email_verified":            {id: bob, userInfo: claims{"email": "eve@example.com", "email_verified": true}},
 		"oidc.user_claim":                    {id: claims{"email_verified": true}, userInfo: claims{"email": "eve@example.com"}},
-		"describes another subject":          {id: bob, userInfo: claims{"sub": "two", "email_verified": true}},
+		"its subject differs":                {id: bob, userInfo: claims{"sub": "two", "email_verified": true}},
 		"out of order":                       {id: bob},
-		"sent no claim groups":               {userInfo: claims{}},
+		"sent no groups claim":               {userInfo: claims{}},
 		"expected audience":                  {id: claims{"aud": "other"}},
 		"Invalid scopes (invalid_scope)":     {lacks: []string{"openid"}},
 		"is not assigned (access_denied)":    {denies: "&error=access_denied&error_description=User+is+not+assigned."},
@@ -213,7 +213,7 @@ func TestFailedSignInSaysWhy(t *testing.T) {
 			c.browse(signInPath, nil, want)
 			c.browse("/time-zone", nil, "<h1>Sign in")
 			c.console.Close()
-			if _, logged, _ := strings.Cut(c.log.String(), "sign-in through the issuer failed"); !strings.Contains(logged, want) {
+			if _, logged, _ := strings.Cut(c.log.String(), "sign-in through the identity provider failed"); !strings.Contains(logged, want) {
 				t.Errorf("the log has %s", &c.log)
 			}
 		})

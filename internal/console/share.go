@@ -23,11 +23,16 @@ func sharesPage(v *visit) (*page, error) {
 		return nil, err
 	}
 	here := address("contracts", contract, "shares")
-	p := &page{Title: "Shares of contract " + contract, Lead: "A share keeps one site from taking what the others need. A site without one can draw on all of the contract.", Live: true}
-	p.Actions = slices.Concat(v.offer(fsm.MayAdminister, link{Text: "Give a site a share", To: here + "/change", Main: true}),
+	p := &page{
+		Title: "Site quotas of contract " + contract,
+		Lead: "A quota limits how much of the contract one site can use. " +
+			"A site without a quota can use the whole contract.",
+		Live: true,
+	}
+	p.Actions = slices.Concat(v.offer(fsm.MayAdminister, link{Text: "Add a quota", To: here + "/change", Main: true}),
 		v.offer(fsm.MayReadContracts, link{Text: "Back to the contract", To: address("contracts", contract)}))
 	for _, x := range a.Value.Shares {
-		s := p.table("Site "+x.Site, "It may have nothing of this contract.", "Share", "Taken")
+		s := p.table("Site "+x.Site, "This site can't use anything from this contract.", "Quota", "Used")
 		for _, line := range x.Lines {
 			of := cell{Text: "Seats of ", Parts: []link{{Text: line.Name, To: address("products", line.Name)}}}
 			s.add(either(line.Of == ofArea, cell{Text: "Users in " + line.Name}, of), noun.Use{Used: line.Taken, Size: line.Share})
@@ -36,20 +41,23 @@ func sharesPage(v *visit) (*page, error) {
 			p.note("warn", nil, "%s", words)
 		}
 		site := asking("site", x.Site)
-		s.Half, s.Actions = true, v.offer(fsm.MayAdminister, link{Text: "Change", To: here + "/change" + site, Of: x.Site}, link{Text: "Remove", To: here + "/remove" + site, Of: x.Site})
+		s.Half, s.Actions = true, v.offer(fsm.MayAdminister,
+			link{Text: "Edit", To: here + "/change" + site, Of: x.Site},
+			link{Text: "Remove", To: here + "/remove" + site, Of: x.Site})
 	}
 	if len(a.Value.Shares) == 0 {
-		p.table("Sites", "No site has a share.")
+		p.table("Sites", "No site has a quota.")
 	}
 	return p, nil
 }
 
-// beyondShare says of what a site has more than its share.
+// beyondShare says where a site exceeds its quota.
 func beyondShare(x apiv1.Share) (words []string) {
 	for _, line := range x.Lines {
 		if line.Taken > line.Share {
 			has := either(line.Of == ofArea, noun.Count(line.Taken, "user")+" in ", noun.Count(line.Taken, "seat")+" of ") + line.Name
-			words = append(words, fmt.Sprintf("Site %s has %s, more than a share of %d. It keeps them, but can't get more.", x.Site, has, line.Share))
+			words = append(words, fmt.Sprintf("Site %s has %s, more than its quota of %d. "+
+				"The site keeps them, but can't get more.", x.Site, has, line.Share))
 		}
 	}
 	return words
@@ -77,26 +85,33 @@ func changeShare(v *visit) (*form, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &form{Title: "Change the share of site " + x.Site, Verb: "Save", Back: address("contracts", c.ID, "shares"), revision: x.Revision}
-	f.Lead = "Say how much of contract " + c.ID + " the site's instances and pools may have together. They get nothing of what you leave empty."
+	f := &form{
+		Title:    "Edit the quota of site " + x.Site,
+		Verb:     "Save",
+		Back:     address("contracts", c.ID, "shares"),
+		revision: x.Revision,
+	}
+	f.Lead = "Enter how much of contract " + c.ID + " the site's instances and pools may use in total. " +
+		"An empty field means a quota of 0."
 	if x.Site == "" {
-		f.Title = "Give a site a share"
+		f.Title = "Add a quota"
 		site := f.line("site", "Site", &x.Site).proposing().required()
-		site.Options, site.Hint = v.sitesOf(c.ID), "As its instances and pools name it."
+		site.Options, site.Hint = v.sitesOf(c.ID), "The site name that its instances and pools use."
 	}
 	areas, products := f.shareFields(c, x)
 	f.try = func(dry context.Context) ([]string, error) {
 		// With its empty lines, the answer also says what the site has of those.
 		a, err := v.api.PutShare(dry, c.ID, x.Site, apiv1.ShareChange{Areas: areas.typed(true), Products: products.typed(true)})
 		if err != nil {
-			return nil, taken(err, "site", "This site has a share already. Change it in the list of shares.")
+			return nil, taken(err, "site", "This site already has a quota. Edit it in the list of quotas.")
 		}
 		nothing := len(areas.typed(false))+len(products.typed(false)) == 0
-		return append(beyondShare(a.Value), either(nothing, []string{"Site " + x.Site + " can get nothing of this contract."}, nil)...), nil
+		return append(beyondShare(a.Value), either(nothing,
+			[]string{"Site " + x.Site + " won't be able to use anything from this contract."}, nil)...), nil
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.PutShare(ctx, c.ID, x.Site, apiv1.ShareChange{Areas: areas.typed(false), Products: products.typed(false)})
-		return "The share of site " + x.Site + " is saved.", err
+		return "The quota of site " + x.Site + " was saved.", err
 	}
 	return f, nil
 }
@@ -166,14 +181,15 @@ func (v *visit) sitesOf(contract string) []string {
 func removeShare(v *visit) (*form, error) {
 	x, err := v.share()
 	if err == nil && x.Revision == client.AbsentRevision {
-		err = refuse(http.StatusNotFound, "This site has no share. Somebody may have removed it.")
+		err = refuse(http.StatusNotFound, "This site has no quota. Somebody may have removed it.")
 	}
 	return &form{
-		Title: "Remove the share of site " + x.Site + "?", Lead: "The site can then draw on all of contract " + x.Contract + ".",
-		Verb: "Remove the share", Back: address("contracts", x.Contract, "shares"), revision: x.Revision,
+		Title: "Remove the quota of site " + x.Site + "?",
+		Lead:  "The site can then use all of contract " + x.Contract + ".",
+		Verb:  "Remove the quota", Back: address("contracts", x.Contract, "shares"), revision: x.Revision,
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RemoveShare(ctx, x.Contract, x.Site)
-			return "Site " + x.Site + " has no share any more.", err
+			return "Site " + x.Site + " no longer has a quota.", err
 		},
 	}, err
 }

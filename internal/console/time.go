@@ -29,14 +29,15 @@ func zoneOf(r *http.Request) *time.Location {
 func chooseZone(v *visit) (*form, error) {
 	name := v.zone.String()
 	f := &form{Title: "Choose your time zone", Verb: "Use this time zone", Back: "/"}
-	f.line("zone", "Time zone", &name).required().hint("Such as Europe/Paris, America/New_York or UTC.")
+	f.line("zone", "Time zone", &name).required().hint("For example Europe/Paris, America/New_York or UTC.")
 	f.do = func(context.Context) (string, error) {
 		if _, err := time.LoadLocation(name); err != nil {
-			return "", wrong("zone", "There is no such time zone. Name a continent and a big city, as in Europe/Paris.")
+			return "", wrong("zone", "There is no such time zone. "+
+				"Enter a continent and a major city, such as Europe/Paris.")
 		}
 		//nolint:gosec // G124: it is no secret, and the script reads it
 		http.SetCookie(v.w, &http.Cookie{Name: zoneCookie, Value: name, Path: "/", Expires: v.now.AddDate(1, 0, 0), Secure: v.secure(), SameSite: http.SameSiteLaxMode})
-		return "You see times in " + name + ".", nil
+		return "Times are now shown in " + name + ".", nil
 	}
 	return f, nil
 }

@@ -12,8 +12,12 @@ import (
 )
 
 func tokensPage(v *visit) (*page, error) {
-	p := &page{Title: "Tokens", Lead: "A token lets a person or a program in, with a role.", Actions: v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"})}
-	s := p.table("All tokens", "There is no token yet.", noun.Tokens.Titles("")...)
+	p := &page{
+		Title:   "Tokens",
+		Lead:    "A token gives a person or a program access, with a role.",
+		Actions: v.offer(fsm.MayMakeTokens, link{Text: "Create a token", To: "/new/token"}),
+	}
+	s := p.table("All tokens", "There are no tokens yet.", noun.Tokens.Titles("")...)
 	list(v, s, "after", pageRows, func(after uint64, limit int) (uint64, error) {
 		a, err := v.api.Tokens(v.ctx, client.NumberPage{After: after, Limit: limit}, local)
 		if err != nil {
@@ -22,7 +26,7 @@ func tokensPage(v *visit) (*page, error) {
 		for _, x := range a.Value.Tokens {
 			links := []link{{Text: "Revoke", To: address("cluster", "tokens", x.ID, "revoke"), Of: x.Name}}
 			if len(x.Pools) > 0 {
-				links = append(links, link{Text: "Change its pools", To: address("cluster", "tokens", x.ID, "pools"), Of: x.Name})
+				links = append(links, link{Text: "Edit pools", To: address("cluster", "tokens", x.ID, "pools"), Of: x.Name})
 			}
 			v.add(s, noun.Tokens.Values(x, v.offer(fsm.MayMakeTokens, links...)))
 		}
@@ -33,11 +37,11 @@ func tokensPage(v *visit) (*page, error) {
 
 // tokenKinds are the roles, and the tasks that a role can be limited to.
 var tokenKinds = map[string]string{
-	"client":         "Client: takes seats",
-	"instance":       "Instance: keeps its accounts",
-	fsm.OnlyHelpDesk: "Help desk: finds people and ends seats",
+	"client":         "Client: checks out seats",
+	"instance":       "Instance: manages its named users",
+	fsm.OnlyHelpDesk: "Help desk: finds people and revokes seats",
 	"site-operator":  "Site operator: manages one site",
-	fsm.OnlyReports:  "Reader of reports",
+	fsm.OnlyReports:  "Report reader",
 	"auditor":        "Auditor: reads everything",
 	"operator":       "Operator: manages everything",
 	fsm.OnlyObserve:  "Observer: runs licet observe",
@@ -49,7 +53,8 @@ func createToken(v *visit) (*form, error) {
 	f := &form{Title: "Create a token", Verb: "Create the token", Back: "/cluster/tokens"}
 	if v.guided() {
 		x.Name, x.Pools, f.Back = "jobs", v.query["pool"], "/"
-		f.Lead = "All is filled in for jobs that take seats from your pool. The next page has the connection file."
+		f.Lead = "The form is already filled in for jobs that check out seats from your pool. " +
+			"You can download the connection file on the next page."
 	}
 	f.name("name", "Name", &x.Name)
 	kinds, words := []string{"client", "instance", fsm.OnlyHelpDesk, "site-operator", fsm.OnlyReports}, maps.Clone(tokenKinds)
@@ -57,24 +62,27 @@ func createToken(v *visit) (*form, error) {
 		kinds = append(kinds, "auditor", "operator", "vendor", fsm.OnlyObserve)
 	} else {
 		words["site-operator"] = "Site operator: an administrator like you"
-		f.Lead = "A client's token opens all your pools, unless you name some. The next page has the connection file for your desktops."
+		f.Lead = "A client token has access to all your pools unless you list specific ones. " +
+			"You can download the connection file for your desktops on the next page."
 	}
 	f.choice("role", "Role", (*string)(&x.Role), kinds...).Words = words
-	f.lastDay("expires", "Valid until", v.zone, &x.Expires).hint("Empty: it does not end.")
+	f.lastDay("expires", "Valid until", v.zone, &x.Expires).hint("If you leave this empty, the token doesn't expire.")
 	f.fold("For a client")
 	f.tokenPools(&x.Pools)
-	f.line("user", "Only for this person", &x.User)
-	f.list("groups", "Groups that its requests are in", &x.Groups)
+	f.line("user", "Only for this user", &x.User)
+	f.list("groups", "Groups that its requests belong to", &x.Groups)
 	f.fold("For an instance")
-	number(f, "instance", "Number of the instance", &x.Instance).about(apiv1.CodeInstanceNotFound)
-	f.tick("read_only", "It may only read", &x.ReadOnly)
-	f.fold("For a site operator, a help desk or a reader of reports")
-	f.tick("names", "It may see people in reports", &x.Names)
+	number(f, "instance", "Instance number", &x.Instance).about(apiv1.CodeInstanceNotFound)
+	f.tick("read_only", "Read-only", &x.ReadOnly)
+	f.fold("For a site operator, the help desk or a report reader")
+	f.tick("names", "Show people's names in reports", &x.Names)
 	if v.who.Customer == "" {
 		f.line("site", "Site", &x.Site).proposing()
 		f.fold("For a customer or a vendor")
-		f.line("customer", "Customer", &x.Customer).hint("As the contracts name it. The token then reaches nothing of any other.")
-		f.line("vendor", "Vendor", &x.Vendor).about(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).hint("Empty: the only one.")
+		f.line("customer", "Customer", &x.Customer).
+			hint("The customer's name as it appears in the contracts. The token then has no access to other customers.")
+		f.line("vendor", "Vendor", &x.Vendor).about(apiv1.CodeVendorNeeded, apiv1.CodeVendorNotFound).
+			hint("Leave empty if there is only one vendor.")
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		if role := fsm.RoleOfTask(string(x.Role)); role != "" {
@@ -87,14 +95,16 @@ func createToken(v *visit) (*form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "", v.showOnce(f, secret{Title: "Token " + x.Name + " is created", Label: "Token", Value: a.Value.Token, Connects: true})
+		return "", v.showOnce(f,
+			secret{Title: "Token " + x.Name + " was created", Label: "Token", Value: a.Value.Token, Connects: true})
 	}
 	return f, nil
 }
 
 func (f *form) tokenPools(into *[]string) *field {
 	x := f.list("pools", "Pools", into).about(apiv1.CodePoolNotFound, apiv1.CodeVendorNotFound)
-	x.hint("One on each line. * stands for all pools, and acme:* for all of the vendor acme, also those that you create later.")
+	x.hint("One per line. * matches all pools, " +
+		"and acme:* matches all pools of the vendor acme, including pools that you create later.")
 	return x
 }
 
@@ -106,12 +116,13 @@ func changeTokenPools(v *visit) (*form, error) {
 	x := a.Value
 	f := &form{
 		Title: "Pools of token " + x.Name, Verb: "Save", Back: "/cluster/tokens", revision: x.Revision,
-		Lead: "The token keeps its secret, so connection files go on working. Its programs lose their seats in a pool that you take away.",
+		Lead: "The token keeps its secret, so connection files keep working. " +
+			"If you remove a pool, programs that use this token lose their seats in that pool.",
 	}
 	f.tokenPools(&x.Pools).required()
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.LimitToken(ctx, x.ID, apiv1.TokenLimits{Pools: &x.Pools})
-		return "The token's pools are changed.", err
+		return "The token's pools were updated.", err
 	}
 	return f, nil
 }
@@ -125,15 +136,19 @@ func revokeToken(v *visit) (*form, error) {
 				return nil, err
 			}
 			own := v.who.Token != nil && v.who.Token.ID == v.id()
-			lines := []string{fmt.Sprintf("Whoever uses token %s (%s) is locked out at once.%s", a.Value.Name, a.Value.Role, either(own, " You have signed in with it yourself.", ""))}
+			lines := []string{
+				fmt.Sprintf("Anybody who uses token %s (%s) will lose access immediately.%s",
+					a.Value.Name, a.Value.Role, either(own, " You are signed in with this token yourself.", "")),
+			}
 			for _, x := range a.Value.Made {
-				lines = append(lines, fmt.Sprintf("It made token %s (%s), which keeps working until you revoke it, too.", x.Name, x.Role))
+				lines = append(lines, fmt.Sprintf("It was used to create token %s (%s), "+
+					"which keeps working until you revoke that token too.", x.Name, x.Role))
 			}
 			return lines, nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RevokeToken(ctx, v.id())
-			return "The token is revoked.", err
+			return "The token was revoked.", err
 		},
 	}, nil
 }

@@ -18,7 +18,7 @@ type inProcess struct {
 	identity *oidc.Identity
 }
 
-var errBrokeOff = errors.New("the answer broke off")
+var errBrokeOff = errors.New("the response was interrupted")
 
 // RoundTrip returns when the answer begins, because events and backups are streams.
 func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {

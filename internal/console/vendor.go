@@ -19,24 +19,32 @@ func vendorsPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Title: "Vendors", Lead: "The cluster accepts the contracts of these vendors, and keeps them apart."}
-	p.Actions = v.offer(fsm.MayAdminister, link{Text: "Admit a vendor", To: "/new/vendor", Main: true})
-	s := p.table("All vendors", "No vendor is admitted yet.", noun.Vendors.Titles("")...)
+	p := &page{
+		Title: "Vendors",
+		Lead:  "The cluster accepts contracts from these vendors, and keeps each vendor's data separate.",
+	}
+	p.Actions = v.offer(fsm.MayAdminister, link{Text: "Add a vendor", To: "/new/vendor", Main: true})
+	s := p.table("All vendors", "No vendor has been added yet.", noun.Vendors.Titles("")...)
 	for _, x := range a.Value.Vendors {
 		v.add(s, noun.Vendors.Values(x, v.vendorLinks(x))).To = address("vendors", x.Name)
 	}
 	return p, nil
 }
 
-// isFirst reports whether a vendor founded the cluster. Only that one can be renamed.
+// isFirst reports whether the cluster was created with this vendor. Only that one can be renamed.
 func isFirst(x apiv1.Vendor) bool { return x.Name == fsm.FirstVendor || x.Admitted == nil }
 
 func (v *visit) vendorLinks(x apiv1.Vendor) (links []link) {
 	if x.Removed != nil {
-		return v.offer(fsm.MayAdminister, link{Text: "Admit it again", To: "/new/vendor" + asking("name", x.Name), Of: x.Name})
+		return v.offer(fsm.MayAdminister,
+			link{Text: "Add again", To: "/new/vendor" + asking("name", x.Name), Of: x.Name})
 	}
 	if isFirst(x) {
-		links = append(links, link{Text: either(x.Name == fsm.FirstVendor, "Give it a name", "Rename"), To: address("vendors", fsm.FirstVendor, "rename"), Of: x.Name})
+		links = append(links, link{
+			Text: either(x.Name == fsm.FirstVendor, "Set a name", "Rename"),
+			To:   address("vendors", fsm.FirstVendor, "rename"),
+			Of:   x.Name,
+		})
 	}
 	return v.offer(fsm.MayAdminister, append(links, link{Text: "Remove", To: address("vendors", x.Name, "remove"), Of: x.Name})...)
 }
@@ -67,11 +75,13 @@ func vendorPage(v *visit) (*page, error) {
 		if id := strings.TrimSpace(v.query.Get("contract")); id != "" {
 			return v.redirect(address("contracts", either(strings.Contains(id, ":"), id, x.Name+":"+id), "usage"))
 		}
-		p.Lead, p.Filter = "It was removed on "+v.moment(*x.Removed)+". You can still get the usage of its contracts, for the last bill.", &form{Verb: "Show the usage"}
+		p.Lead, p.Filter = "This vendor was removed on "+v.moment(*x.Removed)+
+			". You can still get usage reports for its contracts, for the final invoice.", &form{Verb: "Show the usage"}
 		p.Filter.line("contract", "Contract", new(string))
 		return p, nil
 	}
-	p.Lead, p.Actions = "The cluster accepts the contracts that it signs with key "+strings.Join(x.Keys, " or ")+".", append(v.loadLink(), p.Actions...)
+	p.Lead, p.Actions = "The cluster accepts contracts that this vendor signs with key "+
+		strings.Join(x.Keys, " or ")+".", append(v.loadLink(), p.Actions...)
 	s := p.table("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
 	for after := ""; ; {
 		a, err := v.api.Contracts(v.ctx, client.ContractPage{After: after, Limit: mostListed}, local)
@@ -93,9 +103,15 @@ func vendorPage(v *visit) (*page, error) {
 func admitVendor(v *visit) (*form, error) {
 	var keys []byte
 	name, pasted := v.query.Get("name"), ""
-	f := &form{Title: "Admit a vendor", Lead: "From then on only the vendor changes its keys.", Verb: "Admit the vendor", Back: vendorsPath}
+	f := &form{
+		Title: "Add a vendor",
+		Lead:  "After you add a vendor, only the vendor can change its keys.",
+		Verb:  "Add the vendor",
+		Back:  vendorsPath,
+	}
 	f.name("name", "Name", &name).about(apiv1.CodeVendorExists)
-	f.upload("File with its public keys", &keys).about(apiv1.CodeVendorKeyTaken).hint("The vendor sends it; usually it is called vendor.pub.")
+	f.upload("Public key file", &keys).about(apiv1.CodeVendorKeyTaken).
+		hint("You get this file from the vendor. It is usually called vendor.pub.")
 	f.line("keys", "Or paste its text", &pasted).Kind = "lines"
 	f.check = func() error {
 		if pasted != "" {
@@ -115,7 +131,7 @@ func admitVendor(v *visit) (*form, error) {
 	}
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := f.try(ctx)
-		return "Vendor " + name + " is admitted.", err
+		return "Vendor " + name + " was added.", err
 	}
 	return f, nil
 }
@@ -126,11 +142,11 @@ func renameVendor(v *visit) (*form, error) {
 		return nil, err
 	}
 	name := either(x.Name == fsm.FirstVendor, "", x.Name)
-	f := &form{Title: "Give the vendor a name", Verb: "Save", Back: vendorsPath, revision: x.Revision}
+	f := &form{Title: "Set the vendor's name", Verb: "Save", Back: vendorsPath, revision: x.Revision}
 	f.name("name", "Name", &name).about(apiv1.CodeVendorExists)
 	f.do = func(ctx context.Context) (string, error) {
 		_, err := v.api.RenameVendor(ctx, v.r.PathValue("vendor"), name)
-		return "The vendor is called " + name + ".", err
+		return "The vendor is now called " + name + ".", err
 	}
 	return f, nil
 }
@@ -138,7 +154,9 @@ func renameVendor(v *visit) (*form, error) {
 func removeVendor(v *visit) (*form, error) {
 	name := v.r.PathValue("vendor")
 	return &form{
-		Title: either(name == fsm.FirstVendor, "Remove your first vendor?", "Remove vendor "+name+"?"), Lead: "Its contracts must have no pools and no instances.", Verb: "Remove the vendor", Back: vendorsPath, atOnce: true,
+		Title: either(name == fsm.FirstVendor, "Remove your first vendor?", "Remove vendor "+name+"?"),
+		Lead:  "You can remove a vendor only if its contracts have no pools or instances.",
+		Verb:  "Remove the vendor", Back: vendorsPath, atOnce: true,
 		try: func(dry context.Context) ([]string, error) {
 			a, err := v.api.RemoveVendor(dry, name)
 			if client.CodeOf(err) == apiv1.CodeVendorInUse {
@@ -147,11 +165,15 @@ func removeVendor(v *visit) (*form, error) {
 			if err != nil {
 				return nil, err
 			}
-			return []string{noun.VendorChange(a.Value), "Its license requests and shares are deleted. If you admit it again, its contracts come back."}, nil
+			return []string{
+				noun.VendorChange(a.Value),
+				"The vendor's license requests and quotas will be deleted. " +
+					"If you add the vendor again, its contracts are restored.",
+			}, nil
 		},
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.RemoveVendor(ctx, name)
-			return "The vendor is removed.", err
+			return "The vendor was removed.", err
 		},
 	}, nil
 }
@@ -161,7 +183,12 @@ func createOwnPool(v *visit) (*form, error) {
 		name  string
 		seats uint64
 	)
-	f := &form{Title: "Share your own seats", Lead: "For test rigs, or a tool's licenses that jobs share. You need no contract.", Verb: "Create the pool", Back: either(v.guided(), "/", "/pools")}
+	f := &form{
+		Title: "Create a resource pool",
+		Lead:  "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract.",
+		Verb:  "Create the pool",
+		Back:  either(v.guided(), "/", "/pools"),
+	}
 	f.name("name", "Name", &name).about(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	number(f, "size", "Seats", &seats).required()
 	f.do = func(ctx context.Context) (string, error) {
@@ -173,10 +200,10 @@ func createOwnPool(v *visit) (*form, error) {
 		d.Site, d.QueueLimit, d.RideOut = v.who.Site, defaults.QueueLimit, defaults.RideOut
 		a, err := v.api.CreatePool(ctx, d)
 		if v.guided() {
-			return "Pool " + name + " is created.", err
+			return "Pool " + name + " was created.", err
 		}
 		f.next = address("pools", name)
-		return "Pool " + name + " is created, and gives out seats." + withoutClient(a), err
+		return "Pool " + name + " was created and is active." + withoutClient(a), err
 	}
 	return f, nil
 }

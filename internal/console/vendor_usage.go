@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// usageMonths is how many months the page of usage offers.
+// usageMonths is how many months the usage report offers.
 const usageMonths = 25
 
 const usageMonth = "2006-01"
@@ -32,10 +32,14 @@ func usagePage(v *visit) (*page, error) {
 		month = this
 		a, err = v.api.ContractUsage(v.ctx, contract, month, local)
 	}
-	p := &page{Title: "Usage of contract " + contract, Lead: "This is the page for the vendor's bill. It names no people.", Filter: monthFilter(this, month)}
+	p := &page{
+		Title:  "Usage report for contract " + contract,
+		Lead:   "The vendor uses this report for billing. It contains no names of people.",
+		Filter: monthFilter(this, month),
+	}
 	switch {
 	case client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "month: "):
-		p.table(month.Format("January 2006"), "The cluster has counted nothing in this month.")
+		p.table(month.Format("January 2006"), "No usage was recorded in this month.")
 		return p, nil
 	case err != nil:
 		return nil, err
@@ -43,7 +47,11 @@ func usagePage(v *visit) (*page, error) {
 		name := fmt.Sprintf("usage-%s-%s.signed", strings.ReplaceAll(contract, ":", "-"), month.Format(usageMonth))
 		return v.download(name, noun.SignedUsage(a.Value))
 	}
-	p.Actions = []link{{Text: "Download it, signed for the vendor", To: v.r.URL.EscapedPath() + asking("month", month.Format(usageMonth), "download", "true"), Main: true}}
+	p.Actions = []link{{
+		Text: "Download the signed usage report",
+		To:   v.r.URL.EscapedPath() + asking("month", month.Format(usageMonth), "download", "true"),
+		Main: true,
+	}}
 	usageNotes(p, a.Value, month)
 	usageTables(p, a.Value, month)
 	return p, nil
@@ -64,16 +72,17 @@ func monthFilter(this, chosen time.Time) *form {
 func usageNotes(p *page, u apiv1.ContractUsage, month time.Time) {
 	at := func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") }
 	if u.From.After(month) {
-		p.note("warn", nil, "The cluster began to count on %s.", at(u.From))
+		p.note("warn", nil, "The cluster started recording usage on %s.", at(u.From))
 	}
 	if u.Until.Before(month.AddDate(0, 1, 0)) {
-		p.note("warn", nil, "The month is not over. The page ends on %s.", at(u.Until))
+		p.note("warn", nil, "The month isn't over yet. The report covers usage until %s.", at(u.Until))
 	}
 	if u.DetailedFrom != nil && u.DetailedFrom.After(u.From) {
-		p.note("warn", nil, "Seat hours and accounts are counted from %s.", at(*u.DetailedFrom))
+		p.note("warn", nil, "Seat hours and named users are counted from %s.", at(*u.DetailedFrom))
 	}
 	if u.SetBack != nil {
-		p.note("warn", nil, "On %s, the cluster's time was set back, or it went on from an older copy of its data. More seats may have been in use.", at(*u.SetBack))
+		p.note("warn", nil, "On %s, the cluster's time was set back, or the "+
+			"cluster was rolled back to an older copy of its data. More seats may have been in use.", at(*u.SetBack))
 	}
 }
 
@@ -81,12 +90,13 @@ func usageTables(p *page, u apiv1.ContractUsage, month time.Time) {
 	hours := func(seconds uint64) float64 { return math.Round(float64(seconds)/360) / 10 }
 	of := " in " + month.Format("January 2006")
 	if len(u.Products) > 0 || len(u.Areas) == 0 {
-		s := p.table("Seats"+of, "No seat was in use.", "Product", "Most at a time", "Beyond the contract", "Seat hours", "Besides")
+		s := p.table("Seats"+of, "No seat was in use.", "Product", "Peak", "Overdraft", "Seat hours", "Notes")
 		for _, name := range sorted(u.Products) {
 			x := u.Products[name]
 			besides := noun.Joined(" ",
-				either(x.PeakUnits == 0, "", fmt.Sprintf("At most %s, and %.1f unit hours.", noun.Count(x.PeakUnits, "unit"), hours(x.UnitSeconds))),
-				either(x.EarlyReturns == 0, "", noun.Count(x.EarlyReturns, "borrowed seat")+" came back early."))
+				either(x.PeakUnits == 0, "", fmt.Sprintf(
+					"A peak of %s, and %.1f unit hours.", noun.Count(x.PeakUnits, "unit"), hours(x.UnitSeconds))),
+				either(x.EarlyReturns == 0, "", noun.Count(x.EarlyReturns, "borrowed seat")+" returned early."))
 			s.add(cell{Text: name, To: address("products", name)}, x.Peak, x.Overdraft, either[any](u.DetailedFrom == nil, "not counted", hours(x.SeatSeconds)), besides)
 		}
 		if !slices.ContainsFunc(s.Rows, func(row []cell) bool { return row[4].Text != "" }) {
@@ -97,15 +107,16 @@ func usageTables(p *page, u apiv1.ContractUsage, month time.Time) {
 		}
 	}
 	if len(u.Areas) > 0 {
-		s := p.table("Accounts"+of, "", "Area", "Most at a time", "Beyond the contract")
+		s := p.table("Named users"+of, "", "Area", "Peak", "Overdraft")
 		for _, name := range sorted(u.Areas) {
 			s.add(name, u.Areas[name].Peak, u.Areas[name].Overdraft)
 		}
 	}
 }
 
-// contractLinks lead from a contract to its shares and its usage.
+// contractLinks lead from a contract to its quotas and its usage report.
 func (v *visit) contractLinks(id string) []link {
-	return append(v.offer(fsm.MayReadShares, link{Text: "Shares of sites", To: address("contracts", id, "shares"), Of: id}),
-		v.offer(fsm.MayReadContracts, link{Text: "Usage for the vendor", To: address("contracts", id, "usage"), Of: id})...)
+	return append(v.offer(fsm.MayReadShares, link{Text: "Site quotas", To: address("contracts", id, "shares"), Of: id}),
+		v.offer(fsm.MayReadContracts,
+			link{Text: "Signed usage report", To: address("contracts", id, "usage"), Of: id})...)
 }

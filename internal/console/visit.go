@@ -53,7 +53,7 @@ func (v *visit) serve(x route) (*page, error) {
 	switch err := v.identify(s); {
 	case client.CodeOf(err) == apiv1.CodeUnauthorized:
 		v.forget(sessionCookie)
-		return v.signInAgain("Your token has ended or was revoked. Sign in again.")
+		return v.signInAgain("Your token has expired or was revoked. Sign in again.")
 	case err != nil:
 		return nil, err
 	case x.right != "" && !v.may(x.right):
@@ -76,7 +76,8 @@ func (v *visit) identify(s session) (err error) {
 		Endpoints: []string{"http://this-node"}, Token: s.Token, HTTPClient: &http.Client{Transport: inProcess{v.API, v.r.RemoteAddr, s.Identity}},
 	})
 	if err != nil {
-		return refuse(http.StatusUnauthorized, "This is no token: it has spaces or other characters that no token has.")
+		return refuse(http.StatusUnauthorized,
+			"This isn't a valid token: it contains spaces or other invalid characters.")
 	}
 	err = v.askWho()
 	var e *client.Error
@@ -184,7 +185,8 @@ func (v *visit) allow(d time.Duration) {
 func (v *visit) alone() (leave func(), err error) {
 	if customer := v.who.Customer; customer != "" {
 		if _, waits := v.inLine.LoadOrStore(customer, true); waits {
-			return nil, refuse(http.StatusServiceUnavailable, "Another file of your company is waiting for its turn. Try again in a minute.")
+			return nil, refuse(http.StatusServiceUnavailable,
+				"Another file from your company is waiting to be processed. Try again in a minute.")
 		}
 		defer v.inLine.Delete(customer)
 	}

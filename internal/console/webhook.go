@@ -16,22 +16,22 @@ import (
 
 const webhooksPath = "/cluster/webhooks"
 
-// noticeWords say when a notice of each kind is sent.
+// noticeWords say when a notification of each kind is sent.
 var noticeWords = map[fsm.NoticeKind]string{
-	fsm.AreaLimit:          "Somebody finds no room in an area",
-	fsm.AreaOver:           "An area has too many accounts",
+	fsm.AreaLimit:          "A user is denied because an area is full",
+	fsm.AreaOver:           "An area has too many users",
 	fsm.AreaFilling:        "An area is nearly full",
 	fsm.PoolFilling:        "A pool is nearly full",
 	fsm.ContractExpires:    "A contract expires soon",
-	fsm.PoolExpires:        "A pool ends soon",
+	fsm.PoolExpires:        "A pool expires soon",
 	fsm.PoolShrinks:        "A pool shrinks soon",
 	fsm.RequestDone:        "The vendor answers a request",
-	fsm.NodeLost:           "A server is lost",
-	fsm.SeatsOffered:       "A seat is held for somebody who waits",
-	fsm.GraceBegun:         "A contract's grace begins",
-	fsm.ContractOver:       "A contract ends",
+	fsm.NodeLost:           "A node is unreachable",
+	fsm.SeatsOffered:       "A seat is offered to somebody in the queue",
+	fsm.GraceBegun:         "A contract's grace period begins",
+	fsm.ContractOver:       "A contract has expired",
 	fsm.TokenExpires:       "A token expires soon",
-	fsm.AccountsDormant:    "Dormant accounts are blocked",
+	fsm.AccountsDormant:    "Dormant users are blocked",
 	fsm.CertificateExpires: "A certificate expires soon",
 }
 
@@ -44,23 +44,30 @@ func webhooksPage(v *visit) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Title: "Webhooks", Lead: "A webhook passes licet's warnings on to a chat, such as Slack or Teams, or to a program.", Live: true}
+	p := &page{
+		Title: "Webhooks",
+		Lead:  "A webhook sends licet's notifications to a chat service, such as Slack or Teams, or to a program.",
+		Live:  true,
+	}
 	p.Actions = v.offer(fsm.MayAdminister, link{Text: "Add a webhook", To: "/new/webhook", Main: true})
-	s := p.table("All webhooks", "There is no webhook yet.", "Webhook", "Sends to", "When", "State", "")
+	s := p.table("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
 	for _, x := range a.Value.Webhooks {
-		here, state := address("cluster", "webhooks", x.Name), cell{Text: "gets messages"}
+		here, state := address("cluster", "webhooks", x.Name), cell{Text: "active"}
 		if x.Ended != nil {
 			state = cell{Text: "stopped on " + v.moment(*x.Ended), Level: "warn"}
-			p.note("warn", nil, "Webhook %s gets no messages. It starts again when you save its address, or when a test arrives.", x.Name)
+			p.note("warn", nil, "Webhook %s isn't receiving notifications. "+
+				"It resumes when you save its URL again, or when a test notification is delivered.", x.Name)
 		}
 		var kinds []string
 		for _, kind := range x.Kinds {
 			kinds = append(kinds, sentence(noticeOf(kind)))
 		}
-		s.add(x.Name, strings.TrimPrefix(x.URL, "https://"), cmp.Or(strings.Join(kinds, " "), "At every warning."), state, v.offer(fsm.MayAdminister,
-			link{Text: "Test", To: here + "/test", Of: x.Name}, link{Text: "Change", To: here + "/change", Of: x.Name}, link{Text: "Remove", To: here + "/remove", Of: x.Name}))
+		s.add(x.Name, strings.TrimPrefix(x.URL, "https://"),
+			cmp.Or(strings.Join(kinds, " "), "All notifications."), state, v.offer(fsm.MayAdminister,
+				link{Text: "Test", To: here + "/test", Of: x.Name}, link{Text: "Edit", To: here + "/change", Of: x.Name},
+				link{Text: "Remove", To: here + "/remove", Of: x.Name}))
 	}
-	s.Actions = []link{{Text: "Download the keys that sign the messages", To: keysPath + "?download=true"}}
+	s.Actions = []link{{Text: "Download the keys for verifying notifications", To: keysPath + "?download=true"}}
 	return p, nil
 }
 
@@ -83,7 +90,8 @@ func addWebhook(v *visit) (*form, error) {
 	x := &apiv1.Webhook{Revision: client.AbsentRevision}
 	f := &form{Title: "Add a webhook", Verb: "Add the webhook"}
 	f.name("webhook", "Name", &x.Name)
-	return v.webhookForm(f, x, "It begins with https://. Your chat gives it to you when you add an incoming webhook there."), nil
+	return v.webhookForm(f, x, "The URL must start with https://. "+
+		"Your chat service shows it when you add an incoming webhook there."), nil
 }
 
 func changeWebhook(v *visit) (*form, error) {
@@ -92,18 +100,19 @@ func changeWebhook(v *visit) (*form, error) {
 	if err != nil && (!errors.Is(err, errNoWebhook) || v.r.Method != http.MethodPost) {
 		return nil, err
 	}
-	f := &form{Title: "Change webhook " + x.Name, Verb: "Save"}
-	return v.webhookForm(f, &x, noun.Joined(" ", "Enter all of it again: it is a secret, which licet never shows.", either(x.URL == "", "", "It begins with "+x.URL+"."))), nil
+	f := &form{Title: "Edit webhook " + x.Name, Verb: "Save"}
+	return v.webhookForm(f, &x, noun.Joined(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
+		either(x.URL == "", "", "The current URL starts with "+x.URL+"."))), nil
 }
 
 func (v *visit) webhookForm(f *form, x *apiv1.Webhook, addressHint string) *form {
 	var wanted apiv1.WebhookDefinition
 	f.Back, f.revision = webhooksPath, x.Revision
-	f.line("url", "Address", &wanted.URL).required().hint(addressHint)
+	f.line("url", "URL", &wanted.URL).required().hint(addressHint)
 	if len(x.Kinds) == 0 {
-		f.fold("Send only some warnings")
+		f.fold("Send only some notifications")
 	} else {
-		f.heading("Send only these warnings, or all if none is ticked")
+		f.heading("Send only these notifications, or all if none is ticked")
 	}
 	kinds := fsm.NoticeKinds()
 	ticked := make([]bool, len(kinds))
@@ -118,7 +127,8 @@ func (v *visit) webhookForm(f *form, x *apiv1.Webhook, addressHint string) *form
 			}
 		}
 		_, err := v.api.PutWebhook(ctx, x.Name, wanted)
-		return "Webhook " + x.Name + " is saved. Test it to see that messages arrive.", taken(err, "webhook", "There is a webhook of this name already.")
+		return "Webhook " + x.Name + " was saved. Test it to check that notifications arrive.",
+			taken(err, "webhook", "A webhook with this name already exists.")
 	}
 	return f
 }
@@ -126,10 +136,11 @@ func (v *visit) webhookForm(f *form, x *apiv1.Webhook, addressHint string) *form
 func testWebhook(v *visit) (*form, error) {
 	x, err := v.webhook()
 	return &form{
-		Title: "Test webhook " + x.Name + "?", Lead: "licet sends it a message that says it is a test.", Verb: "Send the test", Back: webhooksPath, next: "/cluster/deliveries",
+		Title: "Test webhook " + x.Name + "?", Lead: "licet will send a test notification to this webhook.",
+		Verb: "Send the test", Back: webhooksPath, next: "/cluster/deliveries",
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.TestNotice(ctx, apiv1.NoticeTest{Webhook: x.Name})
-			return "The test is on its way. This page shows whether it arrives.", err
+			return "The test notification is queued. This page shows whether it is delivered.", err
 		},
 	}, err
 }
@@ -138,10 +149,10 @@ func removeWebhook(v *visit) (*form, error) {
 	x, err := v.webhook()
 	return &form{
 		Title: "Remove webhook " + x.Name + "?", Verb: "Remove the webhook", Back: webhooksPath, revision: x.Revision,
-		Lead: strings.TrimPrefix(x.URL, "https://") + " gets no more messages, not even those that are on their way.",
+		Lead: strings.TrimPrefix(x.URL, "https://") + " won't receive any more notifications, including pending ones.",
 		do: func(ctx context.Context) (string, error) {
 			_, err := v.api.DeleteWebhook(ctx, x.Name)
-			return "Webhook " + x.Name + " is removed.", err
+			return "Webhook " + x.Name + " was removed.", err
 		},
 	}, err
 }
