@@ -1,11 +1,14 @@
-/* Seats of a licet cluster for programs in C. The program licet-seat, which you ship beside yours,
- * runs as a child process and does the talking. All texts are UTF-8, on Windows too.
+/* The C client library for licet, a floating-license server. The library runs the helper program
+ * licet-seat as a child process, which talks to the license server and renews the seat. Ship
+ * licet-seat next to your program. All strings are UTF-8, also on Windows.
  *
- * Any thread may use a seat until licet_close. After a fork, each process has a copy that stays
- * true. The seat is returned when the process that took it closes it, or when all have ended.
+ * A seat may be used from any thread until licet_close. After a fork, each process has a copy of
+ * the seat that stays up to date. The seat is released when the process that checked it out closes
+ * it, or when all of the processes have exited.
  *
- * A process that closes all its descriptors has no seat any more, and its new descriptors are left
- * alone. So a server closes them first, and takes its seat then. */
+ * A process that closes all its file descriptors loses its seat. The library does not touch
+ * descriptors that the process opens afterwards. A daemon should therefore close its descriptors
+ * first, and then check out its seat. */
 #ifndef LICET_H
 #define LICET_H
 
@@ -16,100 +19,119 @@
 extern "C" {
 #endif
 
-/* Why there is no seat. Decide by the code, and show people the message and the advice.
- * Every function accepts NULL in place of an error. */
+/* Describes why a call failed or a seat was lost. Use the code in your program's logic, and show
+ * the message and the advice to the user. Every function accepts NULL for its error argument. */
 typedef struct licet_error {
     char code[64];
     char message[1024];
     char advice[1024];
-    /* The seat is lost, but licet keeps asking for it. */
+    /* True if the loss is temporary, and licet keeps trying to get the seat back. */
     bool temporary;
 } licet_error;
 
-/* A place in the queue. */
+/* A position in the queue. */
 typedef struct licet_place {
-    int position; /* 1 is the first */
-    int ahead;
-    int estimate; /* in seconds, or -1 if nobody knows */
+    int position; /* starts at 1 */
+    int ahead;    /* the number of requests ahead of this one */
+    int estimate; /* the estimated wait in seconds, or -1 if unknown */
 } licet_place;
 
-/* What to ask for. Only the product is required; leave the rest zero. */
+/* A request for a seat. Only the product is required; set the other fields to zero for their
+ * defaults. */
 typedef struct licet_request {
     const char *product;
-    /* Your public key: PEM, or its line of base64. Without it, any server is believed. */
+    /* Your public key as a vendor, either as PEM or as just its base64 line. With it, only seats
+     * from contracts that you signed are accepted. Without it, any license server is trusted. */
     const char *vendor_key;
-    /* Your name, which prefers the connection file NAME.licet to default.licet. */
+    /* Your vendor name. If a connection file NAME.licet exists, it is used instead of
+     * default.licet. */
     const char *vendor;
-    /* A connection file to use instead of those in the usual places. */
+    /* The path of a connection file. By default, the standard locations are searched. */
     const char *connection;
-    /* The path of licet-seat, if it is not beside your plug-in or executable, nor in its bundle. */
+    /* The path of licet-seat. By default, the library looks next to your plug-in or executable, and
+     * in its macOS bundle. */
     const char *program;
-    /* The SHA-256 that licet-seat must have, in hex; or several, with spaces between them. */
+    /* The expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces. */
     const char *sha256;
 
-    const char *pool;
-    const char *user;   /* the login by default */
-    const char *client; /* the host's name by default */
+    const char *pool;   /* by default, the license server chooses */
+    const char *user;   /* by default, the login name */
+    const char *client; /* by default, the host name */
     const char *project;
     const char *cost_centre;
-    const char *released;      /* the date of your release, as in 2026-09-01 */
-    const char *const *groups; /* ends with NULL */
-    unsigned count;
-    unsigned ttl; /* in seconds */
+    const char *released;      /* your program's release date, such as 2026-09-01 */
+    const char *const *groups; /* the user's groups, terminated by NULL */
+    unsigned count;            /* the number of seats; by default 1 */
+    unsigned ttl;              /* the lease time in seconds; by default the pool's */
 
-    /* Wait in the queue if no seat is free. A borrow can't wait, and fails at once. */
+    /* Whether to wait in the queue if no seat is free. licet_borrow never waits. */
     bool wait;
-    /* licet_take calls this about ten times a second while it is in the queue. Return false to
-     * cancel, which gives the error "cancelled". */
+    /* Called by licet_take about ten times a second while the request is queued. Return false to
+     * stop waiting; licet_take then fails with the code "cancelled". */
     bool (*on_wait)(const licet_place *place, void *context);
 
-    /* If you set one of these, a thread of the library calls them. They must not close the seat.
-     * A forked process has no such thread, and asks licet_held. */
+    /* The following callbacks run on a thread that the library starts, and must not close the seat.
+     * They are not called in a forked process, which should poll licet_held instead.
+     *
+     * on_lost is called when the seat is lost, and on_regained when it is held again. */
     void (*on_lost)(const licet_error *error, void *context);
     void (*on_regained)(void *context);
-    /* The seat will be taken back in so many seconds, unless you call licet_active. */
+    /* Called when the seat is idle. It will be released after the given number of seconds, unless
+     * you call licet_active. */
     void (*on_idle)(int seconds, void *context);
-    /* A sentence for the user: the site is cut off, the seat will soon end, or all is well again.
-     * Without this callback, it goes to standard error. */
+    /* Called with a message to show to the user: a network outage has begun or is over, or the seat
+     * or its license is about to expire. Without this callback, the message is written to standard
+     * error. */
     void (*on_notice)(const char *message, void *context);
+    /* Passed to every callback. */
     void *context;
 } licet_request;
 
+/* A seat that renews itself until it is closed. */
 typedef struct licet_seat licet_seat;
 
-/* Takes a seat, or uses a borrowed one, and keeps it until licet_close. Returns NULL on failure. */
+/* Checks out a seat, or uses a borrowed one, and holds it until licet_close. Returns NULL on
+ * failure. */
 licet_seat *licet_take(const licet_request *request, licet_error *error);
 
-/* Says whether the seat may be used now. It answers at once, except that it waits up to two seconds
- * for a confirmation that is overdue, as after a sleep. */
+/* Returns whether the seat may be used now. It normally returns immediately, but waits up to two
+ * seconds if a confirmation from licet-seat is overdue, for example after the computer has
+ * slept. */
 bool licet_held(licet_seat *seat, licet_error *error);
 
-/* Reports that the user did something. It is cheap enough for every key press. */
+/* Reports user activity, so that the seat is not released as idle. It is cheap enough to call on
+ * every key press. */
 void licet_active(licet_seat *seat);
 
-/* Copies one of the vendor's values from the contract. Returns its full length, as snprintf does,
- * or -1 if there is no such value. */
+/* Copies one of the contract's custom values into text. Returns the value's full length, as
+ * snprintf does, or -1 if there is no such value. */
 int licet_value(licet_seat *seat, const char *name, char *text, size_t size);
 
-/* The same for the seat's "pool", "lease" and "count", for when a borrowed seat "expires", and for
- * "cut_until": while the site is cut off, the time until which the seat lasts (RFC 3339).
- * A trial's seat has "trial". If its contract or pool has an end, a seat has "contract_ends"
- * (RFC 3339) and "days_left", rounded up. */
+/* Like licet_value, but copies a detail of the seat. Times are in RFC 3339 format. The names are:
+ *
+ *   pool, lease, count  the seat's pool, its lease number and the number of seats
+ *   expires             for a borrowed seat, when it expires
+ *   cut_until           during a network outage, the time until which the seat stays valid
+ *   trial               present if the seat belongs to a trial
+ *   contract_ends       when the contract or pool expires, if it does
+ *   days_left           the number of days until contract_ends, rounded up */
 int licet_detail(licet_seat *seat, const char *name, char *text, size_t size);
 
-/* Returns the seat and frees it, within five seconds. It accepts NULL. */
+/* Releases the seat and frees its memory. This takes at most five seconds. seat may be NULL. */
 void licet_close(licet_seat *seat);
 
+/* The buffer size for a time in RFC 3339 format. */
 #define LICET_TIME_SIZE 40
 
-/* As the days of a borrow: as many as the pool and the contract allow. */
+/* Pass this as days to borrow a seat for as long as the pool and the contract allow. */
 #define LICET_LONGEST 3650u
 
-/* Borrows a seat, so that licet_take needs no network for so many days. Unless expires is NULL, it
- * gets the end of the borrow (RFC 3339), and must have room for LICET_TIME_SIZE bytes. */
+/* Borrows a seat for the given number of days, during which licet_take works offline. Returns false
+ * on failure. Unless expires is NULL, it receives the expiry time (RFC 3339), and must have room
+ * for LICET_TIME_SIZE bytes. */
 bool licet_borrow(const licet_request *request, unsigned days, char *expires, licet_error *error);
 
-/* Gives a borrowed seat back early. */
+/* Returns a borrowed seat before it expires. The result is false on failure. */
 bool licet_return_borrow(const licet_request *request, licet_error *error);
 
 #ifdef __cplusplus

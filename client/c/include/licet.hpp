@@ -1,4 +1,5 @@
-// Seats of a licet cluster for programs in C++11 and later. licet.h explains the details.
+// The C++ client library for licet, a floating-license server. It needs C++11 or later, and wraps
+// the C library. See licet.h for details.
 #ifndef LICET_HPP
 #define LICET_HPP
 
@@ -13,21 +14,23 @@
 
 namespace licet {
 
-// Why there is no seat. Decide by code(), and show people what() and advice().
+// Describes why a call failed or a seat was lost. Use code() in your program's logic, and show
+// what() and advice() to the user.
 class error : public std::runtime_error {
 public:
     explicit error(const licet_error &e) : std::runtime_error(e.message), error_(e) {}
     std::string code() const { return error_.code; }
     std::string advice() const { return error_.advice; }
-    // The seat is lost, but licet keeps asking for it.
+    // Returns true if the loss is temporary, and licet keeps trying to get the seat back.
     bool temporary() const noexcept { return error_.temporary; }
 
 private:
     licet_error error_;
 };
 
-// What to ask for: the fields of licet_request, whose texts must live until the seat is taken.
-// Its callbacks are called with its context, as in C, and before those of licet::callbacks.
+// A request for a seat, with the fields of licet_request. Its strings must stay valid until the
+// seat is checked out. Its C callbacks are called with its context, before the corresponding ones
+// in licet::callbacks.
 struct request : licet_request {
     // cppcheck-suppress uninitDerivedMemberVar ; licet_request() sets all to zero
     explicit request(const char *name, const char *key = nullptr) : licet_request() {
@@ -36,10 +39,12 @@ struct request : licet_request {
     }
 };
 
+// A position in the queue.
 using place = licet_place;
 
-// What a seat tells you. All but on_wait run on the library's thread, and must neither throw nor
-// close the seat. on_wait cancels by returning false, or by throwing.
+// Callbacks for a seat's events; see licet_request. All except on_wait run on the library's thread,
+// and must not throw or close the seat. To stop waiting in the queue, return false from on_wait or
+// throw.
 struct callbacks {
     std::function<bool(const place &)> on_wait;
     std::function<void(const error &)> on_lost;
@@ -51,7 +56,7 @@ struct callbacks {
 // A seat, held from construction to destruction. It can be moved, but not copied.
 class seat {
 public:
-    // Throws error if there is no seat.
+    // Checks out a seat, or uses a borrowed one. Throws licet::error on failure.
     explicit seat(licet_request wanted, callbacks tell = {}) : state_(new state(wanted, std::move(tell))) {
         state_->connect(wanted);
         licet_error e;
@@ -60,24 +65,26 @@ public:
         if (!state_->handle) throw error(e);
     }
 
+    // Returns whether the seat may be used now; see licet_held.
     bool held() const noexcept { return licet_held(get(), nullptr); }
 
-    // Throws error unless the seat is held.
+    // Throws licet::error unless the seat is held.
     void check() const {
         licet_error e;
         if (!licet_held(get(), &e)) throw error(e);
     }
 
-    // Reports that the user did something.
+    // Reports user activity, so that the seat is not released as idle.
     void active() const noexcept { licet_active(get()); }
 
-    // One of the vendor's values from the contract, or "".
+    // Returns one of the contract's custom values, or "" if there is no such value.
     std::string value(const std::string &name) const { return detail("value." + name); }
 
-    // Whether the seat is a trial's.
+    // Returns whether the seat belongs to a trial.
     bool trial() const { return !detail("trial").empty(); }
 
-    // The seat's "pool", "contract_ends", "days_left" and so on (see licet_detail); or "".
+    // Returns a detail of the seat, such as "pool" or "days_left" (see licet_detail), or "" if
+    // there is no such detail.
     std::string detail(const std::string &name) const {
         for (std::string text(64, 0);;) {
             const int length = licet_detail(get(), name.c_str(), &text[0], text.size());
@@ -87,7 +94,7 @@ public:
         }
     }
 
-    // Returns the seat before the destructor does.
+    // Releases the seat now instead of in the destructor.
     void close() noexcept { state_.reset(); }
 
 private:
@@ -147,10 +154,11 @@ private:
     std::unique_ptr<state> state_;
 };
 
-// As the days of a borrow: as many as the pool and the contract allow.
+// Pass this as days to borrow a seat for as long as the pool and the contract allow.
 constexpr unsigned longest = LICET_LONGEST;
 
-// Borrows a seat, so that a seat needs no network for so many days. Returns the end (RFC 3339).
+// Borrows a seat for the given number of days, during which licet::seat works offline. Returns the
+// expiry time (RFC 3339). Throws licet::error on failure.
 inline std::string borrow(const licet_request &wanted, unsigned days) {
     licet_error e;
     char expires[LICET_TIME_SIZE];
@@ -158,7 +166,7 @@ inline std::string borrow(const licet_request &wanted, unsigned days) {
     return expires;
 }
 
-// Gives a borrowed seat back early.
+// Returns a borrowed seat before it expires. Throws licet::error on failure.
 inline void return_borrow(const licet_request &wanted) {
     licet_error e;
     if (!licet_return_borrow(&wanted, &e)) throw error(e);

@@ -28,7 +28,7 @@
 #include "posix.h"
 #endif
 
-static const char reinstall[] = "Install the application again, or ask its vendor.";
+static const char reinstall[] = "Reinstall the application, or contact its vendor.";
 
 struct licet_seat {
     child child;
@@ -142,7 +142,7 @@ static void hear(licet_seat *s, const char *line) {
         field(line, "", "message", s->notice, sizeof s->notice);
         if (!s->request.on_notice) fprintf(stderr, "%s\n", s->notice);
     } else if (begins(line, "closed")) {
-        fail(&s->loss, "closed", "The seat was returned.", "Take a new one.");
+        fail(&s->loss, "closed", "The seat was released.", "Check out a new seat.");
     }
 }
 
@@ -150,8 +150,8 @@ static void hear(licet_seat *s, const char *line) {
 static bool check_pipe(const licet_seat *s, licet_error *error) {
     return child_is_connected(&s->child) ||
            fail(error, "program_ended",
-                "The application has closed its pipe to licet-seat, which keeps the seat.",
-                "Start the application again, and tell its vendor.");
+                "The application has closed its pipe to licet-seat, its license helper.",
+                "Restart the application, and report this to its vendor.");
 }
 
 /* Takes the lock, and reads all that the child has said. */
@@ -164,8 +164,8 @@ static void lock_and_read(licet_seat *s) {
         if (n < 0) {
             s->ended = true;
             if (!s->loss.code[0] || s->loss.temporary) {
-                fail(&s->loss, "program_ended", "licet-seat, which keeps the seat, has ended.",
-                     "Start the application again.");
+                fail(&s->loss, "program_ended", "The license helper licet-seat has exited.",
+                     "Restart the application.");
             }
             child_end(&s->child);
             return;
@@ -255,7 +255,7 @@ static bool find_program(char path[PATH_SIZE], licet_error *error) {
     char file[PATH_SIZE], why[PATH_SIZE + 32] = "the application's directory is unknown";
     if (library_path(file)) {
         if (find_near(file, path)) return true;
-        snprintf(why, sizeof why, "it is not beside %s", file);
+        snprintf(why, sizeof why, "it was not found next to %s", file);
     }
     return (host_path(file) && find_near(file, path)) ||
            fail_program(error, "no_program", PROGRAM, why);
@@ -273,7 +273,7 @@ static bool check_program(const char *path, const char *digests, licet_error *er
         while (same < 64 && tolower((unsigned char)digests[same]) == digest[same]) same++;
         if (same == 64) return true;
     }
-    return fail_program(error, "wrong_program", path, "it is not the one that the vendor shipped");
+    return fail_program(error, "wrong_program", path, "it is not the file that the vendor shipped");
 }
 
 static bool start_program(child *c, const licet_request *r, licet_error *error) {
@@ -373,7 +373,7 @@ licet_seat *licet_take(const licet_request *request, licet_error *error) {
 }
 
 bool licet_held(licet_seat *seat, licet_error *error) {
-    if (!seat) return fail(error, "closed", "There is no seat.", "Take a new one.");
+    if (!seat) return fail(error, "closed", "There is no seat.", "Check out a new seat.");
     for (;; child_await(&seat->child, 50)) {
         if (!check_pipe(seat, error)) return false;
         lock_and_read(seat);
@@ -386,7 +386,7 @@ bool licet_held(licet_seat *seat, licet_error *error) {
         if (overdue) break;
     }
     fail(error, "unconfirmed", "The seat was not confirmed in time.",
-         "Check the network, and that licet-seat is not stopped.");
+         "Check your network, and that licet-seat is not suspended.");
     if (error) error->temporary = true;
     return false;
 }

@@ -107,7 +107,7 @@ namespace Licet
                     {
                         return new LicetException("unconfirmed",
                             "The seat was not confirmed in time.",
-                            "Check the network, and that licet-seat is not stopped.", true);
+                            "Check your network, and that licet-seat is not suspended.", true);
                     }
 
                     Monitor.Wait(gate, 50);
@@ -163,7 +163,7 @@ namespace Licet
         }
 
         private static LicetException Returned() =>
-            new LicetException("closed", "The seat was returned.", "Take a new one.");
+            new LicetException("closed", "The seat was released.", "Check out a new seat.");
 
         private void AwaitGrant(IProgress<Place> progress, CancellationToken cancellation)
         {
@@ -245,8 +245,8 @@ namespace Licet
                 if (loss == null || loss.IsTemporary)
                 {
                     loss = new LicetException("program_ended",
-                        "licet-seat, which keeps the seat, has ended.",
-                        "Start the application again.");
+                        "The license helper licet-seat has exited.",
+                        "Restart the application.");
                 }
 
                 Monitor.PulseAll(gate);

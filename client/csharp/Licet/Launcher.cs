@@ -22,7 +22,7 @@ namespace Licet
                     request.Sha256.IndexOf(Digest(path), StringComparison.OrdinalIgnoreCase) < 0)
                 {
                     throw Unusable(
-                        "wrong_program", path, "it is not the one that the vendor shipped");
+                        "wrong_program", path, "it is not the file that the vendor shipped");
                 }
 
                 return Process.Start(new ProcessStartInfo(path, "keep 1")
@@ -82,7 +82,7 @@ namespace Licet
         private static LicetException Unusable(string code, string path, string why)
         {
             return new LicetException(code, path + " can't be used: " + why.TrimEnd('.') + ".",
-                "Install the application again, or ask its vendor.");
+                "Reinstall the application, or contact its vendor.");
         }
     }
 }

@@ -3,7 +3,8 @@ using System;
 namespace Licet
 {
     /// <summary>
-    /// Why there is no seat. Decide by the code, and show people the message and the advice.
+    /// Describes why a call failed or a seat was lost. Use <see cref="Code"/> in your program's
+    /// logic, and show the message and <see cref="Advice"/> to the user.
     /// </summary>
     public sealed class LicetException : Exception
     {
@@ -15,13 +16,15 @@ namespace Licet
             IsTemporary = temporary;
         }
 
-        /// <summary>A stable name for what happened, such as <c>pool_full</c>.</summary>
+        /// <summary>A stable error code, such as <c>pool_full</c>.</summary>
         public string Code { get; }
 
-        /// <summary>What the user can do.</summary>
+        /// <summary>What the user can do about the error.</summary>
         public string Advice { get; }
 
-        /// <summary>The seat is lost, but licet keeps asking for it.</summary>
+        /// <summary>
+        /// Whether the loss is temporary, and licet keeps trying to get the seat back.
+        /// </summary>
         public bool IsTemporary { get; }
     }
 }

@@ -2,7 +2,7 @@ using System;
 
 namespace Licet
 {
-    /// <summary>A place in the queue.</summary>
+    /// <summary>A position in the queue.</summary>
     public sealed class Place
     {
         internal Place(Line line)
@@ -15,13 +15,13 @@ namespace Licet
             }
         }
 
-        /// <summary>The position; 1 is the first.</summary>
+        /// <summary>The position, starting at 1.</summary>
         public int Position { get; }
 
-        /// <summary>How many are ahead.</summary>
+        /// <summary>The number of requests ahead of this one.</summary>
         public int Ahead { get; }
 
-        /// <summary>How long the wait may take, if anybody knows.</summary>
+        /// <summary>The estimated wait, or null if it is unknown.</summary>
         public TimeSpan? Estimate { get; }
     }
 }

@@ -5,12 +5,12 @@ using System.Text;
 
 namespace Licet
 {
-    /// <summary>What to ask for. Only the product is required.</summary>
+    /// <summary>A request for a seat. Only the product is required.</summary>
     public sealed class Request
     {
         private const int LongestLine = 65536;
 
-        /// <summary>Begins a request for a product.</summary>
+        /// <summary>Creates a request for a product.</summary>
         public Request(string product)
         {
             Product = product;
@@ -20,34 +20,41 @@ namespace Licet
         public string Product { get; }
 
         /// <summary>
-        /// Your public key: PEM, or its line of base64. Without it, any server is believed.
+        /// Your public key as a vendor, either as PEM or as just its base64 line. With it, only
+        /// seats from contracts that you signed are accepted. Without it, any license server is
+        /// trusted.
         /// </summary>
         public string VendorKey { get; set; }
 
-        /// <summary>Your name, which prefers the file NAME.licet to default.licet.</summary>
+        /// <summary>
+        /// Your vendor name. If a connection file NAME.licet exists, it is used instead of
+        /// default.licet.
+        /// </summary>
         public string Vendor { get; set; }
 
-        /// <summary>A connection file to use instead of those in the usual places.</summary>
+        /// <summary>
+        /// The path of a connection file. By default, the standard locations are searched.
+        /// </summary>
         public string Connection { get; set; }
 
         /// <summary>
-        /// The path of licet-seat, unless it is beside this assembly or the application, or in
-        /// its bundle.
+        /// The path of licet-seat. By default, the library looks next to this assembly, next to the
+        /// application, and in its macOS bundle.
         /// </summary>
         public string Program { get; set; }
 
         /// <summary>
-        /// The SHA-256 that licet-seat must have, in hex; or several, with spaces between them.
+        /// The expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces.
         /// </summary>
         public string Sha256 { get; set; }
 
-        /// <summary>The pool, instead of letting licet choose.</summary>
+        /// <summary>The pool. By default, the license server chooses one.</summary>
         public string Pool { get; set; }
 
-        /// <summary>The user, instead of the login.</summary>
+        /// <summary>The user. The default is the login name.</summary>
         public string User { get; set; }
 
-        /// <summary>The device, instead of the host's name.</summary>
+        /// <summary>The host. The default is this computer's host name.</summary>
         public string Client { get; set; }
 
         /// <summary>The project to connect to.</summary>
@@ -59,16 +66,20 @@ namespace Licet
         /// <summary>The user's groups.</summary>
         public ICollection<string> Groups { get; } = new List<string>();
 
-        /// <summary>The date of your release.</summary>
+        /// <summary>
+        /// The release date of your program, which the contract's update period must cover.
+        /// </summary>
         public DateTime? Released { get; set; }
 
-        /// <summary>How many seats, if more than one.</summary>
+        /// <summary>The number of seats. The default is 1.</summary>
         public int? Count { get; set; }
 
-        /// <summary>A lease time other than the pool's.</summary>
+        /// <summary>The lease time. The default is the pool's.</summary>
         public TimeSpan? Ttl { get; set; }
 
-        /// <summary>Wait in the queue if no seat is free. A borrow can't wait.</summary>
+        /// <summary>
+        /// Whether to wait in the queue if no seat is free. Borrowing never waits.
+        /// </summary>
         public bool Wait { get; set; }
 
         internal byte[] Encode(string verb, int? days)

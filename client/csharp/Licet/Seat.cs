@@ -7,8 +7,9 @@ using System.Threading.Tasks;
 namespace Licet
 {
     /// <summary>
-    /// A seat that renews itself until it is disposed of. Any thread may use it. The program
-    /// licet-seat, which you ship beside yours, runs as a child process and does the talking.
+    /// A seat that renews itself until it is disposed of. It is thread-safe. The library runs the
+    /// helper program licet-seat as a child process, which talks to the license server and renews
+    /// the seat. Ship licet-seat next to your program.
     /// </summary>
     public sealed class Seat : IDisposable
     {
@@ -30,8 +31,8 @@ namespace Licet
         }
 
         /// <summary>
-        /// The seat is lost. Events come on the seat's own thread; but a handler that you add while
-        /// the seat is lost is called at once.
+        /// Occurs when the seat is lost. Events are raised on the seat's own thread. If you add a
+        /// handler while the seat is lost, it is called immediately.
         /// </summary>
         public event EventHandler<LicetException> Lost
         {
@@ -59,16 +60,20 @@ namespace Licet
             }
         }
 
-        /// <summary>A lost seat is held again.</summary>
+        /// <summary>Occurs when a lost seat is held again.</summary>
         public event EventHandler Regained;
 
-        /// <summary>The seat is taken back after this time, unless you report activity.</summary>
+        /// <summary>
+        /// Occurs when the seat is idle. It will be released after the given time, unless you call
+        /// <see cref="ReportActivity"/>.
+        /// </summary>
         public event EventHandler<TimeSpan> Idle;
 
         /// <summary>
-        /// A sentence for the user: the site is cut off, the seat will soon end, or all is well
-        /// again. Without a handler, it goes to standard error, and the first handler that you add
-        /// gets the latest one at once.
+        /// Occurs with a message to show to the user: a network outage has begun or is over, or the
+        /// seat or its license is about to expire. Without a handler, the message is written to
+        /// standard error, and the first handler that you add immediately receives the latest
+        /// message.
         /// </summary>
         public event EventHandler<string> Notice
         {
@@ -97,16 +102,20 @@ namespace Licet
             }
         }
 
-        /// <summary>As the days of a borrow: as many as the pool and the contract allow.</summary>
+        /// <summary>
+        /// Pass this as the number of days to borrow a seat for as long as the pool and the
+        /// contract allow.
+        /// </summary>
         public static int Longest => 3650;
 
         /// <summary>
-        /// Whether the seat may be used now. It answers at once, except that it waits up to two
-        /// seconds for a confirmation that is overdue, as after a sleep.
+        /// Whether the seat may be used now. It normally returns immediately, but waits up to two
+        /// seconds if a confirmation from licet-seat is overdue, for example after the computer has
+        /// slept.
         /// </summary>
         public bool IsHeld => child.Verdict() == null;
 
-        /// <summary>The vendor's values from the contract.</summary>
+        /// <summary>The contract's custom values, such as the product's edition.</summary>
         public IReadOnlyDictionary<string, string> Values => child.Grant.Fields
             .Where(field => field.Key.StartsWith(ValuePrefix, StringComparison.Ordinal))
             .ToDictionary(field => field.Key.Substring(ValuePrefix.Length), field => field.Value);
@@ -114,30 +123,34 @@ namespace Licet
         /// <summary>The pool that the seat comes from.</summary>
         public string Pool => child.Grant["pool"];
 
-        /// <summary>When the borrow ends, if the seat is borrowed.</summary>
+        /// <summary>When the borrowed seat expires, or null if it is not borrowed.</summary>
         public DateTimeOffset? BorrowedUntil => child.Grant.Moment("expires");
 
-        /// <summary>Whether the seat is a trial's.</summary>
+        /// <summary>Whether the seat belongs to a trial.</summary>
         public bool IsTrial => child.Grant["trial"] != null;
 
-        /// <summary>When the seat's contract or pool ends, if an end is known.</summary>
+        /// <summary>
+        /// When the seat's contract or pool expires, or null if no expiry is known.
+        /// </summary>
         public DateTimeOffset? ContractEnds => child.Grant.Moment("contract_ends");
 
-        /// <summary>Until when the seat lasts, if its site is cut off.</summary>
+        /// <summary>
+        /// During a network outage, the time until which the seat stays valid. Otherwise null.
+        /// </summary>
         public DateTimeOffset? CutUntil => child.Grant.Moment("cut_until");
 
-        /// <summary>Takes a seat, or uses a borrowed one.</summary>
-        /// <param name="request">What to ask for.</param>
-        /// <param name="progress">Gets each new place in the queue.</param>
-        /// <param name="cancellation">Leaves the queue.</param>
-        /// <exception cref="LicetException">There is no seat.</exception>
+        /// <summary>Checks out a seat, or uses a borrowed one.</summary>
+        /// <param name="request">The seat to check out.</param>
+        /// <param name="progress">Receives each new position in the queue.</param>
+        /// <param name="cancellation">Cancels the wait and leaves the queue.</param>
+        /// <exception cref="LicetException">No seat could be checked out.</exception>
         public static Seat Take(Request request, IProgress<Place> progress = null,
             CancellationToken cancellation = default(CancellationToken))
         {
             return new Seat(Child.Ask("take", request, null, progress, cancellation));
         }
 
-        /// <summary>Does what <see cref="Take"/> does, without blocking the caller.</summary>
+        /// <summary>The asynchronous version of <see cref="Take"/>.</summary>
         public static Task<Seat> TakeAsync(Request request, IProgress<Place> progress = null,
             CancellationToken cancellation = default(CancellationToken))
         {
@@ -145,8 +158,11 @@ namespace Licet
                 cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
 
-        /// <summary>Borrows a seat, so that <see cref="Take"/> needs no network.</summary>
-        /// <returns>The end of the borrow.</returns>
+        /// <summary>
+        /// Borrows a seat for the given number of days, during which <see cref="Take"/> works
+        /// offline.
+        /// </summary>
+        /// <returns>When the borrowed seat expires.</returns>
         public static DateTimeOffset Borrow(Request request, int days)
         {
             using (Child done = Child.Ask("borrow", request, days, null, CancellationToken.None))
@@ -155,7 +171,7 @@ namespace Licet
             }
         }
 
-        /// <summary>Gives a borrowed seat back early.</summary>
+        /// <summary>Returns a borrowed seat before it expires.</summary>
         public static void ReturnBorrow(Request request)
         {
             Child.Ask("return", request, null, null, CancellationToken.None).Dispose();
@@ -171,10 +187,15 @@ namespace Licet
             }
         }
 
-        /// <summary>Says that the user did something. Call it as often as you like.</summary>
+        /// <summary>
+        /// Reports user activity, so that the seat is not released as idle. It is cheap enough to
+        /// call on every key press.
+        /// </summary>
         public void ReportActivity() => child.ReportActivity();
 
-        /// <summary>Returns the seat, within five seconds. Further calls do nothing.</summary>
+        /// <summary>
+        /// Releases the seat, which takes at most five seconds. Further calls do nothing.
+        /// </summary>
         public void Dispose() => child.Dispose();
 
         private void Watch()

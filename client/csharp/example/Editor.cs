@@ -1,8 +1,8 @@
 using System;
 using Licet;
 
-// An editor that waits for a seat, and repeats what you type while it has one.
-// Its argument is the vendor's public key, which a real program has built in.
+// An example editor that waits for a seat, and echoes your input while it holds the seat.
+// The argument is the vendor's public key. A real program would have the key built in.
 internal static class Editor
 {
     private static int Main(string[] args)

@@ -3,11 +3,11 @@ import licet.LicetException;
 import licet.Request;
 import licet.Seat;
 
-/** An editor that waits for a seat, and repeats what you type while it has one. */
+/** An example editor that waits for a seat, and echoes your input while it holds the seat. */
 public final class Editor {
   private Editor() {}
 
-  /** Its argument is the vendor's public key, which a real program has built in. */
+  /** The argument is the vendor's public key. A real program would have the key built in. */
   public static void main(String[] args) throws InterruptedException {
     Request request = new Request("editor").vendorKey(args.length > 0 ? args[0] : null);
     request.onLost(Editor::show);

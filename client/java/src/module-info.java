@@ -1,4 +1,4 @@
-/** Seats of a licet cluster for programs in Java. */
+/** The Java client library for licet, a floating-license server. */
 module licet {
   exports licet;
 }

@@ -1,6 +1,6 @@
-"""An editor that waits for a seat, and repeats what you type while it has one.
+"""An example editor that waits for a seat, and echoes your input while it holds the seat.
 
-Its argument is the vendor's public key, which a real program has built in.
+The argument is the vendor's public key. A real program would have the key built in.
 """
 
 import sys

@@ -1,11 +1,12 @@
-"""Seats of a licet cluster for programs in Python.
+"""The Python client library for licet, a floating-license server.
 
     with licet.seat("cad", vendor_key=KEY) as seat:
         ...
 
 For asyncio, import licet.aio.
 
-The program licet-seat, which is part of this package, runs as a child process and does the talking.
+The package includes the helper program licet-seat. It runs as a child process, talks to the
+license server and renews the seat.
 """
 
 from ._protocol import Error, Place, Request

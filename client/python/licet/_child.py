@@ -65,12 +65,12 @@ class Child:
         with self.changed:
             while True:
                 if self.closed:
-                    return Error("closed", "The seat was returned.", "Take a new one.")
+                    return Error("closed", "The seat was released.", "Check out a new seat.")
                 if not self._connected():
                     return Error(
                         "program_ended",
-                        "The application has closed its pipe to licet-seat, which keeps the seat.",
-                        "Start the application again, and tell its vendor.")
+                        "The application has closed its pipe to licet-seat, its license helper.",
+                        "Restart the application, and report this to its vendor.")
                 if not self._reading:
                     self._read_board()
                 if self.loss or self._confirmed():
@@ -79,7 +79,7 @@ class Child:
                     self._grace = time.monotonic() + _GRACE
                 if not patient or time.monotonic() >= self._grace:
                     return Error("unconfirmed", "The seat was not confirmed in time.",
-                                 "Check the network, and that licet-seat is not stopped.", True)
+                                 "Check your network, and that licet-seat is not suspended.", True)
                 self.changed.wait(0.05)
 
     def report_activity(self) -> None:
@@ -149,8 +149,8 @@ class Child:
                 self.ended = True
                 if not self.loss or self.loss.temporary:
                     self.loss = Error("program_ended",
-                                      "licet-seat, which keeps the seat, has ended.",
-                                      "Start the application again.")
+                                      "The license helper licet-seat has exited.",
+                                      "Restart the application.")
                 self._tell()
                 self._output.close()
                 if self._board:
@@ -175,7 +175,7 @@ class Child:
         elif word == "notice":
             self.notice = fields.get("message", "")
         elif word == "closed":
-            self.loss = Error("closed", "The seat was returned.", "Take a new one.")
+            self.loss = Error("closed", "The seat was released.", "Check out a new seat.")
 
     def _tell(self) -> None:
         self.changed.notify_all()

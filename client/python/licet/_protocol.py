@@ -17,14 +17,17 @@ LONGEST_LINE = 65536
 
 
 class Error(Exception):
-    """Why there is no seat. Decide by the code, and show people the message and the advice."""
+    """Describes why a call failed or a seat was lost.
+
+    Use `code` in your program's logic, and show `message` and `advice` to the user.
+    """
 
     def __init__(self, code: str, message: str, advice: str, temporary: bool = False) -> None:
         super().__init__(code, message, advice, temporary)
         self.code = code
         self.message = message
         self.advice = advice
-        #: The seat is lost, but licet keeps asking for it.
+        #: True if the loss is temporary, and licet keeps trying to get the seat back.
         self.temporary = temporary
 
     def __str__(self) -> str:
@@ -32,7 +35,11 @@ class Error(Exception):
 
 
 class Place(NamedTuple):
-    """A place in the queue. The first position is 1, and the estimate is in seconds."""
+    """A position in the queue.
+
+    `position` starts at 1, and `ahead` is the number of requests ahead of this one. `estimate` is
+    the estimated wait in seconds, or None if it is unknown.
+    """
 
     position: int
     ahead: int
@@ -40,30 +47,37 @@ class Place(NamedTuple):
 
 
 class Request(TypedDict, total=False):
-    """The keyword arguments that say what to ask for. All are optional."""
+    """The keyword arguments that describe a request for a seat. All are optional."""
 
-    #: Your public key: PEM, or its line of base64. Without it, any server is believed.
+    #: Your public key as a vendor, either as PEM or as just its base64 line. With it, only seats
+    #: from contracts that you signed are accepted. Without it, any license server is trusted.
     vendor_key: str | Sequence[str] | None
-    #: Your name, which prefers the connection file NAME.licet to default.licet.
+    #: Your vendor name. If a connection file NAME.licet exists, it is used instead of
+    #: default.licet.
     vendor: str | None
-    #: A connection file to use instead of those in the usual places.
+    #: The path of a connection file. By default, the standard locations are searched.
     connection: str | os.PathLike[str] | None
-    #: The path of licet-seat, instead of the one in this package or beside the application.
+    #: The path of licet-seat. By default, it is found in this package or next to the application.
     program: str | os.PathLike[str] | None
-    #: The SHA-256 that licet-seat must have, in hex; or several, with spaces between them.
+    #: The expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces.
     sha256: str | None
+    #: The pool. By default, the license server chooses one.
     pool: str | None
-    #: The login by default.
+    #: The user. The default is the login name.
     user: str | None
-    #: The host's name by default.
+    #: The host. The default is this computer's host name.
     client: str | None
+    #: The project to connect to.
     project: str | None
+    #: The cost centre to charge.
     cost_centre: str | None
+    #: The user's groups.
     groups: Iterable[str] | None
-    #: The date of your release.
+    #: The release date of your program, which the contract's update period must cover.
     released: datetime.date | str | None
+    #: The number of seats. The default is 1.
     count: int | None
-    #: In seconds.
+    #: The lease time in seconds. The default is the pool's.
     ttl: int | None
 
 
@@ -116,14 +130,14 @@ def start(request: Request, stdin: int, stdout: int) -> subprocess.Popen[bytes]:
     if sys.platform == "win32":
         name, flags = "licet-seat.exe", subprocess.CREATE_NO_WINDOW
     path = os.path.abspath(request.get("program") or _find(name))
-    advice = "Install the application again, or ask its vendor."
+    advice = "Reinstall the application, or contact its vendor."
     digests = request.get("sha256")
     try:
         if digests is not None:
             with open(path, "rb") as file:
                 digest = hashlib.sha256(file.read()).hexdigest()
             if digest not in digests.lower():
-                message = f"{path} can't be used: it is not the one that the vendor shipped."
+                message = f"{path} can't be used: it is not the file that the vendor shipped."
                 raise Error("wrong_program", message, advice)
         return subprocess.Popen([path, "keep", "1"], stdin=stdin, stdout=stdout,
                                 stderr=subprocess.DEVNULL, creationflags=flags)

@@ -1,4 +1,4 @@
-"""What an application calls."""
+"""The blocking API."""
 
 from __future__ import annotations
 
@@ -17,23 +17,26 @@ from ._protocol import Error, Place, Request
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-#: As the days of a borrow: as many as the pool and the contract allow.
+#: Pass this as `days` to borrow a seat for as long as the pool and the contract allow.
 LONGEST = 3650
 
 
 class SeatBase:
-    """What a seat does without waiting, with asyncio or without."""
+    """The non-blocking members that licet.Seat and licet.aio.Seat share."""
 
     def __init__(self, child: Child) -> None:
         self._child = child
 
     def active(self) -> None:
-        """Report that the user did something. It is cheap enough for every key press."""
+        """Report user activity, so that the seat is not released as idle.
+
+        This is cheap enough to call on every key press.
+        """
         self._child.report_activity()
 
     @property
     def values(self) -> dict[str, str]:
-        """The vendor's values from the contract."""
+        """The contract's custom values, such as the product's edition."""
         return {name.removeprefix("value."): text
                 for name, text in (self._child.grant or {}).items() if name.startswith("value.")}
 
@@ -44,42 +47,42 @@ class SeatBase:
 
     @property
     def borrowed_until(self) -> datetime.datetime | None:
-        """When the borrow ends, or None if the seat is not borrowed."""
+        """When the borrowed seat expires, or None if the seat is not borrowed."""
         expires = (self._child.grant or {}).get("expires")
         return _moment(expires) if expires else None
 
     @property
     def trial(self) -> bool:
-        """Whether the seat is a trial's."""
+        """Whether the seat belongs to a trial."""
         return "trial" in (self._child.grant or {})
 
     @property
     def contract_ends(self) -> datetime.datetime | None:
-        """When the seat's contract or pool ends, or None if no end is known."""
+        """When the seat's contract or pool expires, or None if no expiry is known."""
         ends = (self._child.grant or {}).get("contract_ends")
         return _moment(ends) if ends else None
 
     @property
     def cut_until(self) -> datetime.datetime | None:
-        """Until when the seat lasts while its site is cut off, or None if all is well."""
+        """During a network outage, the time until which the seat stays valid. Otherwise None."""
         until = (self._child.grant or {}).get("cut_until")
         return _moment(until) if until else None
 
 
 class Seat(SeatBase):
-    """A seat that renews itself until it is closed. Any thread may use it.
+    """A seat that renews itself until it is closed. It is thread-safe.
 
-    After a fork, each process has a copy that stays true. The seat is returned when the process
-    that took it closes it, or when all have ended. A process that closes all its descriptors has
-    no seat any more.
+    After a fork, each process has a copy of the seat that stays up to date. The seat is released
+    when the process that checked it out closes it, or when all of the processes have exited. A
+    process that closes all its file descriptors loses its seat.
     """
 
     @property
     def held(self) -> bool:
         """Whether the seat may be used now.
 
-        It answers at once, except that it waits up to two seconds for a confirmation that is
-        overdue, as after a sleep.
+        This normally returns immediately, but waits up to two seconds if a confirmation from
+        licet-seat is overdue, for example after the computer has slept.
         """
         return self._child.verdict() is None
 
@@ -90,7 +93,7 @@ class Seat(SeatBase):
             raise Error(*loss.args)
 
     def close(self) -> None:
-        """Return the seat, within five seconds. Further calls do nothing."""
+        """Release the seat, which takes at most five seconds. Further calls do nothing."""
         self._child.close()
 
     def __enter__(self) -> Seat:
@@ -113,16 +116,17 @@ def seat(
     on_notice: Callable[[str], object] | None = None,
     **request: Unpack[Request],
 ) -> Seat:
-    """Take a seat, or use a borrowed one. Raise Error if there is none.
+    """Check out a seat, or use a borrowed one. Raise Error on failure.
 
-    With `wait`, join the queue if no seat is free; `on_wait` then gets each new place, on the
-    caller's thread. The wait ends with the error "cancelled" after `timeout` seconds or when
-    `cancel` is set, and also with any exception, such as KeyboardInterrupt.
+    With `wait`, join the queue if no seat is free. `on_wait` then receives each new position, on
+    the caller's thread. The wait fails with the code "cancelled" after `timeout` seconds or when
+    `cancel` is set. Any exception, such as KeyboardInterrupt, also ends the wait.
 
-    The other callbacks run on a thread of this package. `on_idle` gets the seconds after which
-    the seat is taken back, unless `Seat.active` is called. `on_notice` gets a sentence for the
-    user: the site is cut off, the seat will soon end, or all is well again. Without it, the
-    logger "licet" gets a warning.
+    The other callbacks run on a background thread. `on_lost` is called when the seat is lost, and
+    `on_regained` when it is held again. `on_idle` receives the number of seconds after which an
+    idle seat will be released, unless you call `Seat.active`. `on_notice` receives a message to
+    show to the user: a network outage has begun or is over, or the seat or its license is about to
+    expire. Without `on_notice`, the message is logged as a warning to the logger "licet".
     """
     if any(map(inspect.iscoroutinefunction, (on_wait, on_lost, on_regained, on_idle, on_notice))):
         raise TypeError("licet.seat can't await a callback. Use licet.aio.seat.")
@@ -140,7 +144,7 @@ def seat(
 
 
 def borrow(product: str, days: int, **request: Unpack[Request]) -> datetime.datetime:
-    """Borrow a seat, so that `seat` needs no network for so many days. Return the end."""
+    """Borrow a seat for `days` days, during which `seat` works offline. Return the expiry time."""
     child = Child("borrow", request, product=product, days=days)
     grant = _await_grant(child)
     child.close()
@@ -148,7 +152,7 @@ def borrow(product: str, days: int, **request: Unpack[Request]) -> datetime.date
 
 
 def return_borrow(product: str, **request: Unpack[Request]) -> None:
-    """Give a borrowed seat back early."""
+    """Return a borrowed seat before it expires."""
     child = Child("return", request, product=product)
     _await_grant(child)
     child.close()

@@ -1,4 +1,4 @@
-"""Seats for programs that use asyncio. Nothing here blocks the event loop.
+"""The asyncio API. Nothing in this module blocks the event loop.
 
     async with licet.aio.seat("cad", vendor_key=KEY) as seat:
         await seat.check()
@@ -27,15 +27,18 @@ __all__ = ["Seat", "borrow", "return_borrow", "seat"]
 
 
 class Seat(_seat.SeatBase):
-    """A seat that renews itself until its `async with` ends."""
+    """A seat that renews itself until its `async with` block exits."""
 
     @property
     def held(self) -> bool:
-        """Whether the seat may be used now. It is false while a confirmation is overdue."""
+        """Whether the seat may be used now. False while a confirmation is overdue."""
         return self._child.verdict(patient=False) is None
 
     async def check(self) -> None:
-        """Raise Error unless the seat is held. Wait two seconds for an overdue confirmation."""
+        """Raise Error unless the seat is held.
+
+        If a confirmation from licet-seat is overdue, wait up to two seconds for it.
+        """
         if not self.held:
             await asyncio.to_thread(_seat.Seat(self._child).check)
 
@@ -53,10 +56,10 @@ async def seat(
     on_notice: Callable[[str], object] | None = None,
     **request: Unpack[Request],
 ) -> AsyncIterator[Seat]:
-    """Hold a seat as `licet.seat` does. To leave the queue, cancel the task.
+    """Check out and hold a seat, like `licet.seat`. To leave the queue, cancel the task.
 
-    The callbacks run on the event loop, and may be coroutine functions. The logger "licet" gets
-    their exceptions.
+    The callbacks run on the event loop, and may be coroutine functions. Their exceptions are logged
+    to the logger "licet".
     """
     loop, cancel = asyncio.get_running_loop(), threading.Event()
 
@@ -89,12 +92,12 @@ async def seat(
 
 
 async def borrow(product: str, days: int, **request: Unpack[Request]) -> datetime.datetime:
-    """Borrow a seat as `licet.borrow` does. The borrow goes on if the task is cancelled."""
+    """Borrow a seat, like `licet.borrow`. Cancelling the task does not cancel the request."""
     return await asyncio.to_thread(lambda: _seat.borrow(product, days, **request))
 
 
 async def return_borrow(product: str, **request: Unpack[Request]) -> None:
-    """Give a borrowed seat back early."""
+    """Return a borrowed seat before it expires."""
     await asyncio.to_thread(lambda: _seat.return_borrow(product, **request))
 
 

@@ -107,7 +107,7 @@ final class Child {
       }
       if (steadyMillis() >= grace || !pause()) {
         return new LicetException("unconfirmed", "The seat was not confirmed in time.",
-            "Check the network, and that licet-seat is not stopped.", true);
+            "Check your network, and that licet-seat is not suspended.", true);
       }
     }
     // A new one has the caller's stack trace.
@@ -132,7 +132,7 @@ final class Child {
         return;
       }
       closed = true;
-      loss = new LicetException("closed", "The seat was returned.", "Take a new one.");
+      loss = new LicetException("closed", "The seat was released.", "Check out a new seat.");
       notifyAll();
     }
     send("close\n".getBytes(UTF_8));
@@ -171,8 +171,8 @@ final class Child {
   private synchronized void end() {
     ended = true;
     if (loss == null || loss.isTemporary()) {
-      loss = new LicetException("program_ended", "licet-seat, which keeps the seat, has ended.",
-          "Start the application again.");
+      loss = new LicetException("program_ended", "The license helper licet-seat has exited.",
+          "Restart the application.");
     }
     notifyAll();
   }
@@ -203,7 +203,7 @@ final class Child {
         notice = fields.get("message");
         break;
       case "closed":
-        loss = new LicetException("closed", "The seat was returned.", "Take a new one.");
+        loss = new LicetException("closed", "The seat was released.", "Check out a new seat.");
         break;
       default:
         return;

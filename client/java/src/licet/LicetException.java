@@ -1,6 +1,9 @@
 package licet;
 
-/** Why there is no seat. Decide by the code, and show people the message and the advice. */
+/**
+ * Describes why a call failed or a seat was lost. Use the code in your program's logic, and show
+ * the message and the advice to the user.
+ */
 public final class LicetException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -19,17 +22,17 @@ public final class LicetException extends Exception {
     this(code, message, advice, false);
   }
 
-  /** Returns a stable name for what happened, such as "pool_full". */
+  /** Returns a stable error code, such as "pool_full". */
   public String getCode() {
     return code;
   }
 
-  /** Returns what the user can do. */
+  /** Returns what the user can do about the error. */
   public String getAdvice() {
     return advice;
   }
 
-  /** Says whether the seat is lost, but licet keeps asking for it. */
+  /** Returns whether the loss is temporary, and licet keeps trying to get the seat back. */
   public boolean isTemporary() {
     return temporary;
   }

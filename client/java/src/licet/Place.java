@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/** A place in the queue. */
+/** A position in the queue. */
 public final class Place {
   private final Map<String, String> fields;
 
@@ -12,17 +12,17 @@ public final class Place {
     this.fields = fields;
   }
 
-  /** Returns the position; 1 is the first. */
+  /** Returns the position, starting at 1. */
   public int position() {
     return Integer.parseInt(fields.get("position"));
   }
 
-  /** Returns how many are ahead. */
+  /** Returns the number of requests ahead of this one. */
   public int ahead() {
     return Integer.parseInt(fields.get("ahead"));
   }
 
-  /** Returns how long the wait may take, if anybody knows. */
+  /** Returns the estimated wait, if it is known. */
   public Optional<Duration> estimate() {
     return Optional.ofNullable(fields.get("estimate")).map(Long::valueOf).map(Duration::ofSeconds);
   }

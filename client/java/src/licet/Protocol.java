@@ -64,7 +64,7 @@ final class Protocol {
     Path path = program != null ? program.toAbsolutePath() : find();
     try {
       if (digests != null && !digests.toLowerCase(Locale.ROOT).contains(sha256(path))) {
-        throw unusable("wrong_program", path, "it is not the one that the vendor shipped");
+        throw unusable("wrong_program", path, "it is not the file that the vendor shipped");
       }
       return new ProcessBuilder(path.toString(), "keep", "1")
           .redirectError(ProcessBuilder.Redirect.DISCARD).start();
@@ -87,7 +87,7 @@ final class Protocol {
         .or(() -> ProcessHandle.current().info().command().map(Path::of).flatMap(Protocol::near))
         .or(() -> jar.map(file -> file.resolveSibling(NAME)))
         .orElseThrow(() -> unusable("no_program", NAME,
-            "the jar is not a file, so Request.program must name it"));
+            "the jar is not a file, so its path must be set with Request.program"));
   }
 
   private static Optional<Path> near(Path file) {
@@ -109,6 +109,6 @@ final class Protocol {
 
   private static LicetException unusable(String code, Object path, String why) {
     return new LicetException(code, path + " can't be used: " + why + ".",
-        "Install the application again, or ask its vendor.");
+        "Reinstall the application, or contact its vendor.");
   }
 }

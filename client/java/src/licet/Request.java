@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * What to ask for. Only the product is required, and null leaves a setting out.
+ * A request for a seat. Only the product is required. Pass null to a setter to use the default.
  *
  * <pre>{@code
  * try (Seat seat = new Request("cad").vendorKey(KEY).take()) {
@@ -19,10 +19,13 @@ import java.util.function.Consumer;
  * }
  * }</pre>
  *
- * <p>To cancel a call that waits, interrupt its thread.
+ * <p>To cancel a blocking call, interrupt its thread.
  */
 public final class Request {
-  /** As the days of a borrow: as many as the pool and the contract allow. */
+  /**
+   * Pass this as the number of days to borrow a seat for as long as the pool and the contract
+   * allow.
+   */
   public static final int LONGEST = 3650;
 
   private final Map<String, List<String>> fields = new LinkedHashMap<>();
@@ -33,129 +36,150 @@ public final class Request {
   private Consumer<Duration> onIdle = left -> { };
   private Consumer<String> onNotice = System.err::println;
 
-  /** Begins a request for a product, by its name in your contracts. */
+  /** Creates a request for a product, using its name in your contracts. */
   public Request(String product) {
     set("product", product);
   }
 
-  /** Sets your public key: PEM, or its line of base64. Without it, any server is believed. */
+  /**
+   * Sets your public key as a vendor, either as PEM or as just its base64 line. With it, only seats
+   * from contracts that you signed are accepted. Without it, any license server is trusted.
+   */
   public Request vendorKey(String key) {
     return set("vendor_key", key);
   }
 
-  /** Sets your name, which prefers the connection file NAME.licet to default.licet. */
+  /**
+   * Sets your vendor name. If a connection file NAME.licet exists, it is used instead of
+   * default.licet.
+   */
   public Request vendor(String name) {
     return set("vendor", name);
   }
 
-  /** Names a connection file to use instead of those in the usual places. */
+  /** Sets the path of a connection file. By default, the standard locations are searched. */
   public Request connection(Path file) {
     return set("connection", file);
   }
 
-  /** Says where licet-seat is, if not beside the jar or the host program, nor in its bundle. */
+  /**
+   * Sets the path of licet-seat. By default, the library looks next to the jar, next to the host
+   * program, and in its macOS bundle.
+   */
   public Request program(Path file) {
     program = file;
     return this;
   }
 
-  /** Sets the SHA-256 that licet-seat must have, in hex; or several, with spaces between them. */
+  /**
+   * Sets the expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces.
+   */
   public Request sha256(String digests) {
     sha256 = digests;
     return this;
   }
 
-  /** Names the pool, instead of letting licet choose. */
+  /** Sets the pool. By default, the license server chooses one. */
   public Request pool(String name) {
     return set("pool", name);
   }
 
-  /** Names the user, instead of the login. */
+  /** Sets the user. The default is the login name. */
   public Request user(String name) {
     return set("user", name);
   }
 
-  /** Names the device, instead of the host. */
+  /** Sets the host. The default is this computer's host name. */
   public Request client(String name) {
     return set("client", name);
   }
 
-  /** Names the project to connect to. */
+  /** Sets the project to connect to. */
   public Request project(String name) {
     return set("project", name);
   }
 
-  /** Names the cost centre to charge. */
+  /** Sets the cost centre to charge. */
   public Request costCentre(String name) {
     return set("cost_centre", name);
   }
 
-  /** Names the user's groups. */
+  /** Sets the user's groups. */
   public Request groups(String... names) {
     fields.put("group", names == null ? List.of() : List.of(names));
     return this;
   }
 
-  /** States the date of your release. */
+  /** Sets the release date of your program, which the contract's update period must cover. */
   public Request released(LocalDate date) {
     return set("released", date);
   }
 
-  /** Asks for more than one seat. */
+  /** Sets the number of seats. The default is 1. */
   public Request count(int seats) {
     return set("count", seats);
   }
 
-  /** Asks for a lease time other than the pool's. */
+  /** Sets the lease time. The default is the pool's. */
   public Request ttl(Duration ttl) {
     return set("ttl", ttl == null ? null : ttl.getSeconds());
   }
 
-  /** Sets what to call, on the seat's own thread, when the seat is lost. */
+  /** Sets a listener that is called on the seat's own thread when the seat is lost. */
   public Request onLost(Consumer<LicetException> listener) {
     onLost = listener == null ? loss -> { } : listener;
     return this;
   }
 
-  /** Sets what to call, on the seat's own thread, when a lost seat is held again. */
+  /** Sets a listener that is called on the seat's own thread when a lost seat is held again. */
   public Request onRegained(Runnable listener) {
     onRegained = listener == null ? () -> { } : listener;
     return this;
   }
 
-  /** Sets what gets the time after which the seat is taken back without activity. */
+  /**
+   * Sets a listener that is called when the seat is idle. It receives the time after which the seat
+   * will be released, unless you call {@link Seat#active}.
+   */
   public Request onIdle(Consumer<Duration> listener) {
     onIdle = listener == null ? left -> { } : listener;
     return this;
   }
 
   /**
-   * Sets what gets a sentence for the user: the site is cut off, the seat will soon end, or all is
-   * well again. Without a listener, it goes to standard error.
+   * Sets a listener that receives a message to show to the user: a network outage has begun or is
+   * over, or the seat or its license is about to expire. Without a listener, the message is written
+   * to standard error.
    */
   public Request onNotice(Consumer<String> listener) {
     onNotice = listener == null ? System.err::println : listener;
     return this;
   }
 
-  /** Takes a seat, or uses a borrowed one. It fails if none is free. */
+  /** Checks out a seat, or uses a borrowed one. Fails if no seat is free. */
   public Seat take() throws LicetException, InterruptedException {
     return new Seat(ask("take", place -> { }), onLost, onRegained, onIdle, onNotice);
   }
 
-  /** Takes a seat, and waits in the queue if none is free. Each new place goes to the listener. */
+  /**
+   * Checks out a seat, and waits in the queue if none is free. The listener receives each new
+   * position in the queue.
+   */
   public Seat await(Consumer<Place> listener) throws LicetException, InterruptedException {
     return new Seat(ask("take\twait=1", listener), onLost, onRegained, onIdle, onNotice);
   }
 
-  /** Borrows a seat, so that taking it needs no network for so many days. Returns the end. */
+  /**
+   * Borrows a seat for the given number of days, during which {@link #take} works offline. Returns
+   * the time at which the borrowed seat expires.
+   */
   public Instant borrow(int days) throws LicetException, InterruptedException {
     Child child = ask("borrow\tdays=" + days, place -> { });
     child.close();
     return OffsetDateTime.parse(child.grant().get("expires")).toInstant();
   }
 
-  /** Gives a borrowed seat back early. */
+  /** Returns a borrowed seat before it expires. */
   public void returnBorrow() throws LicetException, InterruptedException {
     ask("return", place -> { }).close();
   }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A seat that renews itself until it is closed. Any thread may use it. */
+/** A seat that renews itself until it is closed. It is thread-safe. */
 public final class Seat implements AutoCloseable {
   private static final String VALUE = "value.";
 
@@ -25,14 +25,14 @@ public final class Seat implements AutoCloseable {
   }
 
   /**
-   * Says whether the seat may be used now. It answers at once, except that it waits up to two
-   * seconds for a confirmation that is overdue, as after a sleep.
+   * Returns whether the seat may be used now. It normally returns immediately, but waits up to two
+   * seconds if a confirmation from licet-seat is overdue, for example after the computer has slept.
    */
   public boolean isHeld() {
     return child.verdict() == null;
   }
 
-  /** Throws unless the seat is held. */
+  /** Throws {@link LicetException} unless the seat is held. */
   public void check() throws LicetException {
     LicetException loss = child.verdict();
     if (loss != null) {
@@ -40,7 +40,10 @@ public final class Seat implements AutoCloseable {
     }
   }
 
-  /** Reports that the user did something. It is cheap enough for every key press. */
+  /**
+   * Reports user activity, so that the seat is not released as idle. It is cheap enough to call on
+   * every key press.
+   */
   public void active() {
     if (Child.steadyMillis() >= nextActivity) {
       nextActivity = Child.steadyMillis() + 1000;
@@ -48,7 +51,7 @@ public final class Seat implements AutoCloseable {
     }
   }
 
-  /** Returns the vendor's values from the contract. */
+  /** Returns the contract's custom values, such as the product's edition. */
   public Map<String, String> values() {
     return child.grant().entrySet().stream()
         .filter(field -> field.getKey().startsWith(VALUE))
@@ -61,22 +64,22 @@ public final class Seat implements AutoCloseable {
     return child.grant().get("pool");
   }
 
-  /** Returns when the borrow ends, if the seat is borrowed. */
+  /** Returns the expiry time of the seat, if it is borrowed. */
   public Optional<Instant> borrowedUntil() {
     return moment("expires");
   }
 
-  /** Says whether the seat is a trial's. */
+  /** Returns whether the seat belongs to a trial. */
   public boolean isTrial() {
     return child.grant().containsKey("trial");
   }
 
-  /** Returns when the seat's contract or pool ends, if an end is known. */
+  /** Returns when the seat's contract or pool expires, if an expiry is known. */
   public Optional<Instant> contractEnds() {
     return moment("contract_ends");
   }
 
-  /** Returns until when the seat lasts, if its site is cut off. */
+  /** Returns the time until which the seat stays valid, if there is a network outage. */
   public Optional<Instant> cutUntil() {
     return moment("cut_until");
   }
@@ -86,7 +89,7 @@ public final class Seat implements AutoCloseable {
         .map(text -> OffsetDateTime.parse(text).toInstant());
   }
 
-  /** Returns the seat, within five seconds. Further calls do nothing. */
+  /** Releases the seat, which takes at most five seconds. Further calls do nothing. */
   @Override
   public void close() {
     child.close();

@@ -1,6 +1,8 @@
 /**
- * Seats of a licet cluster for programs in Java. Begin with {@link licet.Request}. The program
- * licet-seat, which you ship beside this jar, runs as a child process and does the talking.
+ * The Java client library for licet, a floating-license server. Start with {@link licet.Request}.
+ *
+ * <p>The library runs the helper program licet-seat as a child process, which talks to the license
+ * server and renews the seat. Ship licet-seat next to this jar.
  */
 
 package licet;
