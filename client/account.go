@@ -18,7 +18,7 @@ const (
 	partBytes    = 256 << 10
 )
 
-// AccountPage selects one page of accounts, in name order.
+// AccountPage selects one page of named users, in name order.
 type AccountPage struct {
 	// After is the name after which the page starts. Leave it empty for the first page.
 	After string
@@ -26,33 +26,35 @@ type AccountPage struct {
 	Limit int
 }
 
-// Accounts lists one page of an instance's accounts.
+// Accounts lists one page of an instance's named users.
 func (c *Client) Accounts(ctx context.Context, serial uint64, page AccountPage, options ...ReadOption) (*Answer[apiv1.AccountList], error) {
 	r := routeListAccounts.list(page.Limit, options, serial)
 	r.set("after", page.After)
 	return call[apiv1.AccountList](ctx, c, r)
 }
 
-// WaitingIn makes Accounts list only the accounts that wait for a seat in an area, the longest
-// waiting first (rule A3). That list has one page. SyncAccounts with them lets them in, as seats allow.
+// WaitingIn makes Accounts list only the users who are waiting for a seat in an area, longest wait
+// first (rule A3). The list has a single page. Pass these users to SyncAccounts to activate as many
+// of them as there are free seats.
 func WaitingIn(area string) ReadOption { return func(q url.Values) { q.Set("waiting_in", area) } }
 
-// ExportAccounts returns all accounts of an instance and their states, as CSV (rule A5).
+// ExportAccounts returns all named users of an instance and their states, as CSV (rule A5).
 func (c *Client) ExportAccounts(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[[]byte], error) {
 	r := routeExportAccounts.read(options, serial)
 	r.accept = csvType
 	return call[[]byte](ctx, c, r)
 }
 
-// ImportAccounts creates all accounts of a CSV file, or none (rule A2). If the import is refused,
-// Error.Rows lists the rejected lines.
+// ImportAccounts creates the named users in a CSV file. It creates either all of them or none
+// (rule A2). If the import is rejected, Error.Rows lists the invalid lines.
 func (c *Client) ImportAccounts(ctx context.Context, serial uint64, csv []byte) (*Answer[apiv1.Imported], error) {
 	r := routeImportAccounts.write(ctx, serial)
 	r.body, r.kind = csv, csvType
 	return call[apiv1.Imported](ctx, c, r)
 }
 
-// SyncAccounts updates an instance's accounts to match a directory's list, in one step (rule A3).
+// SyncAccounts updates an instance's named users to match a list from a directory, in one atomic
+// step (rule A3).
 func (c *Client) SyncAccounts(ctx context.Context, serial uint64, list []apiv1.ListedAccount, options ...SyncOption) (*Answer[apiv1.Synced], error) {
 	return c.sync(ctx, routeSyncAccounts.write(ctx, serial).with(apiv1.SyncList{Accounts: list}), options)
 }
@@ -60,10 +62,9 @@ func (c *Client) SyncAccounts(ctx context.Context, serial uint64, list []apiv1.L
 // SyncOption is an option for SyncAccounts and SyncStaged.
 type SyncOption func(*request)
 
-// BlockMissing makes a sync block the active accounts that are missing from its list. Only the
-// areas in the list count. If the number of missing accounts is above the given limit, the whole
-// sync is refused with apiv1.CodeTooManyMissing. With a limit of 0, missing accounts stay
-// unchanged.
+// BlockMissing makes a sync block the active users who are missing from its list. It applies only
+// to areas that appear in the list. If more users are missing than the given limit, the whole sync
+// fails with apiv1.CodeTooManyMissing. With a limit of 0, missing users stay unchanged.
 func BlockMissing(most uint32) SyncOption {
 	return func(r *request) {
 		if most != 0 {
@@ -72,7 +73,7 @@ func BlockMissing(most uint32) SyncOption {
 	}
 }
 
-// EmptiedAreas extends BlockMissing to areas in which the list has no account.
+// EmptiedAreas extends BlockMissing to areas in which the list has no users.
 func EmptiedAreas(areas ...string) SyncOption {
 	return func(r *request) {
 		if len(areas) > 0 {
@@ -99,9 +100,9 @@ func (c *Client) StageAccounts(ctx context.Context, serial uint64, staging strin
 }
 
 // Stage uploads a long list in parts, and returns a reference for ImportStaged or SyncStaged. The
-// list's checksum determines its name, so staging it twice is harmless. Staging changes no
-// accounts, so Stage ignores WithDryRun. Each part gets its own request id. After each part, Stage
-// calls the functions in told with the number of accounts in that part.
+// list is named after its checksum, so staging it twice is harmless. Staging changes no users, so
+// Stage ignores WithDryRun. Each part gets its own request id. After each part, Stage calls the
+// functions in told with the number of users in that part.
 func (c *Client) Stage(ctx context.Context, serial uint64, list []apiv1.StagedAccount, told ...func(accounts int)) (apiv1.StagedList, error) {
 	sum := accountSum(list)
 	staged := apiv1.StagedList{Staging: "list-" + sum[:32], Sha256: sum}
@@ -120,8 +121,8 @@ func (c *Client) Stage(ctx context.Context, serial uint64, list []apiv1.StagedAc
 	return staged, nil
 }
 
-// DropStaged deletes a staged list, for example after a dry run or a refusal. Like Stage, it
-// ignores WithDryRun.
+// DropStaged deletes a staged list, for example after a dry run or a rejected import. Like Stage,
+// it ignores WithDryRun.
 func (c *Client) DropStaged(ctx context.Context, serial uint64, staging string) (*Answer[struct{}], error) {
 	return call[struct{}](ctx, c, routeDropStaged.write(forReal(ctx), serial, staging))
 }

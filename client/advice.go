@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-const adviceOnAuthority = "Give the certificate of the authority that issued the node's: --ca, LICET_CA, or Options.CA. " +
-	"On a desktop, ask for a connection file that has the authority."
+const adviceOnAuthority = "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
+	"the node's certificate. On a desktop, ask for a connection file that includes the CA."
 
-// adviseNoQueue corrects the advice in the refusal of a borrow, which can't wait in the queue.
+// adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
 func adviseNoQueue(err error) {
 	if e := (*Error)(nil); errors.As(err, &e) && strings.Contains(e.Next, "--queue") {
-		e.Next, e.Raw = "A borrow can't wait for a seat. Try again later, when one is free.", nil
+		e.Next, e.Raw = "A request to borrow can't wait in the queue. Try again when a seat is free.", nil
 	}
 }
 
@@ -37,15 +37,17 @@ func adviceOn(err error) string {
 	case unknownAuthority(err):
 		return adviceOnAuthority
 	case errors.As(err, &name):
-		return "Use an address that the node's certificate names, or give the node a certificate that names this one."
+		return "Use an address that is listed in the node's certificate, " +
+			"or give the node a certificate for this address."
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return "Look at this machine's clock; if it is right, give the node a new certificate and send it SIGHUP."
+		return "Check this machine's clock. If it is correct, renew the node's certificate and send the node SIGHUP."
 	case errors.As(err, &invalid):
-		return "Give the node another certificate: `licet cluster tls check` says what is wrong with one."
+		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
 	case errors.As(err, &plain), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
-		return "This port does not use TLS; write http:// instead of https://, or correct the port."
+		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
 	case errors.As(err, &alert) && alert.Op == "remote error":
-		return "The node refuses this client's certificate, or the lack of one: --client-cert and --client-key, or Options.Certificate and Options.Key."
+		return "The node requires a valid client certificate. " +
+			"Set --client-cert and --client-key, or Options.Certificate and Options.Key."
 	}
-	return "Check that the nodes run, and that the endpoints are right."
+	return "Check that the nodes are running and that the endpoints are correct."
 }

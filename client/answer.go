@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Answer is the result of a successful call.
+// Answer is the response to a successful call.
 type Answer[T any] struct {
 	Meta
 	Value T
@@ -16,15 +16,15 @@ type Answer[T any] struct {
 	Raw json.RawMessage
 }
 
-// Meta holds the metadata of an answer. Fields that a route does not supply are zero.
+// Meta holds the metadata of a response. Fields that a route does not supply are zero.
 type Meta struct {
 	// Index is the Raft index of the state that was read, or of the entry that held the write.
 	Index uint64
 	// Term is the Raft term of the state that was read.
 	Term uint64
-	// Node is the id of the node that answered, and Endpoint is its address.
+	// Node is the id of the node that responded, and Endpoint is its address.
 	Node, Endpoint string
-	// RequestID is the write's request id (rule E1). It is empty for a read.
+	// RequestID is the write's idempotency key (rule E1). It is empty for a read.
 	RequestID string
 	// ExchangeID identifies this attempt in the node's log.
 	ExchangeID string
@@ -37,9 +37,10 @@ type Meta struct {
 	DryRun bool
 	// Attempts is the number of attempts that the call needed.
 	Attempts int
-	// Revision is that of what was read, for WithRevision (rule E4).
+	// Revision is the revision of the object that was read. Pass it to WithRevision to make a later
+	// write conditional (rule E4).
 	Revision uint64
-	// Date is the time of the answer on the node's clock, in whole seconds.
+	// Date is the time of the response on the node's clock, in whole seconds.
 	Date time.Time
 }
 

@@ -182,7 +182,7 @@ func broken(endpoint string, r *request, err error, nothingSent bool) *fault {
 func reason(err error) string {
 	var timeout net.Error
 	if errors.Is(err, context.DeadlineExceeded) || errors.As(err, &timeout) && timeout.Timeout() {
-		return "no answer in time"
+		return "timed out"
 	}
 	var request *url.Error
 	if errors.As(err, &request) {
@@ -252,7 +252,7 @@ func readProblem(r *request, answer *http.Response, meta Meta) *fault {
 	case kind != problemType:
 		return badAnswer(r, answer, meta, fmt.Sprintf("%.60q instead of %s", kind, problemType))
 	case err != nil || json.Unmarshal(body, &p) != nil || p.Code == "":
-		return badAnswer(r, answer, meta, "an unreadable problem")
+		return badAnswer(r, answer, meta, "an unreadable error document")
 	}
 	meta.RequestID = r.key
 	f := &fault{Error: &Error{
@@ -279,11 +279,11 @@ func readProblem(r *request, answer *http.Response, meta Meta) *fault {
 func badAnswer(r *request, answer *http.Response, meta Meta, what string) *fault {
 	f := &fault{Error: &Error{
 		Code: CodeBadAnswer, Status: answer.StatusCode, RequestID: r.key, Meta: meta,
-		Detail: fmt.Sprintf("%s answered %d with %s.", meta.Endpoint, answer.StatusCode, what),
-		Next:   "Check that the endpoint is a licet node, and that no proxy changes its answers.",
+		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, answer.StatusCode, what),
+		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
 	}}
 	if strings.HasPrefix(meta.Endpoint, "http://") {
-		f.Next += " A node that has a certificate wants https://."
+		f.Next += " If the node uses TLS, use https://."
 	}
 	passed := answer.StatusCode < 300 || answer.StatusCode >= 500
 	f.unknown = r.changes && passed

@@ -10,35 +10,35 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// AuditPage selects rows of the audit trail. Without After or From, the page ends just before the
-// row Before, or else with the newest row.
+// AuditPage selects entries of the audit trail. Without After or From, the page ends just before
+// the entry Before, or else with the newest entry.
 type AuditPage struct {
-	// After and Before are row numbers. Set at most one of them.
+	// After and Before are entry numbers. Set at most one of them.
 	After  *uint64
 	Before uint64
 	// Limit is the page size, from 1 to 1000. 0 means the node's default.
 	Limit int
-	// Actor, Kind, Outcome and RequestID filter the rows unless they are empty. Kind is a command
-	// name such as create_instance. Outcome is ok, refused or a refusal code.
+	// Actor, Kind, Outcome and RequestID filter the entries unless they are empty. Kind is a
+	// command name such as create_instance. Outcome is "ok", "refused" or an error code.
 	Actor, Kind, Outcome, RequestID string
-	// Whole also returns each row in the form that the hash chain covers.
+	// Whole also returns each entry in the form that the hash chain covers.
 	Whole bool
-	// Pool, User and Lease select the rows about them. In rows of earlier versions, the end of a
-	// lease names only the lease.
+	// Pool, User and Lease select the entries about that pool, user or lease. Earlier versions
+	// recorded only the lease id when a lease ended, so Pool and User don't match such entries.
 	Pool, User string
 	Lease      uint64
-	// WithoutRenewals leaves out the rows that only keep a lease or ticket alive.
+	// WithoutRenewals omits the entries that only keep a lease or ticket alive.
 	WithoutRenewals bool
-	// From starts the page at the first row at or after this time, and lists forwards like After.
+	// From starts the page at the first entry at or after this time, and lists forwards like After.
 	From time.Time
-	// Without leaves out the rows of some kinds, which have commas between them.
+	// Without is a comma-separated list of kinds to omit.
 	Without string
-	// Results gives every row its Event and Result.
+	// Results fills in the Event and Result fields of every entry.
 	Results bool
 }
 
-// Audit lists one page of the audit trail, oldest row first. The node reads older rows from its own
-// audit files.
+// Audit lists one page of the audit trail, oldest entry first. The node reads older entries from
+// its own audit files.
 func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
 	r := routeListAudit.list(page.Limit, options)
 	if page.After != nil {

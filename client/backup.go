@@ -19,8 +19,8 @@ const (
 	maxRestore = 10 * time.Minute
 )
 
-// Backup streams a backup of the cluster to w, from the first endpoint that answers. The timeout
-// applies only until the answer starts. After an error, w may hold a partial backup. Backup does
+// Backup streams a backup of the cluster to w, from the first endpoint that responds. The timeout
+// applies only until the response starts. After an error, w may hold a partial backup. Backup does
 // not verify what it writes.
 func (c *Client) Backup(ctx context.Context, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeGetBackup.read(options)
@@ -40,11 +40,12 @@ type RestoreOf struct {
 }
 
 // Restore replaces a cluster's contents with a backup. The client must have only the leader's
-// endpoint; see At. Restore makes a single attempt. If the answer is lost, call it on the current
-// leader with the same request id, and the backup is restored at most once.
+// endpoint; see At. Restore makes a single attempt. If the response is lost, call Restore on the
+// current leader with the same request id. The backup is restored at most once.
 func (c *Client) Restore(ctx context.Context, o RestoreOf) (*Answer[apiv1.Restored], error) {
 	if len(c.endpoints) != 1 {
-		return nil, refused(fmt.Errorf("it is not clear which of the %d endpoints is the leader", len(c.endpoints)))
+		return nil, refused(fmt.Errorf("a restore needs only the leader's endpoint, but %d endpoints are set",
+			len(c.endpoints)))
 	}
 	r := routeRestoreBackup.change(ctx)
 	r.identify(ctx)
@@ -103,7 +104,7 @@ func (c *Client) tryStream(parent context.Context, endpoint string, r *request) 
 		f := broken(endpoint, r, silenced(parent, ctx, err), false)
 		// Retry only if the sink is still empty. Another attempt would append to a partial body.
 		f.again = s.bytes == 0
-		f.Detail = fmt.Sprintf("The answer from %s broke off after %d bytes (%s).", endpoint, s.bytes, f.Detail)
+		f.Detail = fmt.Sprintf("The response from %s was interrupted after %d bytes (%s).", endpoint, s.bytes, f.Detail)
 		return nil, f
 	}
 	return &reply{meta: meta}, nil

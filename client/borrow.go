@@ -14,33 +14,36 @@ import (
 	"github.com/licet/licet/internal/names"
 )
 
-// Longest is the BorrowDays of a checkout that asks for as many days as the pool and the contract allow (rule K4).
+// Longest is a value for Checkout.BorrowDays. It borrows the seat for as many days as the pool and
+// the contract allow (rule K4).
 const Longest = signed.MaxBorrowDays
 
-// BorrowText returns what a program stores of a new borrow, and later gives to a Verifier: the token, with its proof,
-// its validity and its lock.
+// BorrowText returns the text that a program stores after borrowing a seat, and later passes to a
+// Verifier. The text contains the borrow token with its proof, validity and machine lock.
 func BorrowText(l apiv1.Lease) string {
 	return strings.Join(strings.Fields(l.Proof+" "+l.SignedValidity+" "+l.Token), "\n")
 }
 
-// Fingerprint returns what identifies a machine in a checkout and in a Verifier (rule K12). id is any stable id of the
-// machine. The result doesn't reveal it, and differs for each product.
+// Fingerprint returns the value that identifies a machine in a checkout and in a Verifier
+// (rule K12). id is any stable identifier of the machine. The result doesn't reveal id, and is
+// different for each product.
 func Fingerprint(id, product string) string {
 	mac := hmac.New(sha256.New, []byte(id))
 	mac.Write([]byte("licet-fingerprint-v1 " + product))
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// The reasons why a genuine borrow token is not valid here and now (rule K4).
+// The reasons why a genuine borrow token is not valid for this user, host or time (rule K4).
 var (
-	// ErrBorrowEnded means that the borrow has expired.
-	ErrBorrowEnded = errors.New("borrow ended")
-	// ErrOtherUser means that the borrow belongs to another user.
+	// ErrBorrowEnded means that the borrowing period is over.
+	ErrBorrowEnded = errors.New("the borrowing period ended")
+	// ErrOtherUser means that the seat was borrowed by another user.
 	ErrOtherUser = errors.New("borrowed by another user")
-	// ErrOtherClient means that the borrow is for another host or device.
-	ErrOtherClient = errors.New("borrowed for another client")
-	// ErrReleaseNotCovered means that the program was released after the updates ended (rule C7).
-	ErrReleaseNotCovered = errors.New("this release is not covered")
+	// ErrOtherClient means that the seat was borrowed for another host.
+	ErrOtherClient = errors.New("borrowed for another computer")
+	// ErrReleaseNotCovered means that the program was released after the contract's update period
+	// ended (rule C7).
+	ErrReleaseNotCovered = errors.New("the license does not cover this version of the program")
 )
 
 // borrowFaults checks a verified borrow against the user, client and time. It returns all
@@ -52,7 +55,7 @@ func (v *Verifier) borrowFaults(b *signed.Borrow, now time.Time) error {
 	}
 	switch locked := b.Lock != nil && v.Fingerprint != ""; {
 	case locked && b.Lock.Fingerprint != v.Fingerprint:
-		errs = append(errs, fmt.Errorf("%w: it is locked to another machine, called %s", ErrOtherClient, b.Client))
+		errs = append(errs, fmt.Errorf("%w: it is locked to a different computer named %s", ErrOtherClient, b.Client))
 	case !locked && names.Machine(v.Client) != names.Machine(b.Client):
 		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, b.Client))
 	}

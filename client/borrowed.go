@@ -15,9 +15,11 @@ import (
 const borrowEvery = time.Minute
 
 // HoldBorrowed is like Hold, for a program that must also run offline. If token is a valid borrow
-// that covers ask for v's user and machine, the Seat uses that borrow and contacts no node. Such a
-// Seat ends with the borrow. Closing it does not return the borrow; use ReturnBorrow for that. If
-// the token is empty or does not apply, HoldBorrowed calls Hold.
+// token that covers ask for v's user and host, the Seat uses the borrowed seat and contacts no
+// node. If token is empty or does not apply, HoldBorrowed calls Hold.
+//
+// A borrowed Seat is lost when the borrowing period ends. Closing it does not return the borrowed
+// seat to its pool; use ReturnBorrow for that.
 func (c *Client) HoldBorrowed(ctx context.Context, ask apiv1.Checkout, v *Verifier, token string, tell ...func(apiv1.Ticket)) (*Seat, error) {
 	if seat, err := v.Hold(ctx, ask, token); err == nil {
 		return seat, nil
@@ -25,9 +27,9 @@ func (c *Client) HoldBorrowed(ctx context.Context, ask apiv1.Checkout, v *Verifi
 	return c.Hold(ctx, ask, tell...)
 }
 
-// Hold returns a Seat for a valid borrow that covers ask, as HoldBorrowed does, but needs no Client.
-// Otherwise the error says why the borrow does not serve. If ask states a release, the borrow's proof
-// must say that it is covered (rule C7).
+// Hold returns a Seat for a valid borrow token that covers ask. It works like HoldBorrowed, but
+// needs no Client. If the token can't be used, the error says why. If ask has a release date, the
+// token's proof must show that the contract covers that release (rule C7).
 func (v *Verifier) Hold(ctx context.Context, ask apiv1.Checkout, token string) (*Seat, error) {
 	lease, err := v.leaseFor(ask, token)
 	if err != nil {
@@ -52,7 +54,7 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 		return nil, err
 	}
 	if count := max(ask.Count, 1); ask.Pool != "" && b.Pool != ask.Pool || b.Product != ask.Product || b.Count < count {
-		return nil, fmt.Errorf("the borrow is for %d of %s from pool %s, and the program needs %d of %s from pool %s",
+		return nil, fmt.Errorf("you borrowed %d of %s from pool %s, but the program needs %d of %s from pool %s",
 			b.Count, b.Product, b.Pool, count, ask.Product, cmp.Or(ask.Pool, b.Pool))
 	}
 	lease := &apiv1.Lease{
@@ -61,10 +63,12 @@ func (v *Verifier) leaseFor(ask apiv1.Checkout, token string) (*apiv1.Lease, err
 	lease.Validity, lease.Locked = validityOf(b), b.Lock != nil
 	switch g := b.Grant; {
 	case g == nil && ask.Released != nil && proven:
-		return nil, fmt.Errorf("%w: the borrow does not say which releases it covers; borrow again from an upgraded cluster", signed.ErrUnproven)
+		return nil, fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
+			"borrow again once the license server is upgraded", signed.ErrUnproven)
 	case g == nil:
 	case ask.Released != nil && !g.Covers(*ask.Released):
-		return nil, fmt.Errorf("%w: the borrow covers those before %s", ErrReleaseNotCovered, g.UpdatesUntil.Format(time.RFC3339))
+		return nil, fmt.Errorf("%w: the borrowed seat covers versions released before %s",
+			ErrReleaseNotCovered, g.UpdatesUntil.Format(time.RFC3339))
 	case len(g.Values) > 0:
 		lease.Values = &g.Values
 	}
@@ -84,9 +88,11 @@ type borrowed struct {
 	lease *apiv1.Lease
 }
 
-// UseBorrow has a Seat go on with a borrow, without a loss. The Seat returns its lease, if the borrow
-// has not replaced that, or leaves its earlier borrow. The errors are those of Verifier.Hold; the Seat
-// then stays as it is.
+// UseBorrow switches the Seat to a borrowed seat without interrupting the program. The Seat checks
+// in its current lease, unless borrowing has already replaced that lease. If the Seat was using
+// another borrow token, it stops using that token.
+//
+// UseBorrow returns the same errors as Verifier.Hold. After an error, the Seat is unchanged.
 func (s *Seat) UseBorrow(v *Verifier, token string) error {
 	lease, err := v.leaseFor(s.ask, token)
 	if err != nil {
@@ -101,9 +107,12 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 	}
 }
 
-// BeforeLoss has the Seat call f when the cluster says that the lease has ended. A borrow may have
-// replaced it, whose token is still on its way. If f calls UseBorrow, the seat is not lost. The Seat
-// waits for f until its context ends: when the lease would have run out, or three seconds after a sleep.
+// BeforeLoss registers f to be called when the cluster reports that the lease has ended, before the
+// Seat is marked as lost. The lease may have been replaced by a borrowed seat whose token the
+// program has not received yet. If f calls UseBorrow, the seat is not lost.
+//
+// The Seat waits for f until f's context is done. That is when the lease would have expired, or
+// after three seconds if the machine has just woken from sleep.
 func (s *Seat) BeforeLoss(f func(context.Context)) { s.beforeLoss.Store(&f) }
 
 func (s *Seat) awaitBorrow(within time.Duration) {

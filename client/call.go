@@ -47,8 +47,8 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 // it reports an unknown outcome instead of a failure.
 func undecodable(r *request, meta Meta, err error) *Error {
 	e := &Error{
-		Code: CodeBadAnswer, Detail: fmt.Sprintf("%s: the answer is not what was expected: %v.", meta.Endpoint, err),
-		Next: "Check that client and nodes have compatible versions.", RequestID: r.key, Meta: meta, cause: err,
+		Code: CodeBadAnswer, Detail: fmt.Sprintf("%s sent an unexpected response: %v.", meta.Endpoint, err),
+		Next: "Check that the client and the nodes have compatible versions.", RequestID: r.key, Meta: meta, cause: err,
 	}
 	if r.changes {
 		e.Code = apiv1.CodeOutcomeUnknown
@@ -212,7 +212,7 @@ func (h *history) verdict(ctx context.Context, r *request, c *Client) *Error {
 	e.Next = adviceOn(h.why)
 	if h.untrusted(c) {
 		e.Code, e.Next = CodeUntrusted, adviceOnAuthority
-		e.Detail = "The certificate authority of the license server is missing, or it is another one. " + e.Detail
+		e.Detail = "The license server's certificate is from an unknown certificate authority (CA). " + e.Detail
 	}
 	return e
 }
@@ -235,11 +235,11 @@ func (h *history) silence(c *Client) string {
 	}
 	switch {
 	case len(reasons) == 0:
-		return "The time ran out before a node could be asked."
+		return "The request timed out before a license server could be contacted."
 	case len(c.endpoints) == 1:
-		return c.endpoints[0] + " does not answer (" + h.silent[c.endpoints[0]] + ")."
+		return c.endpoints[0] + " is not responding (" + h.silent[c.endpoints[0]] + ")."
 	}
-	return "No node answered (" + strings.Join(reasons, "; ") + ")."
+	return "No license server responded (" + strings.Join(reasons, "; ") + ")."
 }
 
 // outcomeUnknown returns the error for a write that may have been carried out. It describes the
@@ -251,14 +251,14 @@ func (h *history) outcomeUnknown(r *request) *Error {
 	}
 	e := &Error{
 		Code: apiv1.CodeOutcomeUnknown, Status: h.doubt.Status, RequestID: r.key, Meta: h.doubt.Meta, cause: h.doubt.Error,
-		Detail: "It is not known whether the request was carried out (" + why + ").",
-		Next:   "Send the same request again with request id " + r.key + ": it is done once at most.",
+		Detail: "The request may or may not have been applied (" + why + ").",
+		Next:   "Send the same request again with request id " + r.key + ". It will be applied at most once.",
 	}
 	if h.alone != nil {
 		e.Detail += " " + h.alone.Detail
 	}
 	if r.key == "" {
-		e.Next = "Look at the members, and send the request again if it still is needed."
+		e.Next = "Check the cluster's members, and send the request again if it is still needed."
 	}
 	e.Meta.RequestID, e.Meta.Attempts = r.key, h.attempts
 	return e

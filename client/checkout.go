@@ -10,14 +10,14 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// Checkout takes seats (rules K1 to K6). The answer has a lease, or a ticket if no seats are free
-// and the checkout may queue. Keep the secret handle: it is the only proof that you hold the lease
-// or ticket. If ask.Pool is empty, the cluster chooses a pool (rule K8). A client with VendorKeys
-// then gets only that vendor's product.
+// Checkout checks out seats (rules K1 to K6). The response has a lease, or a ticket if no seats are
+// free and the request may queue. Keep the secret handle: it is the only proof that you hold the
+// lease or ticket. If ask.Pool is empty, the cluster chooses a pool (rule K8). For a client with
+// VendorKeys, it chooses only among the pools with that vendor's product.
 //
-// If ctx ends before the answer arrives, Checkout spends up to three more seconds returning any
-// seats that it took. It does not do that if you set a request id with WithRequestID, because you
-// can then repeat the request and get the seats.
+// If ctx is done before the response arrives, Checkout spends up to three more seconds releasing
+// any seats that were granted. It does not do that if you set a request id with WithRequestID,
+// because you can then repeat the request and get the seats.
 func (c *Client) Checkout(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	cut := c.cutShort(ctx)
 	a, err := c.take(ctx, ask)
@@ -93,17 +93,19 @@ func (c *Client) take(ctx context.Context, ask apiv1.Checkout) (*Answer[apiv1.Ch
 	return a, err
 }
 
-// Explain reports the result of every condition of a checkout. It changes nothing (rule K7).
+// Explain evaluates a checkout without performing it, and reports which of its conditions pass and
+// which fail (rule K7).
 func (c *Client) Explain(ctx context.Context, ask apiv1.Checkout, options ...ReadOption) (*Answer[apiv1.Explanation], error) {
 	return sendAsk[apiv1.Explanation](ctx, c, ask, routeExplainCheckout.read(options))
 }
 
-// Bulk sends up to 1,000 checkouts, renewals and check-ins as one write. Each succeeds or fails on
-// its own, and the answer has a result or a problem for each, in order. The answer carries no
-// proof, so a client with VendorKeys can use Bulk only for check-ins.
+// Bulk sends up to 1,000 checkouts, renewals and check-ins as one write. Each item succeeds or
+// fails on its own, and the response has a result or an error for each, in order. The response
+// carries no proof, so a client with VendorKeys can use Bulk only for check-ins.
 func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv1.BulkDone], error) {
 	if len(c.vendors) > 0 && slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.CheckIn == nil }) {
-		return nil, refused(errors.New("a bulk proves nothing to a client with vendor keys: take and renew seats one by one"))
+		return nil, refused(errors.New("a bulk response has no proof for a client with vendor keys; " +
+			"check out and renew seats one at a time"))
 	}
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	r.borrows = slices.ContainsFunc(items, func(x apiv1.BulkItem) bool { return x.Checkout != nil && x.Checkout.BorrowDays > 0 })

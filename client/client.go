@@ -32,20 +32,21 @@ const keptFor = 110 * time.Second
 // Options configures a Client.
 type Options struct {
 	// Endpoints lists the addresses of one or more nodes, as "http://host:port" or
-	// "https://host:port". The client tries them in this order until one answers.
+	// "https://host:port". The client tries them in this order until one responds.
 	Endpoints []string
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
 	// endpoint. It may be empty.
 	Token string
-	// CurrentToken is for a token that expires. If Token is empty, the client calls it before each
-	// request, possibly from several goroutines at once. It may be nil.
+	// CurrentToken supplies a token that expires and must be refreshed. If Token is empty, the
+	// client calls CurrentToken before each request, possibly from several goroutines at once. It
+	// may be nil.
 	CurrentToken func() string
 	// Timeout limits each call, including all its attempts and waits. A context may set a shorter
 	// limit. Zero means DefaultTimeout.
 	Timeout time.Duration
 	// Attempt is how long the client waits for one node before it tries the next. Zero means
 	// DefaultAttempt, or Timeout if that is shorter. The client moves on after about a second if
-	// the node does not even answer GET /healthz while another node does.
+	// the node does not even respond to GET /healthz while another node does.
 	Attempt time.Duration
 	// Waiting, if set, is called once for a slow call: when an attempt fails and the call is at
 	// least two seconds old. It gets the reason and the time that remains. It may be called from
@@ -58,25 +59,26 @@ type Options struct {
 	// require one. Set both or neither.
 	Certificate, Key []byte
 	// VendorKeys holds the public keys of the program's vendor as PEM. Build them into the program.
-	// The client then accepts seats, renewals, borrows and license keys only from a contract that
-	// this vendor signed for the answering cluster (rule C6). Anything else fails with
-	// CodeUnproven. With nil, the client trusts any node.
+	// The client then accepts seats, renewals, borrow tokens and license keys only if the cluster
+	// proves that they come from a contract which this vendor signed for it (rule C6). Anything
+	// else fails with CodeUnproven. With nil, the client trusts any node.
 	VendorKeys []byte
-	// ProvableSeats asks for seats that the cluster can prove, if the pool has any. VendorKeys implies
-	// it. It is for a tool that has no keys, and passes a borrow on to a program that has.
+	// ProvableSeats prefers seats for which the cluster can supply such a proof, if the pool has
+	// any. VendorKeys implies it. Set it in a tool that has no vendor keys, but borrows seats for a
+	// program that has them.
 	ProvableSeats bool
-	// SetBack, if set, is called when the cluster has continued from an older copy of its data, so
-	// that seats may be lent twice. seen is the highest log index that the client had seen, and met
-	// is the lower index that it now got. The cluster records the event too. SetBack may be called
-	// from several goroutines at once.
+	// SetBack, if set, is called when the cluster has been rolled back to an older copy of its
+	// data, so that seats may be granted twice. seen is the highest log index that the client had
+	// seen, and met is the lower index that it has just received. The cluster records the event
+	// too. SetBack may be called from several goroutines at once.
 	SetBack func(seen, met uint64)
 	// HTTPClient, if set, sends the requests instead of the built-in HTTP client. Leave its Timeout
 	// and Jar unset. Redirects are never followed. CA, Certificate and Key must then be nil.
 	HTTPClient *http.Client
 }
 
-// Client sends requests to licet's nodes. It is safe for concurrent use. Create one and share it,
-// because it keeps connections open.
+// Client sends requests to the nodes of a licet cluster. It is safe for concurrent use. Create one
+// and share it, because it keeps connections open.
 type Client struct {
 	endpoints []string
 	token     string
@@ -109,10 +111,11 @@ func New(o Options) (*Client, error) {
 	endpoints, err := checkEndpoints(o.Endpoints)
 	errs := []error{err, checkToken(o.Token)}
 	if o.Timeout < 0 || o.Attempt < 0 {
-		errs = append(errs, errors.New("timeout, attempt: they must not be negative"))
+		errs = append(errs, errors.New("timeout, attempt: must not be negative"))
 	}
 	if o.HTTPClient != nil && (o.CA != nil || o.Certificate != nil || o.Key != nil) {
-		errs = append(errs, errors.New("ca, certificate, key: with an HTTP client of your own, set them there"))
+		errs = append(errs, errors.New("ca, certificate, key: can't be combined with a custom HTTP client; "+
+			"set them on that client"))
 	}
 	var vendors []ed25519.PublicKey
 	if o.VendorKeys != nil {
@@ -164,7 +167,8 @@ func checkEndpoints(list []string) ([]string, error) {
 			errs = append(errs, fmt.Errorf("endpoints: %.100q is neither http://host:port nor https://host:port", text))
 			continue
 		case u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "":
-			errs = append(errs, fmt.Errorf("endpoints: the address of host %.100q has more than scheme, host and port", u.Host))
+			errs = append(errs, fmt.Errorf("endpoints: the address of host %.100q may contain only a scheme, "+
+				"host and port", u.Host))
 			continue
 		}
 		endpoint := u.Scheme + "://" + u.Host
@@ -179,7 +183,7 @@ func checkEndpoints(list []string) ([]string, error) {
 // checkToken validates a token's characters. Its error never quotes the token.
 func checkToken(token string) error {
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return errors.New("token: it has characters that are not allowed (spaces, line breaks, non-ASCII)")
+		return errors.New("token: contains characters that are not allowed (spaces, line breaks, non-ASCII)")
 	}
 	return nil
 }
@@ -216,7 +220,7 @@ func tlsOf(o Options) (*tls.Config, error) {
 	if o.CA != nil {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(text.PEM(o.CA)) {
-			return nil, errors.New("ca: no certificate found in it")
+			return nil, errors.New("ca: no certificate found")
 		}
 	}
 	if o.Certificate != nil || o.Key != nil {

@@ -29,15 +29,15 @@ func TestNew(t *testing.T) {
 		{"an empty one", client.Options{Endpoints: []string{""}}, `"" is neither http://host:port nor`},
 		{"no scheme", client.Options{Endpoints: []string{"127.0.0.1:7001"}}, "neither http://host:port"},
 		{"another scheme", client.Options{Endpoints: []string{"file:///etc/passwd"}}, "neither http://host:port"},
-		{"a password", client.Options{Endpoints: []string{"http://u:geheim@a:1"}}, `the address of host "a:1" has more than`},
-		{"a path", client.Options{Endpoints: []string{"http://a:1/v1"}}, "has more than"},
-		{"a query", client.Options{Endpoints: []string{"http://a:1?x=y"}}, "has more than"},
+		{"a password", client.Options{Endpoints: []string{"http://u:geheim@a:1"}}, `the address of host "a:1" may contain only`},
+		{"a path", client.Options{Endpoints: []string{"http://a:1/v1"}}, "may contain only"},
+		{"a query", client.Options{Endpoints: []string{"http://a:1?x=y"}}, "may contain only"},
 		{"one twice", client.Options{Endpoints: []string{"http://a:1", "http://a:1/"}}, "http://a:1 appears twice"},
-		{"a token with a line", client.Options{Endpoints: good, Token: "geheim\nX: y"}, "token: it has characters"},
+		{"a token with a line", client.Options{Endpoints: good, Token: "geheim\nX: y"}, "token: contains characters"},
 		{"a negative timeout", client.Options{Endpoints: good, Timeout: -1}, "must not be negative"},
 		{"no certificates", client.Options{Endpoints: good, CA: []byte("x")}, "ca: no certificate"},
 		{"no client certificate", client.Options{Endpoints: good, Key: []byte("geheim")}, "certificate, key: "},
-		{"two ways", client.Options{Endpoints: good, Key: []byte("geheim"), HTTPClient: http.DefaultClient}, "with an HTTP client of your own"},
+		{"two ways", client.Options{Endpoints: good, Key: []byte("geheim"), HTTPClient: http.DefaultClient}, "with a custom HTTP client"},
 	} {
 		c, err := client.New(tt.o)
 		if err == nil || c != nil || !strings.Contains(err.Error(), tt.want) || strings.Contains(err.Error(), "geheim") {
@@ -70,7 +70,7 @@ func TestErrorOfTheClientsOwnIsAProblemToo(t *testing.T) {
 		n := newNetwork(t, map[string][]step{})
 		c := n.client(t, client.Options{Timeout: time.Second}, "a:1", "b:1")
 		e := asError(t, second(c.Settings(t.Context())))
-		want := "No node answered (http://a:1: connection refused; http://b:1: connection refused)."
+		want := "No license server responded (http://a:1: connection refused; http://b:1: connection refused)."
 		var p apiv1.Problem
 		if err := json.Unmarshal(e.JSON(), &p); err != nil || p.Code != client.CodeUnreachable || p.Detail != want || e.Detail != want || p.Next == "" {
 			t.Errorf("%s (%v), want %q", e.JSON(), err, want)
@@ -90,7 +90,7 @@ func TestWaitingIsToldOnceAndNotAtOnce(t *testing.T) {
 		}
 		n := newNetwork(t, map[string][]step{})
 		_, err := n.client(t, client.Options{Timeout: 10 * time.Second, Waiting: waiting}, "a:1").Settings(t.Context())
-		if client.CodeOf(err) != client.CodeUnreachable || !slices.Equal(told, []string{"http://a:1 does not answer (connection refused)."}) {
+		if client.CodeOf(err) != client.CodeUnreachable || !slices.Equal(told, []string{"http://a:1 is not responding (connection refused)."}) {
 			t.Errorf("%v, told %q", err, told)
 		}
 		n = newNetwork(t, map[string][]step{"a:1": {problem(503, "no_leader", "Retry-After", "1"), fine(`{}`)}})

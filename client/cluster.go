@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// TransferLeadership hands leadership to the named voter. If the name is empty, the cluster picks a
-// voter from the most preferred site, and among those the most up to date. An attempt with an
-// unknown outcome is not retried.
+// TransferLeadership makes the named voting node the leader. If the name is empty, the cluster
+// picks the most up-to-date voter at the most preferred site. An attempt with an unknown outcome is
+// not retried.
 func (c *Client) TransferLeadership(ctx context.Context, to string) (*Answer[struct{}], error) {
 	var body apiv1.Transfer
 	if to != "" {
@@ -58,20 +58,21 @@ func (c *Client) CreateJoinToken(ctx context.Context, node string, lasts time.Du
 // other node leaves; see At. Leave makes a single attempt.
 func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 	if len(c.endpoints) != 1 {
-		return nil, refused(fmt.Errorf("there are %d endpoints, so it is not clear which node is to leave", len(c.endpoints)))
+		return nil, refused(fmt.Errorf("%d endpoints are set, so it is not clear which node should leave",
+			len(c.endpoints)))
 	}
 	r := routeLeaveCluster.change(ctx)
 	r.once, r.here = true, true
 	return call[struct{}](ctx, c, r)
 }
 
-// Status returns the status of the first node that answers. It tries each endpoint once. Use At to
-// ask a specific node.
+// Status returns the status of the first node that responds. It tries each endpoint once. Use At to
+// query a specific node.
 func (c *Client) Status(ctx context.Context) (*Answer[apiv1.NodeStatus], error) {
 	return call[apiv1.NodeStatus](ctx, c, routeGetStatus.local())
 }
 
-// Health checks that a node's process answers. It tries the endpoints as Status does.
+// Health checks that a node's process is responding. It tries the endpoints as Status does.
 func (c *Client) Health(ctx context.Context) (*Answer[apiv1.Health], error) {
 	return call[apiv1.Health](ctx, c, routeGetHealth.local())
 }
@@ -82,7 +83,7 @@ func (c *Client) Ready(ctx context.Context) (*Answer[apiv1.Health], error) {
 	return call[apiv1.Health](ctx, c, routeGetReadiness.local())
 }
 
-// OpenAPI returns the OpenAPI description of the HTTP interface, as YAML.
+// OpenAPI returns the OpenAPI description of the HTTP API, as YAML.
 func (c *Client) OpenAPI(ctx context.Context) (*Answer[[]byte], error) {
 	r := routeGetDocument.local()
 	r.accept = "application/yaml"

@@ -58,7 +58,7 @@ func TestConnectionFile(t *testing.T) {
 	if got := ask(client.ForVendor("acme")); got != "Bearer acme" {
 		t.Errorf("the vendor's file: %s", got)
 	}
-	if got := ask(client.FromEnvironment()); !strings.HasPrefix(got, "untrusted: The certificate authority of the license server is missing") {
+	if got := ask(client.FromEnvironment()); !strings.HasPrefix(got, "untrusted: The license server's certificate is from an unknown") {
 		t.Errorf("a file without the authority: %s", got)
 	}
 	t.Setenv("LICET_TOKEN", "own")

@@ -25,8 +25,8 @@ func limit(n int) ReadOption {
 	}
 }
 
-// ContractUsage returns a signed page for billing, with a contract's peak use in the month that
-// contains the given time. A zero time means last month.
+// ContractUsage returns a signed usage report for billing, with a contract's peak usage in the
+// month that contains the given time. A zero time means last month.
 func (c *Client) ContractUsage(ctx context.Context, id string, month time.Time, options ...ReadOption) (*Answer[apiv1.ContractUsage], error) {
 	r := routeGetContractUsage.read(options, id)
 	if !month.IsZero() {

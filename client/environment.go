@@ -15,14 +15,15 @@ import (
 // FromEnvironment builds Options as the command line does: from the environment and the connection
 // file. Add any other options, such as VendorKeys, and then call New.
 //
-// LICET_CONNECTION names the file or its directory. Without it and without LICET_ENDPOINTS, the
-// file is default.licet in one of the usual places (docs/desktops.md). The other variables override
-// the file. The token comes from LICET_TOKEN, or from the file named by LICET_TOKEN_FILE. LICET_CA,
-// LICET_CLIENT_CERT and LICET_CLIENT_KEY name PEM files, and LICET_TIMEOUT is a duration.
+// LICET_CONNECTION names the connection file or its directory. If neither it nor LICET_ENDPOINTS is
+// set, the file is default.licet in one of the standard locations (docs/desktops.md). The other
+// variables override the file. The token comes from LICET_TOKEN, or from the file named by
+// LICET_TOKEN_FILE. LICET_CA, LICET_CLIENT_CERT and LICET_CLIENT_KEY name PEM files, and
+// LICET_TIMEOUT is a duration.
 func FromEnvironment() (Options, error) { return ForVendor("") }
 
 // ForVendor is like FromEnvironment, but prefers the connection file NAME.licet to default.licet.
-// So the programs of two vendors can use different clusters on one desktop.
+// This lets the programs of two vendors use different clusters on the same desktop.
 func ForVendor(name string) (Options, error) {
 	var e environment
 	var o Options
@@ -33,7 +34,7 @@ func ForVendor(name string) (Options, error) {
 	}
 	file, err := connection.Find(os.Getenv, name, o.Endpoints != nil)
 	if errors.Is(err, connection.ErrNone) {
-		err = fmt.Errorf("%w, and LICET_ENDPOINTS is missing", err)
+		err = fmt.Errorf("%w, and LICET_ENDPOINTS is not set", err)
 	}
 	e.errs = append(e.errs, err)
 	if o.Endpoints == nil {
@@ -48,8 +49,8 @@ func ForVendor(name string) (Options, error) {
 	return e.complete(o)
 }
 
-// FromFile builds Options from a connection file. The environment adds only what such a file
-// can't have: the client certificate and the timeout.
+// FromFile builds Options from a connection file. It reads only the client certificate and the
+// timeout from the environment, because a connection file can't contain them.
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
@@ -79,7 +80,7 @@ func (e *environment) complete(o Options) (Options, error) {
 	if given := variable("LICET_TIMEOUT"); given != "" {
 		var err error
 		if o.Timeout, err = time.ParseDuration(given); err != nil || o.Timeout <= 0 {
-			e.errs = append(e.errs, fmt.Errorf("LICET_TIMEOUT: %q is not a time such as 15s", given))
+			e.errs = append(e.errs, fmt.Errorf("LICET_TIMEOUT: %q is not a duration such as 15s", given))
 		}
 	}
 	return o, errors.Join(e.errs...)

@@ -38,7 +38,7 @@ func TestFromEnvironment(t *testing.T) {
 	t.Setenv("LICET_CA", filepath.Join(dir, "nowhere"))
 	t.Setenv("LICET_TIMEOUT", "soon")
 	_, err = client.FromEnvironment()
-	for _, name := range []string{"LICET_ENDPOINTS is missing", "LICET_CA: ", "LICET_TIMEOUT: "} {
+	for _, name := range []string{"LICET_ENDPOINTS is not set", "LICET_CA: ", "LICET_TIMEOUT: "} {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%v does not tell of %s", err, name)
 		}

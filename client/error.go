@@ -10,15 +10,15 @@ import (
 
 // The error codes that the client adds to those of apiv1.
 const (
-	// CodeUnreachable means that no node answered in time and nothing was changed.
+	// CodeUnreachable means that no node responded in time and nothing was changed.
 	CodeUnreachable apiv1.Code = "unreachable"
-	// CodeUntrusted means that the client lacks the authority that issued the nodes' certificates.
-	// Nothing was sent.
+	// CodeUntrusted means that the client does not trust the certificate authority (CA) that issued
+	// the nodes' certificates. Nothing was sent.
 	CodeUntrusted apiv1.Code = "untrusted"
-	// CodeBadAnswer means that the response did not follow licet's HTTP interface.
+	// CodeBadAnswer means that the response did not conform to licet's HTTP API.
 	CodeBadAnswer apiv1.Code = "bad_answer"
-	// CodeUnproven means that the answer had no valid proof for Options.VendorKeys. The client has
-	// tried to return any seats in it.
+	// CodeUnproven means that the response had no valid proof for Options.VendorKeys. The client
+	// has tried to release any seats that the response granted.
 	CodeUnproven apiv1.Code = "unproven"
 )
 
@@ -27,17 +27,18 @@ const (
 type Error struct {
 	// Code is a stable code from apiv1, from this package, or from a newer node.
 	Code apiv1.Code
-	// Status is the HTTP status, or 0 if no node answered.
+	// Status is the HTTP status, or 0 if no node responded.
 	Status int
 	// Detail says what happened, and Next says what to do about it.
 	Detail, Next string
-	// RequestID is the id with which to repeat the write (rule E1). It is empty for a read.
+	// RequestID is the id with which to retry the write safely; see WithRequestID. It is empty for
+	// a read.
 	RequestID string
 	// Facts holds the numbers and names in Detail, for programs to read.
 	Facts map[string]apiv1.Fact
-	// Rows lists up to 1,000 rejected rows of a refused import.
+	// Rows lists up to 1,000 invalid rows of a rejected import.
 	Rows []apiv1.RejectedRow
-	// Meta is the metadata of the last answer. Its RequestID equals the one above.
+	// Meta is the metadata of the last response. Its RequestID equals the one above.
 	Meta Meta
 	// Raw is the problem document that the node sent, or nil if the client created this error.
 	Raw   json.RawMessage
@@ -52,8 +53,8 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the underlying cause, such as a context or network error. It is often nil.
 func (e *Error) Unwrap() error { return e.cause }
 
-// JSON returns the error as an RFC 9457 problem document. That is the node's original if there is
-// one.
+// JSON returns the error as an RFC 9457 problem document. If a node sent the error, this is the
+// node's original document.
 func (e *Error) JSON() []byte {
 	if e.Raw != nil {
 		return e.Raw

@@ -28,20 +28,20 @@ type EventFilter struct {
 	// with the next new event, and 0 with the first event ever.
 	After *uint64
 	// Pool and User also match events that carry only the id of a lease or ticket. If a lease ended
-	// while nobody was following, its owner is unknown and its events pass this filter.
+	// while no client was streaming events, its owner is unknown and its events pass this filter.
 	Pool, User string
 	Ticket     uint64
 	// Actor, Kind and Outcome work as in AuditPage.
 	Actor, Kind, Outcome string
 }
 
-// Events streams the cluster's writes as they happen. It yields each audit row once and in order,
+// Events streams the cluster's writes as they happen. It yields each audit entry once and in order,
 // with its Event and Result.
 //
-// Until a node has answered, Events times out like any other call. After that it reconnects to any
-// node, however long an outage lasts. The iteration ends without an error when ctx ends, or else
-// after the first error. apiv1.CodeAuditRowNotFound means that no node still has the rows after the
-// last event. Leaving the loop stops all background work.
+// Until a node has responded, Events times out like any other call. After that it reconnects to any
+// node, however long an outage lasts. The iteration ends without an error when ctx is done, or else
+// after the first error. apiv1.CodeAuditRowNotFound means that no node still has the entries that
+// follow the last event. Breaking out of the loop stops all background work.
 func (c *Client) Events(ctx context.Context, f EventFilter) iter.Seq2[apiv1.AuditRow, error] {
 	return func(yield func(apiv1.AuditRow, error) bool) {
 		r := routeFollowEvents.read(nil)

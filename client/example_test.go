@@ -31,8 +31,8 @@ func cluster() string {
 
 func draw(ctx context.Context) { fmt.Println("drawing until", ctx.Err()) }
 
-// This application takes a seat or waits for one. It then works until it is done or the seat is
-// lost.
+// This application checks out a seat, or waits in the queue for one. It then works until it is done
+// or the seat is lost.
 func ExampleClient_Hold() {
 	c, err := client.New(client.Options{Endpoints: endpoints, Token: token, CA: authority})
 	if err != nil {
@@ -60,7 +60,7 @@ func ExampleOptions() {
 	defer seat.Close()
 }
 
-// This application shows its place in the queue while it waits, and reports when it loses the seat.
+// This application shows its queue position while it waits, and reports when it loses the seat.
 func ExampleSeat_Lost() {
 	c, err := client.New(client.Options{Endpoints: endpoints, Token: token, CA: authority})
 	if err != nil {
@@ -75,7 +75,7 @@ func ExampleSeat_Lost() {
 	defer time.AfterFunc(time.Second, func() { _ = seat.Close() }).Stop()
 	<-seat.Lost()
 	fmt.Println(seat.Err())
-	// Output: the seat was returned
+	// Output: the seat was released
 }
 
 // This application borrows a seat for three days offline, and then uses the token to return it
@@ -97,7 +97,7 @@ func ExampleClient_ReturnBorrow() {
 }
 
 // This application starts on a borrowed seat without contacting a node. Its keys come from `licet
-// keys --out`, parsed with ParsePublicKeys.
+// cluster keys --out`, parsed with ParsePublicKeys.
 func ExampleVerifier_VerifyBorrow() {
 	v := &client.Verifier{Keys: keys, User: "ann@acme.example", Client: "ws-17", Mark: client.FileMark("/var/lib/cad/clock")}
 	borrow, err := v.VerifyBorrow(token)
@@ -139,8 +139,8 @@ func ExampleClient_Events() {
 	}
 }
 
-// This program receives notices from the cluster. Anybody who knows its URL can post to it, so it
-// verifies each request.
+// This program receives notifications from the cluster. Anybody who knows its URL can post to it,
+// so it verifies each request.
 func ExampleVerifyWebhook() {
 	text, err := os.ReadFile("keys.pem") // from `licet cluster keys --out keys.pem`
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Find searches for people, machines, pools and products by a part of their names. The caller finds
-// only what their role may read.
+// Find searches for people, hosts, pools and products by part of their name. The results include
+// only what the caller's role may read.
 func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {
 	r := routeFind.read(options)
 	r.query.Set("q", part)
@@ -17,14 +17,15 @@ func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (
 // PersonQuery selects a person's summary.
 type PersonQuery struct {
 	Name string
-	// Product is one for which to say whether the person would get a seat. It may be empty.
+	// Product, if set, adds to the summary whether the person would get a seat of this product.
 	Product string
-	// Before is the Previous of a summary, to get earlier events. 0 gets the newest.
+	// Before selects earlier events: set it to the Previous field of the last summary. 0 selects
+	// the newest events.
 	Before uint64
 }
 
-// PersonSummary says what a person holds and waits for, what happened to them lately, and whether
-// they would get a seat. People may ask about themselves, and the help desk about anybody.
+// PersonSummary returns a person's seats, queued requests and recent events, and whether they would
+// get a seat. People can look up themselves, and the help desk can look up anybody.
 func (c *Client) PersonSummary(ctx context.Context, q PersonQuery, options ...ReadOption) (*Answer[apiv1.PersonSummary], error) {
 	r := routeGetPerson.read(options)
 	r.query.Set("name", q.Name)

@@ -15,12 +15,12 @@ type GroupPage struct {
 	Limit int
 }
 
-// Groups lists one page of the groups that the cluster keeps, without their members.
+// Groups lists one page of the groups that are stored in the cluster, without their members.
 func (c *Client) Groups(ctx context.Context, page GroupPage, options ...ReadOption) (*Answer[apiv1.GroupList], error) {
 	r := routeListGroups.list(page.Limit, options).ofCustomer(ctx)
 	r.set("after", page.After)
 	return call[apiv1.GroupList](ctx, c, r)
 }
 
-// FromAddress makes Explain suppose that the request comes from this IP address (rule W1).
+// FromAddress makes Explain evaluate the request as if it came from this IP address (rule W1).
 func FromAddress(ip string) ReadOption { return func(q url.Values) { q.Set("address", ip) } }

@@ -7,16 +7,17 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// Headcount licenses an application that keeps its own accounts and reports how many are active
-// (rules I5, I6). It is safe for concurrent use.
+// Headcount licenses a named-user application that manages its own users and reports how many are
+// active (rules I5, I6). It is safe for concurrent use.
 type Headcount struct{ Installation }
 
-// OpenHeadcount activates an instance, reports its counts and fetches its permit. The client needs
-// no token, because the license key is enough. If a permit is stored, the call also succeeds while
-// the cluster is unreachable. Close the Headcount when the application ends.
+// OpenHeadcount activates an instance, reports its user counts and fetches its offline permit. The
+// client needs no token, because it authenticates with the license key. If an offline permit is
+// stored, the call also succeeds while the cluster is unreachable. Close the Headcount when the
+// application exits.
 //
-// count must return the active accounts of the whole instance, by area. Every renewal calls it, but
-// never concurrently.
+// count must return the number of active users in the whole instance, by area. Every renewal calls
+// it, but never concurrently.
 func (c *Client) OpenHeadcount(ctx context.Context, o InstallationOptions, count func(context.Context) (apiv1.Quantities, error)) (*Headcount, error) {
 	if count == nil {
 		return nil, errors.New("count: the value is missing")
@@ -29,8 +30,8 @@ func (c *Client) OpenHeadcount(ctx context.Context, o InstallationOptions, count
 	return h, nil
 }
 
-// MayLogIn returns nil if the application's active accounts may log in. Any error is a
-// signed.Denial with a message for the user. MayLogIn never contacts the cluster.
+// MayLogIn returns nil if the application's active users may log in. Any error is a signed.Denial
+// with a message for the user. MayLogIn never contacts the cluster.
 func (h *Headcount) MayLogIn() error {
 	if denial := h.denies(h.permit.Load()); denial != "" {
 		return denial
@@ -38,10 +39,10 @@ func (h *Headcount) MayLogIn() error {
 	return nil
 }
 
-// Add takes a seat in an area and then calls create, which must create or unblock one account
-// within a minute. Add needs the cluster: if several processes ask for the last seat, one gets it
-// and the others get an *Error with apiv1.CodeSeatLimitReached. If create fails, Add returns its
-// error and the seat is free again after a minute.
+// Add claims a seat in an area and then calls create, which must create or unblock one user within
+// a minute. Add needs a connection to the cluster. If several processes request the last seat, one
+// gets it and the others get an *Error with apiv1.CodeSeatLimitReached. If create fails, Add
+// returns its error and the seat is free again after a minute.
 func (h *Headcount) Add(ctx context.Context, area string, create func() error) error {
 	if a, err := h.licensee().AddReported(ctx, h.Serial(), area); err != nil || a.DryRun {
 		return err

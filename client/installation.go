@@ -25,19 +25,21 @@ const askWithin = 2 * time.Second
 type InstallationOptions struct {
 	// LicenseKey is the instance's license key, in any revision. It may be pasted from an e-mail.
 	LicenseKey []byte
-	// Keys holds the trusted public keys as PEM: either the vendor's (rule C6), or the cluster's,
-	// whose successors are then trusted too. Nil means Options.VendorKeys.
+	// Keys holds the trusted public keys as PEM: either the vendor's (rule C6) or the cluster's. A
+	// cluster key stays usable after a key rotation, because the keys that succeed it are trusted
+	// too. Nil means Options.VendorKeys.
 	Keys []byte
-	// Dir is the directory for the permit and the clock mark. It is created if needed. Processes of
-	// the same instance may share it.
+	// Dir is the directory for the offline permit and the clock mark (see ClockMark). It is created
+	// if needed. Processes of the same instance may share it.
 	Dir string
 	// Now returns the current time. Nil means time.Now.
 	Now func() time.Time
 }
 
-// Installation is the common part of Roster and Headcount. It activates the instance and keeps a
-// permit, so that the application works while the cluster is unreachable (rule I7). It renews the
-// permit every five minutes until it is closed. It is safe for concurrent use.
+// Installation is the common part of Roster and Headcount. It activates the instance and stores an
+// offline permit, a signed document that lets the application work while the cluster is unreachable
+// (rule I7). It renews the permit every five minutes until it is closed. It is safe for concurrent
+// use.
 type Installation struct {
 	client *Client
 	// count is nil for a Roster, whose accounts the cluster manages.
@@ -94,7 +96,7 @@ func (x *Installation) configure(o InstallationOptions) (err error) {
 		}
 	}
 	if o.Dir == "" {
-		return errors.New("dir: the value is missing; the permit needs a place")
+		return errors.New("dir: the value is missing; set a directory for the offline permit")
 	}
 	x.file, x.renewing = filepath.Join(o.Dir, "permit.json"), make(chan struct{}, 1)
 	x.renewal.Store(new(permitRenewal))
@@ -119,7 +121,7 @@ func (x *Installation) load() error {
 		p, err = verifyPermit(saved, x.verifier.Keys, x.instance)
 	}
 	if err != nil {
-		return fmt.Errorf("the permit in %s can't be used: %w", x.file, err)
+		return fmt.Errorf("the offline permit in %s can't be used: %w", x.file, err)
 	}
 	x.permit.Store(p)
 	return nil
@@ -134,13 +136,13 @@ func (x *Installation) start(jobs ...func(context.Context)) {
 	}
 }
 
-// Close stops the renewals. The stored permit stays for the next start.
+// Close stops the renewals. The offline permit stays on disk for the next start.
 func (x *Installation) Close() {
 	x.stop()
 	x.running.Wait()
 }
 
-// Serial returns the instance's serial number, for use with the account methods of Client.
+// Serial returns the instance's serial number, for use with Client.Accounts and related methods.
 func (x *Installation) Serial() uint64 { return x.instance.Serial }
 
 // denies returns why a permit lets nobody log in right now, or "" if it is valid. It ignores a
@@ -158,7 +160,7 @@ func (x *Installation) denies(p *permit) signed.Denial {
 
 // InstallationStatus is the license status that an application shows to its administrator.
 type InstallationStatus struct {
-	// Permit holds the counts and dates. Its Denial says why nobody may log in right now.
+	// Permit holds the user counts and dates. If nobody may log in right now, its Denial says why.
 	signed.Permit
 	// Text gives the status in sentences, most urgent first, such as "primary: 3 of 30 left."
 	Text []string
@@ -183,7 +185,7 @@ func (x *Installation) RequestSeats(ctx context.Context, area string, seats uint
 	return x.licensee().OpenRequest(ctx, apiv1.LicenseRequestOpening{Contract: x.instance.Contract, Area: area, Seats: seats, Note: note})
 }
 
-// Requests lists the license requests of the instance's contract, with the vendor's answers.
+// Requests lists the license requests of the instance's contract, with the vendor's replies.
 func (x *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRequestList], error) {
 	return x.licensee().LicenseRequests(ctx, x.instance.Contract, NumberPage{Limit: 1000}) // one page is always enough
 }

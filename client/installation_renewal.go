@@ -37,8 +37,8 @@ func (x *Installation) keepRenewing(ctx context.Context) {
 	}
 }
 
-// Renew fetches a new permit now. A Headcount also reports any changed counts, so call Renew after
-// you have blocked or deleted accounts. If it fails, the last permit stays in use.
+// Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
+// Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
 func (x *Installation) Renew(ctx context.Context) error { return x.renew(ctx, false) }
 
 // renew renews the permit. With report, it sends the counts even if they have not changed.
@@ -119,7 +119,8 @@ func (x *Installation) verify(saved savedPermit) (*permit, error) {
 	}
 	p, err := verifyPermit(saved, x.verifier.Keys, x.instance)
 	if err != nil {
-		return nil, fmt.Errorf("the license server's permit does not match this application's public keys or license key: %w", err)
+		return nil, fmt.Errorf("the license server's offline permit does not match this application's public keys or "+
+			"license key: %w", err)
 	}
 	return p, nil
 }
@@ -129,13 +130,14 @@ func (x *Installation) verify(saved savedPermit) (*permit, error) {
 func (x *Installation) counts(ctx context.Context, p *permit) (counts apiv1.Quantities, changed bool, err error) {
 	if x.count == nil {
 		if p.Reports {
-			err = fmt.Errorf("instance %d reports its own accounts, so the license server keeps none for it; have the report undone, or use another license key", p.Serial)
+			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
+				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
 		}
 		return nil, false, err
 	}
 	own, err := x.count(ctx)
 	if err != nil {
-		return nil, false, fmt.Errorf("counting accounts: %w", err)
+		return nil, false, fmt.Errorf("counting users: %w", err)
 	}
 	counts = apiv1.Quantities{}
 	for area := range p.Areas {

@@ -17,21 +17,21 @@ type InstancePage struct {
 	Limit int
 }
 
-// CreateInstance creates an instance (rules I1, I4). The answer has the serial number and the
+// CreateInstance creates an instance (rules I1, I4). The response has the serial number and the
 // license key.
 func (c *Client) CreateInstance(ctx context.Context, contract, name string, allocation apiv1.Quantities) (*Answer[apiv1.Instance], error) {
 	return c.CreateInstanceFor(ctx, apiv1.InstanceCreation{Contract: contract, Name: name, Allocation: allocation})
 }
 
-// ResizeInstance changes the allocation of the listed areas (rules I1, I2). The answer has the new
-// license key, and the old key becomes stale.
+// ResizeInstance changes the allocation of the listed areas (rules I1, I2). The response has the
+// new license key, which supersedes the old one.
 func (c *Client) ResizeInstance(ctx context.Context, serial uint64, allocation apiv1.Quantities) (*Answer[apiv1.Instance], error) {
 	return c.ChangeInstance(ctx, serial, apiv1.InstanceChange{Allocation: allocation})
 }
 
-// Activate activates an instance with its license key (rules I4, I5, I6). With a nil active, it
-// reports no counts. Otherwise, areas that are not listed keep their last reported count. The
-// answer says how many accounts must be blocked in each area.
+// Activate activates an instance with its license key (rules I4, I5, I6). active reports the number
+// of active users by area, and areas that it omits keep their last reported count. If active is
+// nil, no counts are reported. The response says how many users must be blocked in each area.
 func (c *Client) Activate(ctx context.Context, key string, active apiv1.Quantities) (*Answer[apiv1.Instance], error) {
 	body := apiv1.Activation{Key: key}
 	if active != nil {

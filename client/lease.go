@@ -26,14 +26,14 @@ func (c *Client) Leases(ctx context.Context, page LeasePage, options ...ReadOpti
 	return call[apiv1.LeaseList](ctx, c, r)
 }
 
-// Renew extends a lease, and needs its handle (rule K2). ttl is in seconds, and 0 keeps the current
-// lease time.
+// Renew extends a lease (rule K2). handle is the lease's secret handle. ttl is the new lease time
+// in seconds, and 0 keeps the current one.
 func (c *Client) Renew(ctx context.Context, id uint64, handle string, ttl uint32) (*Answer[apiv1.Renewed], error) {
 	return c.RenewWith(ctx, id, apiv1.Renewal{Handle: handle, TTL: ttl})
 }
 
-// RenewWith is like Renew, and can also say for how long nobody has used the program (rule L1). If the
-// answer is a warning, the lease was not extended, and its TTL is the time that is left.
+// RenewWith is like Renew, but can also report how long the program has been idle (rule L1). If the
+// response has Warned set, the lease was not extended, and TTL is the time that remains.
 func (c *Client) RenewWith(ctx context.Context, id uint64, renewal apiv1.Renewal) (*Answer[apiv1.Renewed], error) {
 	return c.renew(ctx, id, renewal, false)
 }
@@ -44,22 +44,23 @@ func (c *Client) renew(ctx context.Context, id uint64, renewal apiv1.Renewal, pa
 	return call[apiv1.Renewed](ctx, c, r)
 }
 
-// Return checks in a lease, and needs its handle (rule K3). It also succeeds if the lease has
-// already ended.
+// Return checks in a lease (rule K3). handle is the lease's secret handle. Return also succeeds if
+// the lease has already ended.
 func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.hurried = true
 	return call[apiv1.LeaseEnded](ctx, c, r)
 }
 
-// Revoke ends a lease without its handle (rule K6). The holder learns the reason, which may be
-// empty. The company's own seats stay taken until their holder returns them, or the lease's time is
-// up (rule V8).
+// Revoke ends a lease without its handle (rule K6). The holder is shown the reason, which may be
+// empty. A shared resource stays in use until its holder releases it or the lease expires
+// (rule V8).
 func (c *Client) Revoke(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
 	return c.revoke(ctx, id, reason, "")
 }
 
-// RevokeByForce is like Revoke, but frees own seats at once, although their job may still run.
+// RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
+// still be running.
 func (c *Client) RevokeByForce(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
 	return c.revoke(ctx, id, reason, "true")
 }

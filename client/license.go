@@ -10,20 +10,21 @@ import (
 	"github.com/licet/licet/internal/keyfile"
 )
 
-// ErrLicenseEnded means that a genuine license key is past its expiry and grace (rule C5). It also comes with
-// ErrBorrowEnded if a borrow has ended with its contract or pool.
+// ErrLicenseEnded means that a genuine license key has expired and its grace period is over
+// (rule C5). An error wraps both ErrLicenseEnded and ErrBorrowEnded if a borrowed seat has expired
+// together with its contract or pool.
 var ErrLicenseEnded = errors.New("license ended")
 
-// Phase says whether a license is valid, in grace or ended (rule C5).
+// Phase says whether a license is valid, in its grace period, or past it (rule C5).
 type Phase string
 
 // The phases of a license, in order.
 const (
 	// PhaseValid means that the license has not expired.
 	PhaseValid Phase = "valid"
-	// PhaseGrace means that the license has expired but everything still works.
+	// PhaseGrace means that the license has expired, but still works during its grace period.
 	PhaseGrace Phase = "in grace"
-	// PhaseEnded means that the grace is over and nothing works.
+	// PhaseEnded means that the grace period is over and the license no longer works.
 	PhaseEnded Phase = "ended"
 )
 
@@ -40,15 +41,15 @@ func PhaseOf(k *signed.LicenseKey, now time.Time) Phase {
 }
 
 // VerifyLicenseKey verifies a license key offline and returns its content. publicKeyPEM holds one
-// or more of the cluster's public signing keys (see Client.Keys). It can't tell whether a newer
-// revision has made the key stale.
+// or more of the cluster's public signing keys (see Client.Keys). The function can't tell whether a
+// newer revision has superseded the key.
 //
-// If the license has ended, it returns the key with an error that wraps ErrLicenseEnded. With other
-// errors it returns no key. These wrap signed.ErrMalformed, signed.ErrUnknownKey or
-// signed.ErrSignature, or describe a fault in the PEM.
+// If the license's grace period is over, it returns the key with an error that wraps
+// ErrLicenseEnded. With other errors it returns no key. Those errors wrap signed.ErrMalformed,
+// signed.ErrUnknownKey or signed.ErrSignature, or describe invalid PEM.
 //
-// Use PhaseOf to see whether the key is in grace. This function trusts now, so applications should
-// use a Verifier, which notices a clock that was turned back.
+// Use PhaseOf to see whether the key is in its grace period. This function trusts the time in now.
+// Applications should use a Verifier instead, which detects a clock that was turned back.
 func VerifyLicenseKey(key string, publicKeyPEM []byte, now time.Time) (*signed.LicenseKey, error) {
 	keys, err := ParsePublicKeys(publicKeyPEM)
 	if err != nil {

@@ -44,8 +44,9 @@ func follow[T, L any, K comparable](after K, fetch func(K) (*Answer[L], error), 
 // endless returns the error for a list whose cursor does not advance.
 func endless(meta Meta) *Error {
 	return &Error{
-		Code: CodeBadAnswer, Detail: fmt.Sprintf("%s: the next page of the list is one that was already read.", meta.Endpoint), Meta: meta,
-		Next: "Check that the endpoint is a licet node, and that no proxy changes its answers.",
+		Code: CodeBadAnswer, Meta: meta,
+		Detail: fmt.Sprintf("%s returned a page of the list that was already read.", meta.Endpoint),
+		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
 	}
 }
 
@@ -116,8 +117,8 @@ func (c *Client) AllProjects(ctx context.Context, pool string, options ...ReadOp
 	return follow("", fetch, func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }, cmp.Compare)
 }
 
-// AllAccounts iterates over an instance's accounts. It fetches a page at a time, so later pages may
-// show a newer state. It stops after the first error.
+// AllAccounts iterates over an instance's named users. It fetches a page at a time, so later pages
+// may show a newer state. It stops after the first error.
 func (c *Client) AllAccounts(ctx context.Context, serial uint64, options ...ReadOption) iter.Seq2[apiv1.Account, error] {
 	fetch := func(after string) (*Answer[apiv1.AccountList], error) {
 		return c.Accounts(ctx, serial, AccountPage{After: after}, options...)
@@ -125,8 +126,8 @@ func (c *Client) AllAccounts(ctx context.Context, serial uint64, options ...Read
 	return follow("", fetch, func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }, compareAccounts)
 }
 
-// AllNotices iterates over all notices, oldest first. It fetches a page at a time, so later pages
-// may show a newer state. It stops after the first error.
+// AllNotices iterates over all notifications, oldest first. It fetches a page at a time, so later
+// pages may show a newer state. It stops after the first error.
 func (c *Client) AllNotices(ctx context.Context, options ...ReadOption) iter.Seq2[apiv1.Notice, error] {
 	fetch := func(after uint64) (*Answer[apiv1.NoticeList], error) {
 		return c.Notices(ctx, NumberPage{After: after}, options...)
@@ -144,9 +145,9 @@ func (c *Client) AllLicenseRequests(ctx context.Context, contract string, option
 	return follow(0, fetch, func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }, cmp.Compare)
 }
 
-// AllAuditRows iterates over the audit rows that match page, oldest first. It starts after
-// page.After, or else at the first row, and fetches a page at a time. It skips rows that the node
-// does not have; Audit reports such gaps. It stops after the first error.
+// AllAuditRows iterates over the audit entries that match page, oldest first. It starts after
+// page.After, or else at the first entry, and fetches a page at a time. It skips entries that the
+// node does not have; Audit reports such gaps. It stops after the first error.
 func (c *Client) AllAuditRows(ctx context.Context, page AuditPage, options ...ReadOption) iter.Seq2[apiv1.AuditRow, error] {
 	first := uint64(0)
 	if page.After != nil {

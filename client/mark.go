@@ -14,9 +14,10 @@ import (
 	"github.com/licet/licet/internal/sharedfile"
 )
 
-// ClockMark stores the latest time that an application has seen, so that a Verifier notices a clock
-// that was turned back even after a restart. The mark is a short line of text. The application
-// chooses where to keep it: in a file, the registry or its database.
+// ClockMark stores the latest time that an application has seen, so that a Verifier can detect a
+// clock that was turned back, even after a restart. The stored value, called the clock mark, is a
+// short line of text. The application chooses where to keep it: in a file, the registry or its
+// database.
 //
 // A Verifier never calls the methods concurrently. Processes that share a mark may overwrite each
 // other's value, which loses at most the time between two verifications.
@@ -89,5 +90,5 @@ func decodeMark(mark []byte) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%.60q is not a mark of version 1", mark)
+	return time.Time{}, fmt.Errorf("%.60q is not a version 1 clock mark", mark)
 }

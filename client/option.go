@@ -13,9 +13,9 @@ type (
 	dryRunKey    struct{}
 )
 
-// WithRequestID returns a context that gives a write this request id instead of a new one (rule
-// E1). The id has 1 to 64 characters from A-Z a-z 0-9 . _ : -. Use each id for only one write, for
-// example to repeat it after an unknown outcome.
+// WithRequestID returns a context in which a write uses this request id (its idempotency key)
+// instead of a generated one (rule E1). The id has 1 to 64 characters from A-Z a-z 0-9 . _ : -. Use
+// each id for only one write, for example to retry that write after an unknown outcome.
 func WithRequestID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, id)
 }
@@ -39,8 +39,8 @@ func Consistency(level apiv1.Consistency) ReadOption {
 	return func(q url.Values) { q.Set("consistency", string(level)) }
 }
 
-// Stale reads from the node's local state, even if the node is cut off from the cluster. Meta.Age
-// says how old the data may be.
+// Stale reads from the node's local state, even if a network partition has isolated the node.
+// Meta.Age says how old the data may be.
 func Stale() ReadOption { return Consistency(apiv1.ConsistencyStale) }
 
 // MinIndex makes the node wait until it has applied the given log index, usually from Meta.Index.
@@ -48,8 +48,8 @@ func MinIndex(index uint64) ReadOption {
 	return func(q url.Values) { q.Set("min_index", strconv.FormatUint(index, 10)) }
 }
 
-// Search makes Pools, Accounts and Leases list only entries whose name, user or client contains
-// text. An empty text matches everything.
+// Search makes Pools, Accounts and Leases list only entries whose name, user or host contains text.
+// An empty text matches everything.
 func Search(text string) ReadOption {
 	return func(q url.Values) {
 		if text != "" {
@@ -58,13 +58,15 @@ func Search(text string) ReadOption {
 	}
 }
 
-// OnlyFull makes Pools list only pools that have no free seat of a product, or have waiting tickets.
+// OnlyFull makes Pools list only pools that have no free seat of some product, or have queued
+// requests.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
 
 type customerKey struct{}
 
-// WithCustomer returns a context in which an operator means a hosted customer's groups, list of tokens and people
-// (rule M1). Other calls ignore it, and a customer's own token needs none.
+// WithCustomer returns a context in which an operator's calls for groups, token lists and people
+// apply to a hosted customer (rule M1). Other calls ignore it. A client that uses the customer's
+// own token doesn't need it.
 func WithCustomer(ctx context.Context, customer string) context.Context {
 	return context.WithValue(ctx, customerKey{}, customer)
 }

@@ -25,10 +25,12 @@ var (
 const (
 	ifItGoesOn = " If that doesn't help, tell your license administrator."
 	newFile    = "Ask your license administrator for a new connection file or token."
+	// waitForNetwork is already advice for end users, so Advice keeps it.
+	waitForNetwork = "Wait until the network outage is over."
 )
 
-// Advice returns what an end user can do about the error. It is Next without what is meant for
-// programmers and for the cluster's operator.
+// Advice returns what an end user can do about the error. It is based on Next, but leaves out
+// commands and other steps that are meant for programmers or for the cluster's operator.
 func (e *Error) Advice() string {
 	if own := e.adviceOnServer(); own != "" {
 		return own
@@ -61,17 +63,17 @@ func (e *Error) adviceOnServer() string {
 		return "If you are on a guest network, sign in to it first. " + newFile
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
 		if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
-			return "Check this machine's date and time." + ifItGoesOn
+			return "Check this computer's date and time." + ifItGoesOn
 		}
 		return "Check your network or VPN connection, and try again." + ifItGoesOn
 	}
 	if causeOf(e) == "license_ended" {
-		return "Save your work, and ask your license administrator to renew it."
+		return "Save your work, and ask your license administrator to renew the license."
 	}
 	if e.Status != 0 && ended(e) {
 		return "Save your work, and start the program again."
 	}
-	if e.Code == apiv1.CodeUnsupported || isAlone(e) || strings.Contains(e.Next, "site is back") {
+	if e.Code == apiv1.CodeUnsupported || isAlone(e) || e.Next == waitForNetwork {
 		return ""
 	}
 	if e.Code.Valid() && (e.Status >= 500 || e.Status == http.StatusTooManyRequests) {

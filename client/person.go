@@ -15,8 +15,9 @@ func (c *Client) Person(ctx context.Context, name string, w io.Writer, options .
 	return call[struct{}](ctx, c, r)
 }
 
-// ForgetPerson erases a person's name everywhere (rule R4). With a customer's token, or WithCustomer, it erases only
-// that customer's person. A node has cleared its disk once Erased in its status has reached the answer's index.
+// ForgetPerson erases a person's name from all stored data (rule R4). With a customer's token, or
+// with WithCustomer, it affects only that customer's data. A node has finished erasing the name
+// from its disk once the Erased field of its status has reached the response's Index.
 func (c *Client) ForgetPerson(ctx context.Context, name string) (*Answer[apiv1.PersonForgotten], error) {
 	r := routeForgetPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
 	// The node first searches its history for former names and machines.

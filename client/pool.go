@@ -31,8 +31,8 @@ func (c *Client) ReplacePool(ctx context.Context, definition apiv1.PoolDefinitio
 // ReplaceOption sets a condition for a replacement.
 type ReplaceOption func(*request)
 
-// IfRevision refuses the replacement with apiv1.CodePoolChanged unless the pool is at this revision
-// (rule E4). 0 accepts any revision. WithRevision does the same for every replacement.
+// IfRevision makes the replacement fail with apiv1.CodePoolChanged unless the pool is at this
+// revision (rule E4). 0 accepts any revision. WithRevision does the same for any kind of object.
 func IfRevision(revision uint64) ReplaceOption {
 	return func(r *request) {
 		if revision != 0 {
@@ -68,7 +68,7 @@ type UsageOf struct {
 	From, To time.Time
 }
 
-// Usage returns the high-water mark and the denials of each hour.
+// Usage returns the peak usage (high-water mark) and the denials for each hour.
 func (c *Client) Usage(ctx context.Context, of UsageOf, options ...ReadOption) (*Answer[apiv1.Usage], error) {
 	r := routeGetUsage.read(options, of.Pool)
 	r.set("product", of.Product)

@@ -14,9 +14,9 @@ func (c *Client) Projects(ctx context.Context, pool, after string, most int, opt
 	return call[apiv1.ProjectList](ctx, c, r)
 }
 
-// ConvertProject switches an open project to a product of the other model. It needs the handle of
-// one of the project's connections (rule T5). A client with VendorKeys needs a proof of it, which
-// nodes of release b008f8e don't give.
+// ConvertProject switches an open project from a team product to a mono product, or the reverse. It
+// needs the handle of one of the project's connections (rule T5). A client with VendorKeys requires
+// a proof of the conversion, which nodes of release 0.2.0 and earlier don't supply.
 func (c *Client) ConvertProject(ctx context.Context, pool string, to apiv1.Conversion) (*Answer[apiv1.Project], error) {
 	r := routeConvertProject.write(ctx, pool).with(to)
 	r.checks = anyAnswer

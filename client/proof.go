@@ -61,7 +61,7 @@ func (s seats) given(got seats) error {
 		s.pool = got.pool
 	}
 	if s != got {
-		return fmt.Errorf("%w: it is %s, and not %s", signed.ErrUnproven, got, s)
+		return fmt.Errorf("%w: it grants %s instead of %s", signed.ErrUnproven, got, s)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (s seats) String() string {
 		text += " in project " + s.project
 	}
 	if s.borrow {
-		text += " as a borrow"
+		text += " (borrowed)"
 	}
 	return text
 }
@@ -148,12 +148,13 @@ func (c *Client) checkAnswer(r *request, proof string, body []byte) error {
 }
 
 // errChanged is the error for a genuine answer to another request than the one that was sent.
-var errChanged = errors.New("the request was changed on its way")
+var errChanged = errors.New("the request was modified in transit")
 
 func provenBy(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
 	from, err := signed.VerifyProof(proof, vendors, request, content)
 	if err == nil && !now.Before(from.Expiry) {
-		err = fmt.Errorf("%w: contract %s ended on %s", signed.ErrUnproven, from.Contract, from.Expiry.Format(time.RFC3339))
+		err = fmt.Errorf("%w: contract %s expired on %s",
+			signed.ErrUnproven, from.Contract, from.Expiry.Format(time.RFC3339))
 	}
 	return err
 }
@@ -162,13 +163,13 @@ func unproven(key string, meta Meta, body []byte, err error) *Error {
 	next := "Ask the vendor to sign the contract for this cluster: `licet cluster keys` shows the key that the vendor needs."
 	switch {
 	case errors.Is(err, errOlderNode):
-		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes Licet-Prove."
+		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."
 	case errors.Is(err, errChanged), errors.Is(err, errOlderTicket):
-		next = "Ask the operator to check that no proxy changes requests or answers."
+		next = "Ask your license administrator to check that no proxy modifies requests or responses."
 	}
 	return &Error{
 		Code: CodeUnproven, RequestID: key, Meta: meta, unprovenBody: body, cause: err,
-		Detail: fmt.Sprintf("The answer of %s is %v.", meta.Endpoint, err), Next: next,
+		Detail: fmt.Sprintf("The response from %s is %v.", meta.Endpoint, err), Next: next,
 	}
 }
 

@@ -16,11 +16,11 @@ import (
 // Later nodes name the request in every signed answer, so nobody can pass one off as older.
 
 // errOlderNode is the error for a request that only a later node can prove.
-var errOlderNode = errors.New("the node does not prove requests")
+var errOlderNode = errors.New("the license server is too old to confirm what was requested")
 
 // errOlderTicket is the error for a claim that a later node granted, although its ticket came
 // without a proof. Something may have changed the checkout, and then removed the ticket's proof.
-var errOlderTicket = errors.New("its ticket had no proof")
+var errOlderTicket = errors.New("the request was queued without a proof")
 
 // olderFields are the fields of a request that an older node may leave unproven. Its answer repeats
 // them, or they are the customer's to choose, or the proof's key stands for them.
@@ -37,7 +37,7 @@ func checkOlder(r *request) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !slices.Contains(olderFields, name) {
-			return fmt.Errorf("%w: %w, and this one has the field %s", signed.ErrUnproven, errOlderNode, name)
+			return fmt.Errorf("%w: %w, and this request has the field %s", signed.ErrUnproven, errOlderNode, name)
 		}
 	}
 	return nil

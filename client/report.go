@@ -22,14 +22,14 @@ type ReportQuestion struct {
 	Within, Idle time.Duration
 	Seats        []int64
 	Names        bool
-	// Zone is the time zone of the report week, such as Europe/Paris.
+	// Zone is the time zone for the "week" report, such as Europe/Paris.
 	Zone string
 	// Vendor limits the report to that vendor's pools.
 	Vendor string
 }
 
-// Report runs a report on a node and streams it to w as JSON lines. The node stops working on it
-// when ctx ends.
+// Report runs a report on a node and streams it to w as JSON lines. The node stops working on the
+// report when ctx is done.
 func (c *Client) Report(ctx context.Context, q ReportQuestion, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
 	r := routeGetReport.read(options, q.Kind)
 	r.accept, r.sink = "application/x-ndjson", w

@@ -7,17 +7,17 @@ import (
 
 type revisionKey struct{}
 
-// AbsentRevision is the revision of a group, share or webhook that does not exist. Pass it to
-// WithRevision to create one without replacing another of that name.
+// AbsentRevision is the revision of a group, site quota (Share) or webhook that does not exist.
+// Pass it to WithRevision to create one without replacing an existing one of the same name.
 const AbsentRevision = 1
 
-// WithRevision returns a context in which a write is refused unless what it replaces still has the
-// revision that you have read (rule E4). The code is apiv1.CodeChangedMeanwhile, or
-// apiv1.CodePoolChanged for a pool. 0 accepts any revision.
+// WithRevision returns a context for a conditional write: the write fails unless the object that it
+// replaces still has the revision that you read (rule E4). The error code is
+// apiv1.CodeChangedMeanwhile, or apiv1.CodePoolChanged for a pool. 0 accepts any revision.
 //
-// Pools, instances, accounts, groups, shares, webhooks, vendors, tokens and responsible addresses
-// have a field Revision. For settings, take Meta.Revision; for a sync, that of ExportAccounts.
-// Writes that replace nothing are refused with this context.
+// Pools, instances, named users, groups, site quotas, webhooks, vendors, tokens and contact
+// addresses have a Revision field. For settings, use Meta.Revision. For a sync, use the
+// Meta.Revision of ExportAccounts. Writes that replace nothing are rejected with this context.
 func WithRevision(ctx context.Context, revision uint64) context.Context {
 	return context.WithValue(ctx, revisionKey{}, revision)
 }

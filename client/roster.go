@@ -16,8 +16,8 @@ import (
 // its next login.
 const maxUntold = 1000
 
-// Roster decides who may log in to an application whose accounts the cluster manages (rule A8). It
-// is safe for concurrent use.
+// Roster decides who may log in to an application whose named users the cluster manages (rule A8).
+// It is safe for concurrent use.
 type Roster struct {
 	Installation
 	untold chan string
@@ -28,9 +28,9 @@ type Roster struct {
 	day  time.Time
 }
 
-// OpenRoster activates an instance and fetches its permit. The client needs a token for that
-// instance, which may be read-only. If a permit is stored, the call also succeeds while the cluster
-// is unreachable. Close the Roster when the application ends.
+// OpenRoster activates an instance and fetches its offline permit. The client needs a token for
+// that instance, which may be read-only. If an offline permit is stored, the call also succeeds
+// while the cluster is unreachable. Close the Roster when the application exits.
 func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster, error) {
 	r := &Roster{Installation: Installation{client: c}, untold: make(chan string, maxUntold)}
 	if err := r.open(ctx, o); err != nil {
@@ -40,11 +40,11 @@ func (c *Client) OpenRoster(ctx context.Context, o InstallationOptions) (*Roster
 	return r, nil
 }
 
-// MayLogIn returns nil if the named user may log in. The application must have authenticated the
-// user first. Any error is a signed.Denial with a message for the user.
+// MayLogIn returns nil if the user with this name may log in. The application must have
+// authenticated the user first. Any error is a signed.Denial with a message for the user.
 //
-// It answers at once for an account in a fresh permit, and for everybody during an outage.
-// Otherwise it asks the cluster and waits two seconds at most.
+// MayLogIn returns immediately for a user who is listed in a recent offline permit, and for
+// everybody during an outage. Otherwise it asks the cluster and waits for up to two seconds.
 func (r *Roster) MayLogIn(ctx context.Context, name string) error {
 	p, key := r.permit.Load(), names.Key(name)
 	denial := r.denies(p)
@@ -84,7 +84,7 @@ func (r *Roster) ask(ctx context.Context, key string) (signed.Denial, error) {
 		p.accounts.Delete(key)
 		return cmp.Or(signed.Denial(a.Value.Reason), signed.DeniedUnconfirmed), nil
 	case a.Value.Permit == nil || names.Key(a.Value.Account) != key:
-		return "", errors.New("the license server allowed the login, but sent no permit for this account")
+		return "", errors.New("the license server allowed the login, but sent no offline permit for this user")
 	}
 	own, err := r.verify(savedPermit{SignedPermit: *a.Value.Permit, Accounts: []string{a.Value.Account}})
 	if err != nil {

@@ -45,7 +45,7 @@ func checkID(before, name, id string) error {
 		return signed.CheckName(name, id)
 	case "account":
 		if id == "" || strings.Contains(id, "/") || id[0] == '.' {
-			return fmt.Errorf("account: %.80q is not an account name", id)
+			return fmt.Errorf("account: %.80q is not a valid user name", id)
 		}
 	case "lease", "seq", "serial", "ticket", "token":
 		if id == "0" {
@@ -53,7 +53,7 @@ func checkID(before, name, id string) error {
 		}
 	case "delivery", "request":
 		if id == "0" {
-			return fmt.Errorf("%s: its number is missing", name)
+			return fmt.Errorf("%s: the number is missing", name)
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func (rt route) change(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
 	r.changes = true
 	if isDryRun(ctx) {
-		r.refuse(fmt.Errorf("%s %s has no dry run", r.method, r.path))
+		r.refuse(fmt.Errorf("%s %s does not support a dry run", r.method, r.path))
 	}
 	return r
 }

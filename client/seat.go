@@ -15,11 +15,11 @@ import (
 
 // The reasons why a seat is no longer held; see Seat.Err.
 var (
-	// ErrLost means that the lease has ended, or may be about to end because it could not be
+	// ErrLost means that the lease has ended, or may be about to expire because it could not be
 	// renewed.
 	ErrLost = errors.New("the seat is lost")
 	// ErrReturned means that the holder has called Close.
-	ErrReturned = errors.New("the seat was returned")
+	ErrReturned = errors.New("the seat was released")
 )
 
 const (
@@ -40,7 +40,7 @@ const (
 	lastWord = 2 * time.Second
 )
 
-// Seat is a lease that renews itself until it is closed, its context ends, or it is lost. Its
+// Seat is a lease that renews itself until it is closed, its context is done, or it is lost. Its
 // methods are safe for concurrent use.
 type Seat struct {
 	c     *Client
@@ -81,21 +81,21 @@ type Seat struct {
 	last   error
 }
 
-// Hold takes seats and renews them until Close returns them (rules K1, K2). The end of ctx also
-// returns them, so a project connection ends with its context (rule T1). If the holder crashes, the
-// renewals stop and the seats are free one TTL later.
+// Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
+// are also released when ctx is done, so a project connection ends with its context (rule T1). If
+// the program crashes, the renewals stop and the seats are free one lease time (TTL) later.
 //
-// If the checkout queues, Hold waits for an offer and claims it, unless ctx ends first (rules Q2,
-// Q3). Meanwhile it calls each tell function with the current ticket, on the caller's goroutine. It
-// does so at the start, after each change, and at least three times in the ticket's TTL. Hold waits
-// out an outage, and queues again if the ticket was dropped meanwhile.
+// If the request is queued, Hold waits for an offer and claims it, unless ctx is done first
+// (rules Q2, Q3). While it waits, it calls each tell function with the current ticket, on the
+// caller's goroutine: at the start, after each change, and at least three times per ticket TTL.
+// Hold keeps waiting through an outage, and queues again if the ticket was dropped in the meantime.
 //
-// The error is an *Error, joined with the context's error if ctx has ended. Hold refuses a dry run
-// and a borrow; use Checkout for those.
+// The error is an *Error, joined with the context's error if ctx is done. Hold does not support dry
+// runs or borrowing; use Checkout for those.
 func (c *Client) Hold(ctx context.Context, ask apiv1.Checkout, tell ...func(apiv1.Ticket)) (*Seat, error) {
 	switch {
 	case ask.BorrowDays != 0:
-		return nil, refused(errors.New("a borrow can't be held, because it needs no renewal"))
+		return nil, refused(errors.New("a borrowed seat needs no renewal, so use Checkout instead of Hold"))
 	case isDryRun(ctx):
 		return nil, errDryHold()
 	}
@@ -132,7 +132,10 @@ func (c *Client) obtain(ctx context.Context, ask apiv1.Checkout, tell []func(api
 		}
 		switch code := CodeOf(err); {
 		case err == nil && a.Value.Lease == nil:
-			return nil, 0, &Error{Code: CodeBadAnswer, Detail: "The node answered a checkout without a lease.", Next: "Check that client and nodes have compatible versions.", Meta: a.Meta}
+			return nil, 0, &Error{
+				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
+				Next: "Check that the client and the nodes have compatible versions.", Meta: a.Meta,
+			}
 		case err == nil:
 			return a.Value.Lease, sent, nil
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
@@ -152,12 +155,13 @@ func withoutRequestID(ctx context.Context) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, nil)
 }
 
-// Resume holds a lease again whose Seat was lost because no node renewed it. The cluster keeps leases
-// through an outage, so the holder need not give way to those who wait. ask is the request that got the
-// lease. If the lease has ended, the error says so; call Hold then.
+// Resume returns a new Seat for a lease whose Seat was lost because no node could renew it. The
+// cluster keeps leases through an outage, so the program can continue without losing its seat to a
+// queued request. ask is the request that obtained the lease. If the error says that the lease has
+// ended, call Hold instead.
 //
-// A renewal does not prove what a lease is for. With VendorKeys, take lease only from Seat.Lease, and
-// never from a file.
+// A renewal does not prove which product a lease is for. With VendorKeys, take lease only from
+// Seat.Lease, and never from a file.
 func (c *Client) Resume(ctx context.Context, ask apiv1.Checkout, lease apiv1.Lease) (*Seat, error) {
 	if isDryRun(ctx) {
 		return nil, errDryHold()
@@ -175,7 +179,7 @@ func (c *Client) Resume(ctx context.Context, ask apiv1.Checkout, lease apiv1.Lea
 	return s, nil
 }
 
-func errDryHold() error { return refused(errors.New("holding a seat has no dry run")) }
+func errDryHold() error { return refused(errors.New("holding a seat does not support a dry run")) }
 
 // newSeat makes the Seat for a lease, and doesn't start it.
 func (c *Client) newSeat(ctx context.Context, ask apiv1.Checkout, lease *apiv1.Lease) *Seat {
@@ -215,15 +219,15 @@ func (s *Seat) adopt(sent time.Duration, lease *apiv1.Lease) {
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
 
-// Lease returns the lease as it was checked out, with its handle. Its id is the fence (rule K6).
-// The lease changes if the seat is taken again, after the machine has slept or the program was idle,
-// and with UseBorrow.
+// Lease returns the lease as it was checked out, with its handle. The lease's ID is its fencing
+// number: a later lease always has a higher one (rule K6). The lease changes when the Seat checks
+// out again after the machine has slept or the program was idle, and after UseBorrow.
 func (s *Seat) Lease() apiv1.Lease { return *s.lease.Load() }
 
-// Values returns the vendor's own values for the product, such as its edition, or nil if the contract
-// has none (rule C8). They are those at the time of the checkout, unless the seat moves to another
-// contract (rule U1): the next renewal then brings that contract's. With VendorKeys they are proven, and
-// so are those of a borrow.
+// Values returns the custom values that the contract sets for the product, such as its edition, or
+// nil if there are none (rule C8). They are fixed at checkout. If the seat moves to another
+// contract (rule U1), the next renewal replaces them with that contract's values. With VendorKeys,
+// the values are verified against the vendor's signature, also for a borrowed seat.
 func (s *Seat) Values() map[string]string {
 	if values := s.lease.Load().Values; values != nil {
 		return maps.Clone(*values)
@@ -231,15 +235,17 @@ func (s *Seat) Values() map[string]string {
 	return nil
 }
 
-// Trial reports whether the seat is a trial's (rule C10). Each renewal brings that up to date, and a borrow tells how
-// it was when it was made. It is false if the cluster is too old to say.
+// Trial reports whether the seat belongs to a trial contract (rule C10). Each renewal updates the
+// result. For a borrowed seat, it is the state at the time of borrowing. It is false if the
+// cluster's version is too old to report trials.
 func (s *Seat) Trial() bool {
 	v := s.lease.Load().Validity
 	return v != nil && v.Trial
 }
 
-// ContractEnds returns when the seat's contract and its grace period end, or its pool if that is earlier. It is as
-// recent as Trial. It is zero if there is no end, or the cluster is too old to say.
+// ContractEnds returns when the seat's contract expires, including its grace period, or when its
+// pool expires if that is earlier. It is updated in the same way as Trial. It is the zero time if
+// neither expires, or if the cluster's version is too old to report it.
 func (s *Seat) ContractEnds() time.Time {
 	if v := s.lease.Load().Validity; v != nil && v.Ends != nil {
 		return *v.Ends
@@ -247,28 +253,31 @@ func (s *Seat) ContractEnds() time.Time {
 	return time.Time{}
 }
 
-// Context returns a context that ends as soon as the seat must not be used any more. It has the
-// values of Hold's context.
+// Context returns a context that is cancelled as soon as the program must stop using the seat. It
+// carries the values of Hold's context.
 func (s *Seat) Context() context.Context { return s.ctx }
 
-// Lost returns a channel that is closed as soon as the seat must not be used any more. Err then
+// Lost returns a channel that is closed as soon as the program must stop using the seat. Err then
 // says why.
 //
-// If renewals fail, the seat is given up a tenth of its TTL before the cluster can lend it to
-// anybody else. That time is measured from the sending of the last successful renewal, on a clock
-// that keeps running during sleep. If an operator revokes the lease or its pool ends, the next
-// renewal notices that within a third of the TTL. The seat ends within two seconds of its contract.
+// If renewals fail, the seat is lost a tenth of its TTL before the cluster can grant it to anybody
+// else. That time is measured from when the last successful renewal was sent, on a clock that keeps
+// running during sleep. If an operator revokes the lease or its pool expires, the next renewal
+// detects that within a third of the TTL. When the contract expires, the seat is lost within two
+// seconds.
 //
-// If the pool rides out cuts, the node of a site that is cut off extends the seat up to the pool's
-// bound. Events and CutUntil tell of that.
+// If the pool has a partition grace period (ride_out), the node at an isolated site keeps extending
+// the lease for up to that period. Events and CutUntil report this.
 //
-// If the lease ends while the machine sleeps, the Seat checks out again as soon as it reaches the
-// cluster. It is lost only if no seat is free (see WaitAfterSleep), or after a minute awake without the
-// cluster. A process that was stopped counts as asleep. The company's own seats must be the same again.
+// If the lease expires while the machine sleeps, the Seat checks out again as soon as it reaches
+// the cluster. The seat is lost only if none is free (see WaitAfterSleep), or if the cluster is
+// still unreachable a minute after the machine woke. A suspended process counts as asleep. A Seat
+// for a shared resource is also lost if it can't get the same resource again.
 func (s *Seat) Lost() <-chan struct{} { return s.ctx.Done() }
 
 // Left returns how long the seat may still be used if no further renewal succeeds. It is 0 once the
-// seat is lost, closed or released as idle, and while it is being taken again after the machine has slept.
+// seat is lost, closed or released as idle, and while the Seat is checking out again after the
+// machine has slept.
 func (s *Seat) Left() time.Duration {
 	switch lease := s.lease.Load(); {
 	case s.ctx.Err() != nil:
@@ -279,9 +288,9 @@ func (s *Seat) Left() time.Duration {
 	return max(time.Duration(s.until.Load())-s.c.clock(), 0)
 }
 
-// Confirm asks the cluster now whether the lease is still in force, by an extra renewal. Use it before work
-// that must not begin on a seat that was revoked. The error wraps ErrLost if the lease has ended. It is nil if no
-// node answers, because the seat then lasts as Left says.
+// Confirm sends an extra renewal to check that the lease is still active. Call it before work that
+// must not start on a revoked seat. The error wraps ErrLost if the lease has ended. If no node
+// responds, Confirm returns nil, because the seat stays valid for the time that Left returns.
 func (s *Seat) Confirm(ctx context.Context) error {
 	lease := s.Lease()
 	if lease.Borrow || s.Left() == 0 {
@@ -299,12 +308,12 @@ func (s *Seat) Confirm(ctx context.Context) error {
 // ErrLost and its reason, or the cause that ended Hold's context.
 func (s *Seat) Err() error { return context.Cause(s.ctx) }
 
-// Close returns the seat (rule K3) and waits for its background work to stop, for up to the
-// client's Timeout. An error means that the return may have failed; the seat is then free one TTL
-// after its last renewal. Further calls give the same result.
+// Close releases the seat (rule K3) and waits for the Seat's background work to stop, for up to the
+// client's Timeout. An error means that the check-in may have failed; the seat is then free one TTL
+// after its last renewal. Further calls return the same result.
 //
-// A lost seat is not returned, unless it is one of the company's own: the next holder may be waiting
-// to hear that this one has stopped.
+// Close does not check in a lost seat, unless it is a shared resource. The next job may be waiting
+// for confirmation that this one has stopped using the resource.
 func (s *Seat) Close() error {
 	s.end(ErrReturned)
 	<-s.over
@@ -517,12 +526,17 @@ func (s *Seat) tooLate() error {
 	if end := time.Duration(s.cut.end.Load()); end != 0 && s.ends >= end-election {
 		return &Error{
 			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.last,
-			Detail: "Site " + s.cut.site + " is still cut off, and its node can't extend the seat any further.", Next: "Wait until the site is back.",
+			Detail: "The network outage at site " + s.cut.site + " has lasted too long, " +
+				"and your seat can't be extended any further.",
+			Next: waitForNetwork,
 		}
 	}
 	why := s.last
 	if why == nil {
-		why = &Error{Code: CodeUnreachable, Detail: "No node answered a renewal in time.", Next: "Check the network, and whether the machine slept."}
+		why = &Error{
+			Code: CodeUnreachable, Detail: "No license server responded to the renewal in time.",
+			Next: "Check your network connection, and whether the computer was asleep.",
+		}
 	}
 	return fmt.Errorf("lease %d was not renewed in time: %w", s.Lease().ID, why)
 }

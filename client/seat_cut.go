@@ -47,8 +47,9 @@ type riding struct {
 	said SeatEventKind
 }
 
-// CutUntil returns until when the program can work while its site is cut off from the cluster. It
-// returns the zero time if there is no cut. The time is on this machine's clock.
+// CutUntil returns the time until which the program can keep working while a network partition
+// isolates its site. It returns the zero time if there is no partition. The time is on this
+// machine's clock.
 func (s *Seat) CutUntil() time.Time {
 	end := time.Duration(s.cut.end.Load())
 	if end == 0 {
@@ -57,8 +58,8 @@ func (s *Seat) CutUntil() time.Time {
 	return time.Now().Round(0).Add(end - s.c.clock())
 }
 
-// ride notes an extension (rule S2). The user hears of it only once the cut has lasted, because
-// nodes also extend leases during an election.
+// ride records an extension (rule S2). The user is notified only once the partition has lasted a
+// while, because nodes also extend leases during an election.
 func (s *Seat) ride(sent time.Duration, x apiv1.Renewed) {
 	// RideFor counts from the answer, which can be much younger than a repeated request.
 	answered := max(sent, s.c.clock()-s.c.attempt)
@@ -78,16 +79,18 @@ func (s *Seat) ride(sent time.Duration, x apiv1.Renewed) {
 	}
 	s.cut.end.Store(int64(end))
 	s.cut.site, s.cut.warnAt = x.CutOff, end-min(warnBefore, (end-s.c.clock())/4)
-	s.notify(SeatCutOff, end, "Site "+x.CutOff+" is cut off from the other license servers. Keep the program open: you can work until ")
+	s.notify(SeatCutOff, end, "A network outage has disconnected site "+x.CutOff+" from the other license servers. "+
+		"Keep the program open: you can work until ")
 }
 
-// allWell notes that the cluster itself has renewed the seat, or given a new one.
+// allWell records that the cluster itself has renewed the seat, or granted a new one.
 func (s *Seat) allWell() {
 	s.cut.since = nil
 	s.cut.end.Store(0)
 	if s.cut.said != 0 {
 		s.cut.said = 0
-		s.announce(SeatEvent{Kind: SeatAllWell, Message: "The license servers are back, and all is well."})
+		const message = "The license servers are reachable again. You can keep working."
+		s.announce(SeatEvent{Kind: SeatAllWell, Message: message})
 	}
 }
 
@@ -98,11 +101,13 @@ func (s *Seat) warnIfDue(now time.Duration) {
 	switch {
 	case s.cut.said == SeatEnding || s.idle.warned:
 	case end != 0 && now >= s.cut.warnAt:
-		s.notify(SeatEnding, end, "Site "+s.cut.site+" is still cut off. Save your work: you can work only until ")
+		s.notify(SeatEnding, end, "The network outage at site "+s.cut.site+" is not over yet. "+
+			"Save your work: you can work only until ")
 	case s.failed > 0 && left >= leastWarning && left < min(seconds(s.Lease().TTL), provenFor)/4:
 		// If an extension comes after all, it is news.
 		s.cut.end.Store(0)
-		s.notify(SeatEnding, s.ends, "No license server renews your seat. Save your work: you can work only until ")
+		s.notify(SeatEnding, s.ends,
+			"Your seat can't be renewed by any license server. Save your work: you can work only until ")
 	}
 }
 

@@ -137,7 +137,7 @@ func TestSeatWarnsBeforeTheBound(t *testing.T) {
 		if lost := mustLose(t, s, time.Hour); lost.Before(promised) || !lost.Before(bound) {
 			t.Errorf("lost at %s; it was promised until %s, and the bound is %s", lost, promised, bound)
 		}
-		if mustBeTold(t, s); !errors.Is(s.Err(), client.ErrLost) || !strings.Contains(s.Err().Error(), "Site lyon is still cut off") {
+		if mustBeTold(t, s); !errors.Is(s.Err(), client.ErrLost) || !strings.Contains(s.Err().Error(), "outage at site lyon has lasted too long") {
 			t.Error(s.Err())
 		}
 	})

@@ -11,45 +11,53 @@ import (
 )
 
 // ErrIdle is the reason of a SeatReleased event.
-var ErrIdle = errors.New("the seat went back to its pool")
+var ErrIdle = errors.New("the seat was released")
 
 // SeatEventKind says what happened to a seat.
 type SeatEventKind int
 
 // The kinds of SeatEvent.
 const (
-	// SeatWarned says that the seat goes back after Left, unless somebody uses the program.
+	// SeatWarned means that the seat is idle, and will be released after Left unless somebody uses
+	// the program.
 	SeatWarned SeatEventKind = iota + 1
-	// SeatKept lifts the warning.
+	// SeatKept cancels a SeatWarned event.
 	SeatKept
-	// SeatReleased says that the seat went back. The program must not work until SeatRegained.
+	// SeatReleased means that the idle seat was released. The program must pause until
+	// SeatRegained.
 	SeatReleased
-	// SeatWaiting says that the person is back or the process awake, but has no seat yet.
+	// SeatWaiting means that the user is back or the process has woken, but the program has no seat
+	// yet.
 	SeatWaiting
-	// SeatRegained says that the program has a seat again.
+	// SeatRegained means that the program has a seat again.
 	SeatRegained
-	// SeatCutOff says that the site is cut off from the cluster, and that the seat lasts for Left.
+	// SeatCutOff means that a network partition has isolated the site. The seat stays valid for
+	// Left.
 	SeatCutOff
-	// SeatEnding warns that the seat is lost after Left, unless the cluster comes back.
+	// SeatEnding warns that the seat will be lost after Left, unless the cluster becomes reachable
+	// again.
 	SeatEnding
-	// SeatAllWell follows these two when the cluster has renewed the seat again.
+	// SeatAllWell follows SeatCutOff or SeatEnding once the cluster has renewed the lease again.
 	SeatAllWell
-	// SeatLapsed says that the process slept past the end of its lease; see WaitAfterSleep. The program
-	// must not work until SeatRegained.
+	// SeatLapsed means that the lease expired while the process was asleep; see WaitAfterSleep. The
+	// program must pause until SeatRegained.
 	SeatLapsed
-	// SeatLicenseEnding warns that the seat's contract or pool ends after Left. It comes three days before, and again a
-	// quarter of an hour before.
+	// SeatLicenseEnding warns that the seat's contract or pool expires after Left. It is sent three
+	// days before the expiry, and again 15 minutes before.
 	SeatLicenseEnding
 )
 
-// SeatEvent is something that happened to a seat that is idle (rule L2), cut off or was asleep.
+// SeatEvent reports a change to a seat that is caused by idleness (rule L2), a network partition,
+// sleep or an expiring license.
 type SeatEvent struct {
 	Kind SeatEventKind
 	// Left is the time until the seat ends, for SeatWarned, SeatCutOff, SeatEnding and SeatLicenseEnding.
 	Left time.Duration
-	// Message tells the user of SeatCutOff, SeatEnding, SeatAllWell and SeatLicenseEnding. It is empty for the others.
+	// Message is a text to show to the user, for SeatCutOff, SeatEnding, SeatAllWell and
+	// SeatLicenseEnding. It is empty for the other kinds.
 	Message string
-	// Ticket is the place in the queue, for SeatWaiting. It is nil if Err says why there is none.
+	// Ticket has the position in the queue, for SeatWaiting. It is nil if the request could not be
+	// queued; Err then says why.
 	Ticket *apiv1.Ticket
 	// Err is the reason, for SeatReleased and SeatWaiting.
 	Err error
@@ -78,13 +86,15 @@ type idling struct {
 	reported time.Duration
 }
 
-// Active notes that somebody uses the program now. It is cheap enough for every key press.
+// Active records that somebody is using the program now. It is cheap enough to call on every key
+// press.
 //
-// From the first call on, the Seat's renewals tell the pool how long ago the last one was (rule L1).
-// A Seat that never reports is never idle. A program that reports must follow Events or ask Held.
+// After the first call, each renewal reports how long the program has been idle (rule L1). A Seat
+// on which Active is never called is never considered idle. A program that calls Active must read
+// Events or check Held, because its seat can be released.
 func (s *Seat) Active() { s.IdleFor(0) }
 
-// IdleFor is like Active, for a last use that was d ago.
+// IdleFor is like Active, but records that the program was last used d ago.
 func (s *Seat) IdleFor(d time.Duration) {
 	if s.c == nil {
 		return // a borrow is never idle
@@ -102,23 +112,24 @@ func (s *Seat) poke() {
 	}
 }
 
-// IdleAfter returns how long the program may be unused before the pool can take its seat back, or 0
-// if the pool never does. It can change with each renewal.
+// IdleAfter returns how long the program may be idle before the pool can reclaim its seat, or 0 if
+// the pool never reclaims idle seats. It can change with each renewal.
 func (s *Seat) IdleAfter() time.Duration { return seconds(s.idle.limit.Load()) }
 
-// Held reports whether the program may work now. Unlike Lost, it also covers the time for which an
-// idle seat has gone back, and that after SeatLapsed.
+// Held reports whether the program may work now. It is false once the seat is lost or closed.
+// Unlike Lost, it also reflects temporary gaps: it is false from SeatReleased or SeatLapsed until
+// SeatRegained.
 func (s *Seat) Held() bool {
 	return s.ctx.Err() == nil && !s.idle.released.Load() && !s.sleeps.lapsed.Load()
 }
 
-// Events returns the channel on which the Seat tells of warnings, of giving an idle seat back, and of
-// taking one again once the program is used. None of these ends the Seat or its context. The channel
-// keeps the last 16 events, and is closed when the Seat has ended.
-// It also warns before the license ends.
+// Events returns the channel on which the Seat reports idle warnings, the release of an idle seat,
+// a new checkout once the program is used again, network partitions, and a license that is about to
+// expire. None of these events closes the Seat or cancels its context. The channel buffers the last
+// 16 events, and is closed when the Seat ends.
 //
-// It also tells of a cut. Until Events is called, those messages go to the standard logger, so that
-// the user hears of them in any case.
+// Until Events is called, messages about network outages go to the standard logger, so that the
+// user still sees them.
 func (s *Seat) Events() <-chan SeatEvent {
 	s.cut.followed.Store(true)
 	return s.idle.events
@@ -203,7 +214,7 @@ func (s *Seat) release() {
 	s.idle.warned = false
 	s.until.Store(0)
 	s.idle.released.Store(true)
-	why := fmt.Errorf("%w, because nobody had used the program for %s", ErrIdle, s.idle.reported.Truncate(time.Second))
+	why := fmt.Errorf("%w because the program was idle for %s", ErrIdle, s.idle.reported.Truncate(time.Second))
 	s.tell(SeatEvent{Kind: SeatReleased, Err: why})
 }
 

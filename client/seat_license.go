@@ -28,9 +28,9 @@ func (s *Seat) warnOfLicense(now time.Time) {
 		return
 	}
 	s.license = licenseWatch{ends, due}
-	message := "The license for this seat ends "
+	message := "The license for this seat expires "
 	if s.Trial() {
-		message = "Your trial ends "
+		message = "Your trial expires "
 	}
 	if left > warnBefore {
 		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell your license administrator."

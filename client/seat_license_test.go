@@ -44,7 +44,7 @@ func TestLicenseEnds(t *testing.T) {
 			t.Errorf("the warnings came with %v left", left)
 		}
 		var e *client.Error
-		if !errors.As(seat.Err(), &e) || !strings.Contains(e.Advice(), "renew it") {
+		if !errors.As(seat.Err(), &e) || !strings.Contains(e.Advice(), "renew the license") {
 			t.Errorf("the seat has ended with %v", seat.Err())
 		}
 	})

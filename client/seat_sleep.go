@@ -44,9 +44,9 @@ func (s *Seat) justWoke() (now time.Duration, _ bool) {
 	return now, woke > s.confirmed && now-woke < reconnect
 }
 
-// WaitAfterSleep has the Seat wait in the queue if its lease ended while the process slept or was
-// stopped, and no seat is free. Without it, the seat is then lost. The program must follow Events or
-// ask Held: it hears SeatLapsed, perhaps SeatWaiting, and then SeatRegained.
+// WaitAfterSleep makes the Seat wait in the queue if its lease expired while the process was asleep
+// or suspended, and no seat is free. By default, the seat is lost in that case. The program must
+// read Events or check Held. It receives SeatLapsed, possibly SeatWaiting, and then SeatRegained.
 func (s *Seat) WaitAfterSleep() { s.sleeps.waits.Store(true) }
 
 func (s *Seat) lapse() {
@@ -100,7 +100,8 @@ func (s *Seat) takeAgain() {
 		}
 		// A laptop that wakes for a moment in its bag gets a new minute when it is opened.
 		if now, woke := s.sleeps.look(s.c.clock); !isTemporary(err) || now-woke >= reconnect {
-			s.lose(fmt.Errorf("lease %d ended while the program was suspended or the machine slept: %w", lease.ID, err))
+			s.lose(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
+				lease.ID, err))
 		}
 		sleep(s.leased, backOff(failed))
 	}

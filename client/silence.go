@@ -16,7 +16,7 @@ const silence = 300 * time.Millisecond
 // silentError cancels an attempt at a node that is silent while another node answers.
 type silentError struct{ answers string }
 
-func (silentError) Error() string { return "no answer, while others answer" }
+func (silentError) Error() string { return "no response, although other servers respond" }
 
 // watch ends an attempt early if its node is dead. Otherwise a machine that is off or a hung
 // process would use up the whole attempt timeout. A node that is only slow still answers the health

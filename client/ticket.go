@@ -14,10 +14,10 @@ import (
 // ticket or lease expires anyway.
 const leaveWithin = 3 * time.Second
 
-// Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). Meanwhile it keeps the
-// ticket alive, passes its current state to each tell function, and waits out outages. If ctx ends
-// first, the ticket stays in the queue until its TTL ends. Hold does more: it leaves the queue when
-// cancelled, and renews the lease.
+// Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). While it waits, it keeps
+// the ticket alive, passes the ticket's current state to each tell function, and retries through
+// outages. If ctx is done first, the ticket stays in the queue until it expires. Most programs
+// should use Hold, which also leaves the queue when cancelled and renews the lease.
 func (c *Client) Await(ctx context.Context, ticket apiv1.Ticket, tell ...func(apiv1.Ticket)) (*Answer[apiv1.CheckoutDone], error) {
 	w := waiting{c: c, ticket: ticket, wanted: seatsOfTicket(ticket), tell: tell}
 	return w.wait(ctx)
@@ -43,8 +43,9 @@ func (w *waiting) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], error)
 	if w.ticket.Handle == "" {
 		return nil, &Error{
 			Code: apiv1.CodeNotTicketHolder, Status: http.StatusForbidden,
-			Detail: fmt.Sprintf("Ticket %d of %s is held on client %s.", w.ticket.ID, w.ticket.User, w.ticket.Client),
-			Next:   "Wait for it there, or leave the queue there.",
+			Detail: fmt.Sprintf("Ticket %d of %s was queued from host %s.",
+				w.ticket.ID, w.ticket.User, w.ticket.Client),
+			Next: "Wait for the seat on that host, or leave the queue from there.",
 		}
 	}
 	w.kept = w.c.clock()

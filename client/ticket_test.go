@@ -238,7 +238,7 @@ func TestAwaitNeedsTheHandle(t *testing.T) {
 		o := newOffice(30 * time.Second)
 		c, _ := o.open(t)
 		_, err := c.Await(t.Context(), apiv1.Ticket{ID: 7, User: "ann", Client: "elsewhere"})
-		if e := asError(t, err); e.Code != apiv1.CodeNotTicketHolder || e.Detail != "Ticket 7 of ann is held on client elsewhere." {
+		if e := asError(t, err); e.Code != apiv1.CodeNotTicketHolder || e.Detail != "Ticket 7 of ann was queued from host elsewhere." {
 			t.Errorf("%v", err)
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// AdmitVendor admits a vendor, or brings back a removed one (rule V1). keys holds its public keys
-// as PEM, the most senior first.
+// AdmitVendor adds a vendor, or restores a removed one (rule V1). keys holds the vendor's public
+// keys as PEM, in order of rank with the highest first.
 func (c *Client) AdmitVendor(ctx context.Context, name string, keys []byte) (*Answer[apiv1.Vendor], error) {
 	// Parse the keys here, so that a private key that was given by mistake is never sent.
 	parsed, err := ParsePublicKeys(keys)
@@ -38,8 +38,9 @@ func (c *Client) RenameVendor(ctx context.Context, name, to string) (*Answer[api
 // ownQueue is how many requests may wait for own seats, unless the pool says otherwise.
 const ownQueue = 1000
 
-// OwnPool returns the definition of a pool of the company's own seats, with a queue (rule V4). Its
-// product has the pool's name. CreatePool makes it active at once, and needs no contract.
+// OwnPool returns the definition of a resource pool with a queue, for shared resources such as test
+// rigs (rule V4). The pool's product has the same name as the pool. Pass the definition to
+// CreatePool. A resource pool needs no contract, and is active immediately.
 func OwnPool(name string, seats uint64) apiv1.PoolDefinition {
 	return apiv1.PoolDefinition{
 		Name: name, Contract: "own:" + name, Size: seats, Products: map[string]apiv1.PoolProduct{name: {}}, QueueLimit: ownQueue,

@@ -14,13 +14,13 @@ import (
 // The reasons why a Verifier does not trust the clock.
 var (
 	// ErrClockTurnedBack means that the clock is behind a time that the Verifier has already seen,
-	// on the clock or in a genuine document.
+	// either on the clock or in a genuine document.
 	ErrClockTurnedBack = errors.New("the clock was turned back")
 	// ErrMarkUnreadable means that the clock mark can't be read or is damaged. The Verifier never
 	// resets it silently.
-	ErrMarkUnreadable = errors.New("the mark of the clock can't be read")
+	ErrMarkUnreadable = errors.New("the record of the last known time can't be read")
 	// ErrMarkNotKept means that the clock mark could not be stored.
-	ErrMarkNotKept = errors.New("the mark of the clock can't be stored")
+	ErrMarkNotKept = errors.New("the record of the last known time can't be saved")
 )
 
 const (
@@ -31,28 +31,31 @@ const (
 	markStep = time.Minute
 )
 
-// Verifier verifies license keys and borrow tokens offline, for one user on one device. It accepts
-// text pasted from an e-mail (see signed.Received), and notices a clock that was turned back. Keys
-// and Mark are required. Borrows also need User and Client. A Verifier is safe for concurrent use,
-// but must not be copied or changed after its first use.
+// Verifier verifies license keys and borrow tokens offline, for one user on one host. It accepts
+// text pasted from an e-mail (see signed.Received), and detects a clock that was turned back. Keys
+// and Mark are required. To verify borrow tokens, also set User and Client. A Verifier is safe for
+// concurrent use, but must not be copied or changed after its first use.
 //
-// It stores the latest time that it has seen in Mark. That time comes from the clock, or from a
-// verified borrow's issue time. Documents are checked against the later of the clock and the mark.
+// The Verifier stores the latest time that it has seen in Mark. That time comes from the clock, or
+// from the issue time of a verified borrow token. Documents are checked against the later of the
+// clock and the mark.
 //
 // The protection has limits. Anybody who can write to the store can restore an older mark or delete
 // it, and then turn the clock back. The application decides how hard that is. Also, a clock that
-// was once far ahead leaves the mark ahead, so the correct time then looks turned back. Trust
-// repairs that.
+// was once far ahead leaves the mark ahead, so the correct time then looks turned back. Call Trust
+// to repair that.
 type Verifier struct {
 	// Keys holds the trusted public keys: the cluster's signing keys, or the vendor's keys (see
 	// ParsePublicKeys). With the vendor's keys, the text must also contain the document's proof, as
 	// `licet instance key --proof` writes it (rule C6).
 	Keys []ed25519.PublicKey
-	// User is the application's user, and Client is the host or device as named in the checkout. A
-	// borrow for another user or client is refused (rule K4).
+	// User is the application's user, and Client is the host as it was named in the checkout. A
+	// borrow token for another user or host is rejected (rule K4).
 	User, Client string
-	// Fingerprint identifies this machine, as in the checkout (see Fingerprint). A locked borrow must then have the
-	// same, and its client's name doesn't matter (rule K12). Without it, the Verifier doesn't check locks.
+	// Fingerprint identifies this machine, as in the checkout (see the function Fingerprint). A
+	// borrow token that is locked to a machine must then have the same fingerprint, and its host
+	// name is ignored (rule K12). If Fingerprint is empty, the Verifier doesn't check machine
+	// locks.
 	Fingerprint string
 	// Mark stores the latest time that the Verifier has seen.
 	Mark ClockMark
@@ -68,9 +71,10 @@ type Verifier struct {
 	loaded         bool
 }
 
-// VerifyBorrow checks that a borrow token is valid now for this user and device, and returns its
-// content. It can't tell whether the borrow was returned early or revoked. The content's Grant has
-// the end of updates and the vendor's values, if text has the token's proof.
+// VerifyBorrow checks that a borrow token is valid now for this user and host, and returns its
+// content. It can't tell whether the seat was returned early or revoked. If text includes the
+// token's proof, the content's Grant has the end of the update period and the contract's custom
+// values.
 //
 // If the token is genuine but not valid, VerifyBorrow returns the content with an error. That error
 // wraps one or more of ErrBorrowEnded, ErrOtherUser, ErrOtherClient, ErrClockTurnedBack,
@@ -103,7 +107,8 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 		return nil, false, err
 	}
 	if !b.Attach(grant) && from.proof != nil {
-		return nil, false, fmt.Errorf("%w: the part of its proof with the vendor's values is missing", signed.ErrUnproven)
+		return nil, false, fmt.Errorf("%w: the part of the proof with the contract's custom values is missing",
+			signed.ErrUnproven)
 	}
 	if b.Validity, err = from.validity(text, token); err != nil {
 		return nil, false, err
@@ -113,14 +118,15 @@ func (v *Verifier) verifyBorrow(text string) (b *signed.Borrow, proven bool, err
 		return nil, false, err
 	}
 	if !b.AttachLock(lock) && v.Fingerprint != "" {
-		return nil, false, fmt.Errorf("%w: the borrow's lock is missing", signed.ErrMalformed)
+		return nil, false, fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing",
+			signed.ErrMalformed)
 	}
 	now, clock := v.observe(b.Issued)
 	return b, from.proof != nil, errors.Join(v.borrowFaults(b, now), from.fault(ErrBorrowEnded, now), clock)
 }
 
 // VerifyLicenseKey verifies a license key, and returns its content and current phase. It can't tell
-// whether a newer key is in force.
+// whether a newer key has superseded it.
 //
 // If the key is genuine but not valid, VerifyLicenseKey returns the content with an error. That
 // error wraps one or more of ErrLicenseEnded, ErrClockTurnedBack, ErrMarkUnreadable and
@@ -147,10 +153,10 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 	return k, PhaseOf(k, now), errors.Join(licenseFault(k, now), from.fault(ErrLicenseEnded, now), clock)
 }
 
-// VerifyUsage verifies a usage page from Client.ContractUsage and returns its content, for billing.
-// text holds the answer's Document and Proof. If it also holds the FullDocument, the result has
-// seat hours and accounts. VerifyUsage does not check the time, and returns the same errors as
-// VerifyBorrow does for an invalid document.
+// VerifyUsage verifies a signed usage report from Client.ContractUsage and returns its content, for
+// billing. text holds the response's Document and Proof. If it also holds the FullDocument, the
+// result includes seat hours and named users. VerifyUsage does not check the time, and returns the
+// same errors as VerifyBorrow does for an invalid document.
 func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
 	if err := v.complete(); err != nil {
 		return nil, err
@@ -168,7 +174,8 @@ func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
 		return nil, err
 	}
 	if from.proof != nil && from.proof.Contract != u.Contract {
-		return nil, fmt.Errorf("%w: the proof is for contract %s, the page for %s", signed.ErrUnproven, from.proof.Contract, u.Contract)
+		return nil, fmt.Errorf("%w: the proof is for contract %s, but the usage report is for %s",
+			signed.ErrUnproven, from.proof.Contract, u.Contract)
 	}
 	return fullUsage(text, u, from.keys)
 }
@@ -184,7 +191,7 @@ func fullUsage(text string, plain *signed.Usage, keys []ed25519.PublicKey) (*sig
 	}
 	full, err := signed.VerifyUsage(page, keys)
 	if err == nil && !reflect.DeepEqual(full.Plain(), plain) {
-		return nil, fmt.Errorf("%w: the seat hours and accounts belong to another page", signed.ErrMalformed)
+		return nil, fmt.Errorf("%w: the seat hours and named users belong to another usage report", signed.ErrMalformed)
 	}
 	return full, err
 }
@@ -202,7 +209,7 @@ func (o origin) fault(kind error, now time.Time) error {
 	if o.proof == nil || now.Before(o.proof.Expiry) {
 		return nil
 	}
-	return fmt.Errorf("%w: contract %s ended on %s", kind, o.proof.Contract, o.proof.Expiry.Format(time.RFC3339))
+	return fmt.Errorf("%w: contract %s expired on %s", kind, o.proof.Contract, o.proof.Expiry.Format(time.RFC3339))
 }
 
 // grant returns the grant for a borrow token, or nil if text has none.
@@ -279,9 +286,9 @@ func (v *Verifier) complete() error {
 func (v *Verifier) bound() error {
 	switch {
 	case v.User == "":
-		return errors.New("verifier: User is missing; name the user of the borrow")
+		return errors.New("verifier: User is missing; set it to the user who borrowed the seat")
 	case v.Client == "":
-		return errors.New("verifier: Client is missing; name the device that uses the borrow")
+		return errors.New("verifier: Client is missing; set it to the host that uses the borrowed seat")
 	}
 	return nil
 }
@@ -308,7 +315,7 @@ func (v *Verifier) observe(proved time.Time) (time.Time, error) {
 	}
 	var turned error
 	if back := v.latest.Sub(at); back > tolerance {
-		turned = fmt.Errorf("%w: it shows %s, %s before %s, a time that it has already seen", ErrClockTurnedBack,
+		turned = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
 			at.UTC().Format(time.RFC3339), back.Round(time.Second), v.latest.UTC().Format(time.RFC3339))
 	}
 	if at.After(v.latest) {

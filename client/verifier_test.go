@@ -71,7 +71,7 @@ func TestVerifierNoticesATurnedBackClock(t *testing.T) {
 	now = issued.Add(2 * time.Hour)
 	for _, v := range []*client.Verifier{v, appVerifier(mark, &now)} {
 		b, err := v.VerifyBorrow(token)
-		if b == nil || !errors.Is(err, client.ErrClockTurnedBack) || !errors.Is(err, client.ErrBorrowEnded) || !strings.Contains(err.Error(), "94h0m0s before 2026-06-05T12:00:00Z") {
+		if b == nil || !errors.Is(err, client.ErrClockTurnedBack) || !errors.Is(err, client.ErrBorrowEnded) || !strings.Contains(err.Error(), "94h0m0s before the last known time, 2026-06-05T12:00:00Z") {
 			t.Errorf("%+v %v", b, err)
 		}
 	}

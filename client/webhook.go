@@ -26,18 +26,18 @@ const (
 // returned wrapped, with the reason.
 var ErrWebhook = errors.New("the request does not come from the cluster")
 
-// Notification is a notice that a webhook has received.
+// Notification is a notification that a webhook has received.
 type Notification struct {
-	// ID identifies the delivery. A notice can arrive more than once, with the same ID.
+	// ID identifies the delivery. A notification can arrive more than once, with the same ID.
 	ID     string
 	Notice apiv1.Notice
 }
 
 // VerifyWebhook reads a webhook request and verifies that the cluster signed it within the last
-// five minutes. keys holds the cluster's public keys, from `licet cluster keys --out` or Client.Keys. The
-// request follows Standard Webhooks, with a v1a (Ed25519) signature.
+// five minutes. keys holds the cluster's public keys, from `licet cluster keys --out` or
+// Client.Keys. The request follows Standard Webhooks, with a v1a (Ed25519) signature.
 //
-// Answer with a 2xx status once you have stored the notice. Otherwise the cluster treats the
+// Respond with a 2xx status once you have stored the notification. Otherwise the cluster treats the
 // delivery as failed. VerifyWebhook is safe for concurrent use.
 func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, error) {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxWebhookBody+1))
@@ -50,15 +50,16 @@ func VerifyWebhook(r *http.Request, keys []ed25519.PublicKey) (*Notification, er
 	case len(body) > maxWebhookBody:
 		return nil, fmt.Errorf("%w: it is longer than %d bytes", ErrWebhook, maxWebhookBody)
 	case id == "" || err != nil:
-		return nil, fmt.Errorf("%w: it lacks the headers webhook-id and webhook-timestamp", ErrWebhook)
+		return nil, fmt.Errorf("%w: the webhook-id or webhook-timestamp header is missing or invalid", ErrWebhook)
 	case age > webhookTolerance:
-		return nil, fmt.Errorf("%w: its time is %s from now; compare the clocks", ErrWebhook, age.Round(time.Second))
+		return nil, fmt.Errorf("%w: its timestamp differs from this machine's clock by %s; check both clocks",
+			ErrWebhook, age.Round(time.Second))
 	case !signedByAny(keys, r.Header.Get("Webhook-Signature"), append([]byte(id+"."+at+"."), body...)):
-		return nil, fmt.Errorf("%w: none of the %d keys has signed it", ErrWebhook, len(keys))
+		return nil, fmt.Errorf("%w: its signature matches none of the %d keys", ErrWebhook, len(keys))
 	}
 	n := &Notification{ID: id}
 	if err := json.Unmarshal(body, &n.Notice); err != nil {
-		return nil, fmt.Errorf("read the notice: %w", err)
+		return nil, fmt.Errorf("read the notification: %w", err)
 	}
 	return n, nil
 }

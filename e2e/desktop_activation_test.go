@@ -106,7 +106,7 @@ func TestActivationSurvivesReinstallation(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 1}")
 	s.wants(s.online("first"), 0, "has borrowed", "borrow cad --days 30")
 	s.wants(s.online("bob"), 3, "1 of 1", "run cad --user bob --wait 0 -- true")
-	s.wants(s.online("bob"), 4, "no seat", "return cad --user bob")
+	s.wants(s.online("bob"), 4, "no borrowed seat", "return cad --user bob")
 	s.wants(s.online("second"), 0, "", "run cad --wait 0 -- true")
 	s.wants(s.online("third"), 0, "", "run cad --wait 1m -- true")
 	s.wants(s.offline("third"), 0, "", "run cad --wait 0 -- true")

@@ -47,10 +47,10 @@ func TestDesktopBorrows(t *testing.T) {
 	// The program borrows its own seat, which is the last one, and runs on for longer than its lease had left.
 	borrow := seat + " borrow cad --pool office --days "
 	script := o.write("trip.sh", "set -e\n! "+borrow+"1 --user bob\n"+borrow+"1\n"+borrow+"2\nsleep 11\n")
-	wants(0, "A borrow can't wait", "run office cad -- sh "+script)
+	wants(0, "A request to borrow can't wait", "run office cad -- sh "+script)
 	borrows("office", 1)
-	wants(4, "has borrowed no seat", "return cad --vendor north")
-	wants(3, "Your program has 3 seats on this machine", "run north cad --count 3 -- "+seat+" borrow cad --pool north --days 1 --count 1")
+	wants(4, "has no borrowed seat", "return cad --vendor north")
+	wants(3, "Your program is using 3 seats on this computer", "run north cad --count 3 -- "+seat+" borrow cad --pool north --days 1 --count 1")
 	for _, more := range []string{"--days 2 --count 2", "--days 5", "--days 1"} {
 		wants(0, "has borrowed 2 seats", "borrow cad --pool north "+more)
 		borrows("north", 1)
@@ -72,7 +72,7 @@ func TestDesktopBorrows(t *testing.T) {
 	wants(0, "on 2 b2", "run bo --seat b2"+show)
 	wants(0, "on 2 b2", "run bo -- "+seat+" run bo"+show)
 	wants(3, "within a job that already has", "run bo -- "+seat+" run bo --seat b1"+show)
-	wants(3, "A job runs on your borrowed seat", "run bo -- "+seat+" return bo")
+	wants(3, "A job is using your borrowed seat", "run bo -- "+seat+" return bo")
 	second := o.write("second.sh", "env -u LICET_HELD "+seat+" run bo --seat b1"+show+" > "+o.path("second")+" 2>&1 &\n"+
 		"until grep -s waiting "+o.path("second")+"; do sleep 0.1; done")
 	wants(0, "which another job has", "run bo --leftovers leave -- sh "+second)
@@ -85,8 +85,8 @@ func TestDesktopBorrows(t *testing.T) {
 
 	o.Kill(o.nodes...)
 	wants(0, "on 2 b2", "run bo --timeout 1s"+show)
-	wants(6, "another job has it", "run bo --timeout 1s -- "+seat+" run bo --timeout 1s"+show)
+	wants(6, "another job is using it", "run bo --timeout 1s -- "+seat+" run bo --timeout 1s"+show)
 	wants(0, "", "run cad --vendor north --timeout 1s -- true")
-	wants(6, "Your borrowed seat of cad can't be used: the borrow is for 2 of cad from pool north, and the program needs 3", "run cad --vendor north --count 3 --timeout 1s -- true")
-	wants(6, "No node answered", "run cad --vendor south --timeout 1s -- true")
+	wants(6, "Your borrowed seat of cad can't be used: you borrowed 2 of cad from pool north, but the program needs 3", "run cad --vendor north --count 3 --timeout 1s -- true")
+	wants(6, "No license server responded", "run cad --vendor south --timeout 1s -- true")
 }

@@ -45,7 +45,7 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	// The old laptop goes on until it asks again.
 	wants(seat, laptop("old"), 0, "", "run desk cad --client old -- true")
 	wants(seat, laptop("old"), 3, "1 of 1", activate+"old")
-	wants(seat, laptop("old"), 4, "has borrowed no seat", "return cad --client old")
+	wants(seat, laptop("old"), 4, "has no borrowed seat", "return cad --client old")
 
 	v, form := signedIn(c.nodes[0], hers), url.Values{}
 	v.wants(200, "/seats/2/end", "/pools/desk", "")

@@ -38,7 +38,7 @@ func TestDesktop(t *testing.T) {
 	wants(seat, desk, 0, "office cad 1 0 0", "free")
 	wants(seat, desk, 0, "UNTIL 1 office cad 1", "run office cad -- "+seat+" mine")
 	wants(seat, desk, 2, "`licet-seat help borrow`", "borrow cad --days 0")
-	wants(seat, desk, 4, "has borrowed no seat of cad", "return cad")
+	wants(seat, desk, 4, "has no borrowed seat of cad", "return cad")
 
 	pool, err := o.http.Pool(t.Context(), "office")
 	if err != nil {
@@ -61,7 +61,7 @@ func TestDesktop(t *testing.T) {
 	o.Kill(o.nodes...)
 	wants(seat, desk, 6, "connection refused", "check")
 	wants(seat, desk, 0, "UNTIL 3 office cad 1", "run office cad -- "+seat+" mine")
-	wants(seat, desk, 6, "No node answered", "run office cad --user eve --timeout 1s -- true")
+	wants(seat, desk, 6, "No license server responded", "run office cad --user eve --timeout 1s -- true")
 }
 
 // K4: a borrow finds the seat that its user has, and her own lease or borrow never keeps her out.

@@ -100,14 +100,16 @@ var trials = []trial{
 		var cut atomic.Bool
 		cut.Store(true)
 		a.connection, a.key = a.fakeServer(cut.Load), ""
-		a.do("take", "held", "notice Site lyon is cut off from the other license servers.")
+		a.do("take", "held")
+		a.expectNotice("A network outage has disconnected site lyon from the other license servers.",
+			"Site lyon is cut off from the other license servers.")
 		a.do("check", "held")
 		a.do("cut")
 		if end, err := time.Parse(time.RFC3339, a.expect("cut ")); err != nil || time.Until(end) < 3*time.Hour {
 			a.t.Errorf("it can work until %s, %v", end, err)
 		}
 		cut.Store(false)
-		a.expect("notice The license servers are back")
+		a.expectNotice("The license servers are reachable again", "The license servers are back")
 		a.do("cut", "cut none")
 	}},
 	{name: "swapped-child", run: func(a *application) {

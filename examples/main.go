@@ -1,4 +1,5 @@
-// Command examples runs one of two small web applications with accounts. docs/applications.md explains them.
+// Command examples runs one of two small web applications with named-user licensing.
+// docs/applications.md explains them.
 package main
 
 import (
@@ -17,10 +18,10 @@ import (
 )
 
 var (
-	app    = flag.String("app", "intranet", "intranet, whose accounts the cluster keeps, or dashboard, which keeps its own")
+	app    = flag.String("app", "intranet", "intranet (licet manages its users) or dashboard (manages its own users)")
 	key    = flag.String("key", "license.key", "`file` with the instance's license key")
 	public = flag.String("public", "cluster.pem", "`file` with the public key of the cluster or the vendor")
-	listen = flag.String("listen", "127.0.0.1:8080", "`address` to serve at")
+	listen = flag.String("listen", "127.0.0.1:8080", "`address` to listen on")
 )
 
 func main() {
@@ -43,7 +44,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "The %s serves at http://%s\n", *app, listener.Addr())
+	fmt.Fprintf(os.Stderr, "The %s is listening on http://%s\n", *app, listener.Addr())
 	return (&http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}).Serve(listener)
 }
 
@@ -60,7 +61,7 @@ func open(ctx context.Context) (http.Handler, error) {
 	if o.LicenseKey, err = os.ReadFile(*key); err != nil {
 		return nil, fmt.Errorf("-key: %w", err)
 	}
-	// A product has this built in, so that its customers can't change it.
+	// A real product has this key built in, so that its customers can't change it.
 	if o.Keys, err = os.ReadFile(*public); err != nil {
 		return nil, fmt.Errorf("-public: %w", err)
 	}

@@ -1,4 +1,5 @@
-// Package dashboard is an example of an application that keeps its own accounts. A real one checks passwords, and who may see /admin.
+// Package dashboard is an example of an application that manages its own users. A real application
+// would also check passwords and restrict access to /admin.
 package dashboard
 
 import (
@@ -23,7 +24,7 @@ type App struct {
 	accounts string
 }
 
-// Open starts a worker. Close its License when it ends.
+// Open starts a worker. Close its License when the worker exits.
 func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (a *App, err error) {
 	a = &App{accounts: filepath.Join(o.Dir, "accounts")}
 	if err := os.MkdirAll(a.accounts, 0o700); err != nil {

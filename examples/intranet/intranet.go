@@ -1,4 +1,5 @@
-// Package intranet is an example of an application whose accounts the cluster keeps. A real one checks passwords, and who may see /admin.
+// Package intranet is an example of an application whose named users the cluster manages. A real
+// application would also check passwords and restrict access to /admin.
 package intranet
 
 import (
@@ -18,7 +19,7 @@ type App struct {
 	licet   *client.Client
 }
 
-// Open starts the intranet. Close its License when it ends.
+// Open starts the intranet. Close its License when the application exits.
 func Open(ctx context.Context, c *client.Client, o client.InstallationOptions) (*App, error) {
 	license, err := c.OpenRoster(ctx, o)
 	if err != nil {
@@ -47,7 +48,11 @@ func (a *App) status(w http.ResponseWriter, _ *http.Request) {
 // accounts shows who is blocked and why, and whose seat could be freed.
 func (a *App) accounts(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	why := map[string]string{"limit": "waits for a seat", "admin": "was blocked by an administrator", "directory": "is not in the directory"}
+	why := map[string]string{
+		"limit":     "is waiting for a seat",
+		"admin":     "was blocked by an administrator",
+		"directory": "is not in the directory",
+	}
 	for account, err := range a.licet.AllAccounts(r.Context(), a.License.Serial()) {
 		switch {
 		case err != nil:
@@ -67,5 +72,5 @@ func (a *App) askForMore(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return
 	}
-	fmt.Fprintln(w, "The vendor is asked for 5 more seats.")
+	fmt.Fprintln(w, "Requested 5 more seats from the vendor.")
 }

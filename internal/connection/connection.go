@@ -40,9 +40,9 @@ func read(path string, readFile reader) (File, error) {
 	}
 	switch err := json.Unmarshal(text.Decode(saved), &f); {
 	case err != nil || len(f.Endpoints) == 0:
-		return f, fmt.Errorf("%s is no connection file: it must be JSON with a list of endpoints", path)
+		return f, fmt.Errorf("%s is not a connection file: it must be JSON with a list of endpoints", path)
 	case f.CA != "" && certificates([]byte(f.CA)) == "":
-		return f, fmt.Errorf("the connection file %s is damaged: ca has no certificate", path)
+		return f, fmt.Errorf("the connection file %s is damaged: its ca field contains no certificate", path)
 	}
 	return f, nil
 }

@@ -45,8 +45,8 @@ func TestFind(t *testing.T) {
 		{variable: other, vendor: "beta", token: "beta"},
 		{variable: other, vendor: "acme", err: "has no acme.licet and no default.licet"},
 		{variable: named + "x", err: "LICET_CONNECTION: the connection file can't be read"},
-		{variable: write(t, filepath.Join(other, "token"), "licet_secret"), err: "token is no connection file"},
-		{variable: write(t, filepath.Join(other, "cut"), `{"endpoints":["https://a:1"],"ca":"licet_secret"}`), err: "ca has no certificate"},
+		{variable: write(t, filepath.Join(other, "token"), "licet_secret"), err: "token is not a connection file"},
+		{variable: write(t, filepath.Join(other, "cut"), `{"endpoints":["https://a:1"],"ca":"licet_secret"}`), err: "its ca field contains no certificate"},
 		{vendor: "../acme", err: "vendor: "},
 	} {
 		env[Variable] = tt.variable

@@ -58,7 +58,7 @@ func Find(getenv func(string) string, vendor string, addressed bool) (File, erro
 // machines is the place of the machine's directory among the directories.
 const machines = 1
 
-var errPlanted = errors.New("that file doesn't count, because no administrator owns it")
+var errPlanted = errors.New("ignored because it is not owned by an administrator")
 
 // first reads the first file that counts. If there is none, it returns where it has looked.
 func first(dirs, names []string) (_ File, tried []string, _ error) {

@@ -105,7 +105,8 @@ func reportRemoved(err error, removed []Entry) {
 	if len(removed) == 0 || removed[0].hasExpired() || !errors.As(err, &e) {
 		return
 	}
-	e.Detail += fmt.Sprintf(" Your borrow here (lease %d) was moved or ended, and no longer works.", removed[0].Lease.ID)
+	e.Detail += fmt.Sprintf(" The borrowed seat on this computer (lease %d) was moved or ended, and no longer works.",
+		removed[0].Lease.ID)
 }
 
 func removeAll(entries []Entry) {
@@ -227,7 +228,8 @@ func (r Request) replace(ctx context.Context, c *client.Client, own []Entry) (*a
 	}
 	lease, err := checkout(ctx, c, r.afresh(own))
 	if at := slices.IndexFunc(own, r.isTooSmallFor); at >= 0 && isScarce(err) {
-		err = advise(err, fmt.Sprintf("Your program has %d seats on this machine. Borrow as many, or close it first.", own[at].Lease.Count))
+		err = advise(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
+			"Borrow at least that many, or close the program first.", own[at].Lease.Count))
 	}
 	return lease, Entry{}, err
 }
@@ -304,14 +306,16 @@ func namedAs(ask apiv1.Checkout, old Entry) apiv1.Checkout {
 func borrowBeside(ctx context.Context, c *client.Client, ask apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
 	if old.Lease.Borrow {
 		if _, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token); client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
-			return nil, advise(err, "Borrow again when it has ended. The license server can prolong a borrow once it has been upgraded.")
+			return nil, advise(err, "Borrow again after the seat expires. "+
+				"The license server must be upgraded before it can extend a borrowed seat.")
 		}
 	}
 	ask.Replaces = nil
 	lease, err := checkout(ctx, c, ask)
 	if isScarce(err) {
 		what := map[bool]string{false: "Close the program", true: "Return your borrowed seat"}[old.Lease.Borrow]
-		err = advise(err, what+" and borrow again. The license server can't exchange a seat until it has been upgraded.")
+		err = advise(err, what+" and borrow again. "+
+			"The license server must be upgraded before it can swap one seat for another.")
 	}
 	return lease, err
 }
@@ -343,8 +347,9 @@ func explainTooOld(err error) error {
 	}
 	return &client.Error{
 		Code: apiv1.CodeUnsupported, Status: e.Status,
-		Next:   "Ask your license administrator to finish its upgrade.",
-		Detail: "The license server is too old to lock a borrow to a machine, or to move one. Nothing was borrowed.",
+		Next: "Ask your license administrator to finish upgrading the license server.",
+		Detail: "The license server is too old to lock a borrowed seat to a computer, or to move one. " +
+			"Nothing was borrowed.",
 	}
 }
 
@@ -354,7 +359,9 @@ func checkoutAsIs(ctx context.Context, c *client.Client, ask apiv1.Checkout) (*a
 	case err != nil:
 		return nil, err
 	case a.Value.Lease == nil:
-		return nil, &client.Error{Code: client.CodeBadAnswer, Detail: "The node answered a borrow without a lease."}
+		return nil, &client.Error{
+			Code: client.CodeBadAnswer, Detail: "The license server's response contains no borrowed seat.",
+		}
 	}
 	return a.Value.Lease, nil
 }
@@ -374,7 +381,7 @@ func advise(err error, next string) error {
 
 func notStored(err error) error {
 	return &client.Error{
-		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be stored: %v.", err),
-		Next: "Check that you may write to your own directory, and that the disk has room.",
+		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
+		Next: "Check that your home directory is writable and that the disk isn't full.",
 	}
 }

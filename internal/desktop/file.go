@@ -23,15 +23,16 @@ const (
 // steps says what each kind of file is called, and what to do with it.
 var steps = map[string]struct{ name, use, again string }{
 	requestFormat: {
-		"request", "On a connected machine, run `licet-seat borrow --for FILE --out RESPONSE`.",
+		"request", "On a computer that can reach the license server, " +
+			"run `licet-seat borrow --for FILE --out RESPONSE`.",
 		"Write a new one with `licet-seat borrow PRODUCT --days N --request FILE`.",
 	},
 	responseFormat: {
 		"response", "On the computer that wrote the request, run `licet-seat borrow --load FILE`.",
-		"Send the request again with `licet-seat borrow --for REQUEST --out FILE`. That takes no second seat.",
+		"Send the request again with `licet-seat borrow --for REQUEST --out FILE`. This won't use a second seat.",
 	},
 	returnFormat: {
-		"return", "On a connected machine, run `licet-seat return --for FILE`.",
+		"return", "On a computer that can reach the license server, run `licet-seat return --for FILE`.",
 		"Write it again with `licet-seat return PRODUCT --out FILE`.",
 	},
 }
@@ -59,7 +60,8 @@ func unpack(format string, file []byte, content any) error {
 	err := json.Unmarshal(file, &x)
 	switch is, known := steps[x.Format]; {
 	case err != nil || !known:
-		return badFile(want.again, "This is not a %s file that this licet-seat knows, or it is incomplete.", want.name)
+		return badFile(want.again,
+			"This is not a %s file that this version of licet-seat can read, or it is incomplete.", want.name)
 	case x.Format != format:
 		return badFile(is.use, "This is a %s file, not a %s file.", is.name, want.name)
 	case json.Compact(&text, x.Content) != nil || signed.Sum(text.Bytes()) != x.SHA256 ||

@@ -66,7 +66,8 @@ func Respond(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, [
 		return apiv1.Lease{}, nil, err
 	}
 	if x.Checkout.Fingerprint == "" || x.Checkout.BorrowDays == 0 {
-		return apiv1.Lease{}, nil, badFile(steps[requestFormat].again, "The request file asks for no locked borrow.")
+		return apiv1.Lease{}, nil, badFile(steps[requestFormat].again,
+			"The request file doesn't ask to borrow a seat for a specific computer.")
 	}
 	keys, err := c.Keys(ctx)
 	if err != nil {
@@ -120,9 +121,9 @@ func (s Store) replacedBy(r Request, e Entry, named uint64) (replaced []Entry, e
 		switch samePool := old.Lease.Pool == e.Lease.Pool; {
 		case !old.isOfCluster(e) || old.isLockedElsewhere():
 		case samePool && old.isReturned() && !e.Lease.Since.After(old.Lease.Since):
-			return nil, badFile(steps[requestFormat].again, "The borrow in this response file was returned.")
+			return nil, badFile(steps[requestFormat].again, "The borrowed seat in this response file was returned.")
 		case samePool && old.Lease.Since.After(e.Lease.Since) && !old.hasExpired():
-			return nil, badFile("Go on using it.", "This machine already has a newer borrow.")
+			return nil, badFile("Keep using that seat.", "This computer already has a newer borrowed seat.")
 		case old.path != e.path && (samePool || old.Lease.ID == named):
 			replaced = append(replaced, old)
 		}
@@ -137,13 +138,13 @@ func (r Request) checkResponse(e Entry) error {
 	b, err := v.VerifyBorrow(e.text())
 	switch {
 	case b == nil || b.Lock == nil || !e.Lease.Borrow:
-		return badFile(steps[responseFormat].again, "The response file has no genuine borrow.")
+		return badFile(steps[responseFormat].again, "The response file contains no valid borrowed seat.")
 	case errors.Is(err, client.ErrOtherClient):
-		return badFile(steps[responseFormat].use, "The response file is for another machine, called %s.", b.Client)
+		return badFile(steps[responseFormat].use, "The response file is for a different computer named %s.", b.Client)
 	case err != nil:
-		next := "Check this machine's date and time. If they are right, send a new request."
+		next := "Check this computer's date and time. If they are correct, send a new request."
 		why := strings.ReplaceAll(err.Error(), "\n", "; ")
-		return badFile(next, "The borrow in the response file can't be used: %s.", why)
+		return badFile(next, "The borrowed seat in the response file can't be used: %s.", why)
 	}
 	return nil
 }

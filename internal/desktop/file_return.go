@@ -42,8 +42,10 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 		l := running[at].Lease
 		return nil, &client.Error{
 			Code: apiv1.CodeBorrowNotReturnable, Status: http.StatusConflict,
-			Detail: fmt.Sprintf("The contract allows no early return of %s, so the borrow stays here.", l.Product),
-			Next:   "Wait until it ends on " + noun.When(l.Ends) + ". If the terms have changed, activate again first.",
+			Detail: fmt.Sprintf("The contract allows no early return of %s, "+
+				"so the borrowed seat stays on this computer.", l.Product),
+			Next: "Wait until the seat expires on " + noun.When(l.Ends) + ". If the contract has changed, " +
+				"borrow the seat again and then return it.",
 		}
 	}
 	var x returnFile
@@ -63,8 +65,9 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 	for _, e := range running {
 		if err := sharedfile.Rename(e.path, e.beside(returnedEnding)); err != nil {
 			return nil, &client.Error{
-				Code: CodeStorage, Detail: fmt.Sprintf("The borrow can't be ended here: %v.", err),
-				Next: "Don't send the file. Check that you may write to your own directory, and try again.",
+				Code:   CodeStorage,
+				Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v.", err),
+				Next:   "Don't send the file. Check that your home directory is writable, and try again.",
 			}
 		}
 		_ = os.Remove(e.markPath()) // it does no harm
@@ -83,7 +86,7 @@ func SendReturn(ctx context.Context, c *client.Client, file []byte) (returned, e
 		switch a, failed := c.ReturnBorrow(ctx, l.Token); {
 		case client.CodeOf(failed) == apiv1.CodeBorrowNotReturnable:
 			again := "To use it on that computer again, start over with a new request file."
-			err = errors.Join(err, advise(failed, "The seat stays taken. "+again))
+			err = errors.Join(err, advise(failed, "The seat is still borrowed. "+again))
 		case failed != nil:
 			err = errors.Join(err, failed)
 		case a.Value.Already:

@@ -24,7 +24,7 @@ import (
 // afterKill is how long a job may outlive a `run` that was killed.
 const afterKill = 11 * time.Second
 
-var errBusy = errors.New("another job has it")
+var errBusy = errors.New("another job is using it")
 
 // Seat is the seat of a job or an application.
 type Seat struct {
@@ -90,7 +90,8 @@ func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answ
 	if len(rigs) < len(all) {
 		return nil, &client.Error{
 			Code: apiv1.CodeSeatInUse, Status: http.StatusConflict,
-			Detail: "A job runs on your borrowed seat of " + e.Lease.Product + ".", Next: "Return the seat when the job has ended.",
+			Detail: "A job is using your borrowed seat of " + e.Lease.Product + ".",
+			Next:   "Return the seat when the job has finished.",
 		}
 	}
 	return c.ReturnBorrow(ctx, e.Lease.Token)
@@ -141,7 +142,7 @@ func (e Entry) inService(ctx context.Context, c *client.Client, rigs []apiv1.Len
 	defer cancel()
 	if e.hasEnded(ctx, c) {
 		e.Remove()
-		return nil, errors.New("the cluster has ended it")
+		return nil, errors.New("it is no longer valid on the license server")
 	}
 	if a, err := c.Pool(ctx, e.Lease.Pool); err == nil {
 		for _, x := range a.Value.Definition.Seats {

@@ -44,8 +44,8 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 
 func (r Request) notBorrowed() error {
 	return &client.Error{
-		Code: CodeNotBorrowed, Next: "There is nothing to give back.",
-		Detail: fmt.Sprintf("%s has borrowed no seat of %s on this machine.", r.Ask.User, r.Ask.Product),
+		Code: CodeNotBorrowed, Next: "There is nothing to return.",
+		Detail: fmt.Sprintf("%s has no borrowed seat of %s on this computer.", r.Ask.User, r.Ask.Product),
 	}
 }
 

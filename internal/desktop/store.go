@@ -180,7 +180,7 @@ func (s Store) begin() (*os.File, error) {
 
 func (s Store) makeDirectory() error {
 	if s.dir == "" {
-		return errors.New("the environment names no directory of the user")
+		return errors.New("your home directory is not set in the environment")
 	}
 	return os.MkdirAll(s.dir, 0o700)
 }

@@ -149,16 +149,16 @@ func WithBorrow(err, unusable error) error {
 		e.Detail += " Also, the " + why
 		return err
 	}
-	next := "Borrow again when you are back at the company or on its VPN."
+	next := "Borrow again when you are on the company network or its VPN."
 	switch {
 	case errors.Is(unusable, client.ErrClockTurnedBack):
-		next = "Set this machine's date and time correctly. If they are right, connect to the license server once."
+		next = "Check this computer's date and time. If they are correct, connect to the license server once."
 	case errors.Is(unusable, client.ErrLicenseEnded):
 		next = AfterLicense(unusable)
 	case errors.As(unusable, new(fullError)):
 		next = "Close another program that uses it, and try again."
 	case errors.Is(unusable, errBusy):
-		next = "Try again when that job has ended."
+		next = "Try again when that job has finished."
 	}
 	return &client.Error{Code: CodeBorrowUnusable, Status: http.StatusServiceUnavailable, Detail: "Your " + why, Next: next}
 }
@@ -168,9 +168,9 @@ func AfterLicense(err error) string {
 	var e *client.Error
 	switch {
 	case errors.Is(err, client.ErrLicenseEnded):
-		return "Ask your license administrator to renew it, and then borrow again."
+		return "Ask your license administrator to renew the license, and then borrow again."
 	case errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("license_ended"):
-		return "Ask your license administrator to renew it."
+		return "Ask your license administrator to renew the license."
 	}
 	return ""
 }

@@ -48,7 +48,10 @@ func (k *keeper) pass(h *holding, e client.SeatEvent) {
 	case e.Kind == client.SeatKept:
 		k.out.send(line{"idle", "in", "0"})
 	case e.Kind == client.SeatReleased:
-		k.sayLost(&client.Error{Code: codeIdle, Detail: sentence(e.Err), Next: "Go on working, and the program takes a seat again."}, true)
+		k.sayLost(&client.Error{
+			Code: codeIdle, Detail: sentence(e.Err),
+			Next: "Continue working, and the program will check out a seat again.",
+		}, true)
 	case e.Ticket != nil:
 		k.sayTicket(*e.Ticket)
 	case e.Err != nil:

@@ -50,7 +50,9 @@ func Serve(ctx context.Context, protocol string, in io.Reader, out io.Writer) bo
 func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.Reader) line {
 	if protocol != Protocol {
 		return problem("error", &client.Error{
-			Code: apiv1.CodeUnsupported, Detail: fmt.Sprintf("The application speaks protocol %.20s, and licet-seat speaks %s.", protocol, Protocol),
+			Code: apiv1.CodeUnsupported,
+			Detail: fmt.Sprintf("The application uses protocol version %.20s, but licet-seat supports version %s.",
+				protocol, Protocol),
 			Next: "Install the licet-seat that came with the application.",
 		})
 	}
@@ -58,7 +60,7 @@ func (k *keeper) serve(ctx context.Context, stop func(), protocol string, in io.
 	lines.Buffer(nil, maxLine)
 	switch more := lines.Scan(); {
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
-		return problem("error", badRequest(fmt.Errorf("it has more than %d bytes", maxLine)))
+		return problem("error", badRequest(fmt.Errorf("it is longer than %d bytes", maxLine)))
 	case !more || lines.Text() == "close":
 		return line{"closed"}
 	}

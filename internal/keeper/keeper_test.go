@@ -184,7 +184,7 @@ func TestApplicationHearsOfACut(t *testing.T) {
 	a := startApplication(t, Protocol, "take\tproduct=cad")
 	a.hears("held")
 	n.refusal.Store(new("cut"))
-	a.hears("notice", "code", "cut_off", "message", "Site lyon is cut off")
+	a.hears("notice", "code", "cut_off", "message", "A network outage has disconnected site lyon")
 	a.hears("held", "lease", "1", "cut_until", "Z")
 	n.refusal.Store(nil)
 	a.hears("notice", "code", "all_well")
@@ -207,19 +207,19 @@ func TestFaultyRequestsTakeNothing(t *testing.T) {
 	n := startNode(t)
 	startApplication(t, "2", "take\tproduct=cad").hears("error", "code", "unsupported")
 	for first, want := range map[string]string{
-		"":                                  "neither take",
+		"":                                  "is not take",
 		"take":                              "product: ",
 		"take\tcad":                         "NAME=VALUE",
 		"take\tproduct=100%":                "percent sign",
-		"take\tproduct=cad\tcolour=red":     "colour: there is no such field",
+		"take\tproduct=cad\tcolour=red":     "colour: unknown field",
 		"take\tproduct=cad\tcount=0":        "count: ",
 		"take\tproduct=cad\twait=yes":       "wait: ",
 		"take\tproduct=cad\treleased=soon":  "released: ",
-		"take\tproduct=cad\tvendor_key=":    "no public key",
-		"take\tproduct=cad\tdays=1":         "only a borrow",
+		"take\tproduct=cad\tvendor_key=":    "not a public key",
+		"take\tproduct=cad\tdays=1":         "only with borrow",
 		"borrow\tproduct=cad":               "days: ",
 		"borrow\tproduct=cad\tdays=3651":    "days: ",
-		"take\t" + strings.Repeat("x", 1e5): "more than 65536 bytes",
+		"take\t" + strings.Repeat("x", 1e5): "longer than 65536 bytes",
 	} {
 		startApplication(t, Protocol, first).hears("error", "code", "bad_request", "message", want)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/internal/noun"
 )
 
-// CodeNoConnection means that the connection file is missing or faulty.
+// CodeNoConnection means that the connection file is missing or invalid.
 const CodeNoConnection apiv1.Code = "no_connection"
 
 // request is the first line of the application.
@@ -26,14 +26,16 @@ type request struct {
 }
 
 func badRequest(err error) error {
-	return &client.Error{Code: apiv1.CodeBadRequest, Detail: "The application's request is faulty: " + err.Error() + "."}
+	return &client.Error{
+		Code: apiv1.CodeBadRequest, Detail: "The application's request is invalid: " + err.Error() + ".",
+	}
 }
 
 func readRequest(text string) (request, error) {
 	l, err := parse(text)
 	r := request{word: l.word()}
 	if r.word != "take" && r.word != "borrow" && r.word != "return" {
-		return r, fmt.Errorf("%.40q is neither take nor borrow nor return", r.word)
+		return r, fmt.Errorf("%.40q is not take, borrow or return", r.word)
 	}
 	for i := 1; i < len(l) && err == nil; i += 2 {
 		if err = r.set(l[i], l[i+1]); err != nil {
@@ -56,11 +58,11 @@ func (r *request) checkFields() error {
 	case r.word == "borrow" && r.Ask.BorrowDays == 0:
 		return errors.New("days: the value is missing")
 	case r.word != "borrow" && r.Ask.BorrowDays != 0:
-		return errors.New("days: only a borrow has days")
+		return errors.New("days: allowed only with borrow")
 	case r.word != "borrow" && r.Ask.Move:
-		return errors.New("move: only a borrow can be moved")
+		return errors.New("move: allowed only with borrow")
 	case r.word != "take" && r.Ask.Queue:
-		return errors.New("wait: only take can wait")
+		return errors.New("wait: allowed only with take")
 	}
 	return nil
 }
@@ -92,7 +94,7 @@ func (r *request) set(name, value string) (err error) {
 		ask.Released = &at
 	default:
 		if texts[name] == nil {
-			return errors.New("there is no such field")
+			return errors.New("unknown field")
 		}
 		*texts[name] = value
 	}
@@ -101,7 +103,7 @@ func (r *request) set(name, value string) (err error) {
 
 func flag(value string) (bool, error) {
 	if value != "0" && value != "1" {
-		return false, errors.New("it is neither 0 nor 1")
+		return false, errors.New("must be 0 or 1")
 	}
 	return value == "1", nil
 }
@@ -117,7 +119,7 @@ func (r *request) trust(key string) error {
 		key = "-----BEGIN PUBLIC KEY-----\n" + key + "\n-----END PUBLIC KEY-----"
 	}
 	if _, err := client.ParsePublicKeys([]byte(key)); err != nil {
-		return errors.New("it is no public key; use the file vendor.pub, or its middle line")
+		return errors.New("not a public key; use the contents of vendor.pub, or just its base64 line")
 	}
 	r.VendorKeys = append(r.VendorKeys, key+"\n"...)
 	return nil
@@ -139,7 +141,9 @@ func (r *request) connect() (*client.Client, error) {
 	}
 	if err != nil {
 		return nil, &client.Error{
-			Code: CodeNoConnection, Detail: "The license server is not known: " + strings.ReplaceAll(err.Error(), "\n", "; ") + ".",
+			Code: CodeNoConnection,
+			Detail: "The connection to the license server is not set up: " +
+				strings.ReplaceAll(err.Error(), "\n", "; ") + ".",
 			Next: "Ask your license administrator for a connection file.",
 		}
 	}

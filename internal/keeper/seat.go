@@ -204,7 +204,7 @@ func (k *keeper) watch(ctx context.Context, h *holding) error {
 			}
 		case <-tick.C:
 			if h.note.GivenBack() {
-				return errors.New("the seat was given back")
+				return errors.New("the seat was returned")
 			}
 		}
 	}
