@@ -91,7 +91,8 @@ func faultf(line int, format string, args ...any) Faults {
 // Read reads a list that is a text. Errors are Faults, or those of Options.Areas.
 func Read(file []byte, o Options) (*List, error) {
 	if what := kindOf(file); what != "" {
-		return nil, faultf(0, "it is %s, and no list as text: open it in a spreadsheet, and save it as CSV UTF-8", what)
+		return nil, faultf(0,
+			"the file is %s, not a text list: open it in a spreadsheet program and save it as CSV UTF-8", what)
 	}
 	decoded, foreign, err := decode(file)
 	if err != nil {
@@ -125,7 +126,7 @@ func InLine(list []Account, line int) (a Account, found bool) {
 		return a, false
 	}
 	if a = list[at]; at+1 < len(list) && list[at+1].Line == line {
-		a.Name = "one of its people"
+		a.Name = "one of the people on this line"
 	}
 	return a, true
 }

@@ -48,12 +48,12 @@ func TestRefusals(t *testing.T) {
 		"Cyrillic":                {latin("name,area\nann,primary\n\u00c8\u00e2\u00e0\u00ed,primary\n"), 3, "CSV UTF-8"},
 		"of a Mac":                {latin("name,area\nchlo\u008e,primary\n"), 2, "CSV UTF-8"},
 		"of DOS":                  {latin("name,area\nchlo\u0082,primary\n"), 2, "CSV UTF-8"},
-		"no text":                 {"name,area\nann,primary\n\x00\xff", 3, "not text"},
-		"a workbook":              {string(packed(t, map[string]string{"xl/workbook.xml": "<workbook/>"})), 0, "Excel (.xlsx)"},
+		"no text":                 {"name,area\nann,primary\n\x00\xff", 3, "binary data"},
+		"a workbook":              {string(packed(t, map[string]string{"xl/workbook.xml": "<workbook/>"})), 0, "Excel workbook (.xlsx)"},
 		"an old workbook":         {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", 0, "(.xls)"},
 		"a LibreOffice document":  {string(packed(t, map[string]string{"mimetype": "", "content.xml": "application/vnd.oasis.opendocument.spreadsheet"})), 0, "ZIP"},
 		"a web page called .xls":  {"\ufeff <html><table>", 0, "HTML"},
-		"more than a list may be": {"name,area\n" + strings.Repeat("ann,primary\n", fsm.MaxListed+1), 0, "more than the 250000 accounts"},
+		"more than a list may be": {"name,area\n" + strings.Repeat("ann,primary\n", fsm.MaxListed+1), 0, "more than the maximum of 250000 users"},
 	} {
 		list, err := Read([]byte(test.file), Options{})
 		var faults Faults
@@ -86,7 +86,7 @@ func TestAssumed(t *testing.T) {
 
 // TestMixedEncodings: a list that was put together of two files is refused by its lines; one line may look like UTF-8 in part.
 func TestMixedEncodings(t *testing.T) {
-	if _, err := Read([]byte("name,area\nchloé,primary\n"+latin("jörg,primary\n")), Options{}); err == nil || !strings.Contains(err.Error(), "line 3: it is not UTF-8, while line 2 is") {
+	if _, err := Read([]byte("name,area\nchloé,primary\n"+latin("jörg,primary\n")), Options{}); err == nil || !strings.Contains(err.Error(), "line 3: this line is not UTF-8, but line 2 is") {
 		t.Errorf("%v", err)
 	}
 	if list, err := Read([]byte(latin("name,area,state\naß\u00a0,primary,Yes\u00a0\n")), Options{}); err != nil || list.Accounts[0].Name != "aß" {

@@ -120,7 +120,7 @@ func (u *unpacking) Read(p []byte) (int, error) {
 	case u.left < 0:
 		return 0, faultf(0, "the workbook unpacks to more than %d MiB: save its list as CSV UTF-8", u.most>>20)
 	case u.token > maxToken:
-		return 0, fmt.Errorf("a tag or text has more than %d MiB", maxToken>>20)
+		return 0, fmt.Errorf("an XML tag or text is larger than %d MiB", maxToken>>20)
 	}
 	n, err := u.from.Read(p)
 	u.left, u.token = u.left-n, u.token+n
@@ -137,5 +137,6 @@ func attribute(e xml.StartElement, name string) string {
 }
 
 func damaged(err error) error {
-	return faultf(0, "the workbook is damaged (%.200v): open it in Excel, and save it anew, or as CSV UTF-8", err)
+	return faultf(0, "the workbook is damaged (%.200v): open it in Excel and save it again, or save it as CSV UTF-8",
+		err)
 }

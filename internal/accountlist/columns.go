@@ -107,7 +107,8 @@ func (t *table) planID() (s survey, err error) {
 				return nil
 			}
 		}
-		t.note("the column %v was not used, since its values don't look like a directory's ids: if they never change, name it with %s", possible[0], t.options.spell(OptionID))
+		t.note("the column %v was ignored because its values don't look like directory ids: "+
+			"if they never change, select it with %s", possible[0], t.options.spell(OptionID))
 		return nil
 	}
 	return s, nil
@@ -119,12 +120,13 @@ func (t *table) chooseArea() (err error) {
 	case t.options.people:
 	case t.options.Area != "":
 		if t.allIn = t.options.Area; len(areas) > 0 {
-			t.note("the column %v was not used, since %s names the area", areas[0], t.options.spell(OptionArea))
+			t.note("the column %v was ignored because %s sets the area", areas[0], t.options.spell(OptionArea))
 		}
 	case len(areas) == 0:
 		t.allIn, err = t.options.soleArea()
 	case len(areas) > 1:
-		err = faultf(t.line, "two columns of the header are called %v: remove one, or name the area with %s", areas[1], t.options.spell(OptionArea))
+		err = faultf(t.line, "two columns of the header are called %v: remove one, or set the area with %s",
+			areas[1], t.options.spell(OptionArea))
 	default:
 		t.area = areas[0]
 	}

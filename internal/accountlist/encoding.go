@@ -33,10 +33,10 @@ func decode(file []byte) (decoded string, foreign bool, err error) {
 		}
 	}
 	if proper != 0 {
-		return "", false, faultf(other, "it is not UTF-8, while line %d is: %s", proper, resave)
+		return "", false, faultf(other, "this line is not UTF-8, but line %d is: %s", proper, resave)
 	}
 	if at := bytes.IndexByte(file, 0); at >= 0 {
-		return "", false, faultf(1+bytes.Count(file[:at], []byte("\n")), "this is not text")
+		return "", false, faultf(1+bytes.Count(file[:at], []byte("\n")), "the file contains binary data")
 	}
 	file, err = charmap.Windows1252.NewDecoder().Bytes(file)
 	return string(file), true, err

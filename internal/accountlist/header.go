@@ -80,11 +80,12 @@ func (h *header) sure() bool { return h != nil && h.rank == rankSure }
 
 // noHeader does not quote the file: somebody may have given one with a secret.
 func noHeader(where string, o Options) error {
-	advice := "name that column with " + o.spell(OptionName)
+	advice := "select that column with " + o.spell(OptionName)
 	if o.people {
 		advice += ", or write one login or address on each line"
 	}
-	return faultf(0, "%s a header with a column of accounts, such as name, userPrincipalName or mail: %s", where, advice)
+	return faultf(0, "%s a header with a column of user names, such as name, userPrincipalName or mail: %s",
+		where, advice)
 }
 
 func (h *header) where(fits func(column) bool) (found []column) {
@@ -126,7 +127,8 @@ func (h *header) chosen(title, option string) (column, error) {
 	}
 	switch len(found) {
 	case 0:
-		return column{}, faultf(h.line, "%s names %.100q, but the header has the columns %s", option, title, listed(h.columns))
+		return column{}, faultf(h.line, "%s is %.100q, but the header has the columns %s",
+			option, title, listed(h.columns))
 	case 1:
 		return found[0], nil
 	}

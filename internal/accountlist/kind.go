@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-const workbook = "a workbook of Excel (.xlsx)"
+const workbook = "an Excel workbook (.xlsx)"
 
 // kinds are files that people take for lists, by how they begin. Those in ZIP archives are told apart by names within.
 var kinds = []struct{ start, within, what string }{
 	{"PK\x03\x04", "xl/workbook.xml", workbook},
-	{"PK\x03\x04", "xl/workbook.bin", "a binary workbook of Excel (.xlsb)"},
-	{"PK\x03\x04", "opendocument.spreadsheet", "a spreadsheet of LibreOffice (.ods)"},
-	{"PK\x03\x04", "Index/", "a spreadsheet of Numbers (.numbers)"},
-	{"PK\x03\x04", "", "a ZIP archive or a document, but no workbook of Excel"},
-	{"\xd0\xcf\x11\xe0", "", "an old workbook of Excel (.xls), or one with a password"},
+	{"PK\x03\x04", "xl/workbook.bin", "a binary Excel workbook (.xlsb)"},
+	{"PK\x03\x04", "opendocument.spreadsheet", "a LibreOffice spreadsheet (.ods)"},
+	{"PK\x03\x04", "Index/", "a Numbers spreadsheet (.numbers)"},
+	{"PK\x03\x04", "", "a ZIP archive or a document other than an Excel workbook"},
+	{"\xd0\xcf\x11\xe0", "", "an old (.xls) or password-protected Excel workbook"},
 	{"%PDF", "", "a PDF"},
-	{"<", "", "a page or workbook in HTML or XML, whatever it is called"},
+	{"<", "", "HTML or XML (whatever its extension)"},
 }
 
 // kindOf says what a file is that is no text of rows; empty if it may be one.

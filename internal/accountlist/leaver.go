@@ -103,7 +103,8 @@ func (x *reading) watch(r row) {
 		if cell == "" || ok && on || !ok && harmless {
 			return false
 		}
-		x.note("the column %v was not used, but may mark people who have left: line %d has %.40q for an active account. If it does, name it with %s",
+		x.note("the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
+			"If it does, select it with %s",
 			c.column, r.line, storedNumber(cell), x.options.spell(OptionState))
 		return true
 	})
@@ -114,13 +115,15 @@ func (x *reading) settleLocked() {
 	if len(x.locked) == 0 {
 		return
 	}
-	meaning, first := "stay active, since the list has another mark for those who have left", x.accounts[x.locked[0]].Line
+	meaning := "stay active, because the list marks people who have left in another way"
+	first := x.accounts[x.locked[0]].Line
 	if !x.isOneLogin() && !slices.ContainsFunc(x.accounts, func(a Account) bool { return a.Blocked }) {
 		meaning = "count as inactive"
 		for _, at := range x.locked {
 			x.accounts[at].Blocked = true
 		}
 	}
-	x.note("people who are locked %s: %d, the first in line %d. If that is wrong, name the values of active accounts with %s",
+	x.note("people who are locked %s: %d, the first in line %d. "+
+		"If that is wrong, list the values that mean active with %s",
 		meaning, len(x.locked), first, x.options.spell(OptionState))
 }

@@ -53,37 +53,37 @@ func TestMarksOfLeavers(t *testing.T) {
 }
 
 func TestWhatIsSaidOfLeavers(t *testing.T) {
-	const passed = "; people who count as inactive since their date has passed…"
+	const passed = "; people who count as inactive because their end date has passed…"
 	for _, x := range []struct{ file, state, want string }{
 		{"login,Enabled,End date\na,True,2024-01-31\nb,True,\nc,False,2099-01-01", "", "!a b !c" + passed},
-		{"login,End date\na,1/12/2026", "", `line 2: End date: "1/12/2026" has passed or not, depending on…`},
+		{"login,End date\na,1/12/2026", "", `line 2: End date: "1/12/2026" may or may not have passed, depending on…`},
 		{"login,End date\na,1/12/2026\nb,31/12/2026", "", "a b"},
 		{"login,End date\na,1/12/2026\nb,12/31/2026", "", "!a b" + passed},
 		{"login,End date\na,1/12/2026\nb,12/31/2026\nc,31/12/2026", "", "line 2: End date…"},
-		{"login,End date\na,soon", "", `line 2: End date: "soon" is no date…`},
-		{"login,End date\na,2027", "", `line 2: End date: "2027" is no date…`},
-		{"login,End date\na,24-03-31", "", `line 2: End date: "24-03-31" is no date…`},
-		{"login,Expires\na,Yes", "", `line 2: Expires: "Yes" is no date…`},
-		{"login,End date,Remark\na,,disabled", "", `line 2: Remark: it says "disabled"…`},
-		{"login,Enabled,End date\na,,2099-01-01", "", "line 2: Enabled: it is empty…"},
+		{"login,End date\na,soon", "", `line 2: End date: "soon" is not in a known date format…`},
+		{"login,End date\na,2027", "", `line 2: End date: "2027" is not in a known date format…`},
+		{"login,End date\na,24-03-31", "", `line 2: End date: "24-03-31" is not in a known date format…`},
+		{"login,Expires\na,Yes", "", `line 2: Expires: "Yes" is not in a known date format…`},
+		{"login,End date,Remark\na,,disabled", "", `line 2: Remark: "disabled" suggests that the user is inactive…`},
+		{"login,Enabled,End date\na,,2099-01-01", "", "line 2: Enabled: the cell is empty…"},
 		{"login,Bis\na,2024-01-31\nb,", "Bis", "!a b" + passed},
 		{"login,Password expiry date,krbPasswordExpiration,shadowInactive,LockedOut\na,2024-01-31,20240131000000Z,7,True", "", "a"},
 
-		{"login,IsActive,IsFrozen\na,true,false\nb,true,true", "", `a b; the column "IsFrozen" was not used…`},
-		{"login,Enabled,Offboarded\na,True,No\nb,False,Yes\nc,True,Yes", "", `a !b c; the column "Offboarded" was not used, but may mark people who have left: line 4 has "Yes"…`},
-		{"login,Kontoablauf,passwordexpirydate\na,2024-01-31,2024-01-31", "", `a; the column "Kontoablauf" was not used…`},
-		{"login,Date de désactivation\na,\nb,2024-01-31", "", `a b; the column "Date de désactivation" was not used, but may mark people who have left: line 3 has…`},
-		{"login,Ende\na,2024-01-31", "", `a; the column "Ende" was not used…`},
-		{"uid,sambaAcctFlags\na,[U ]\nb,[DU ]", "", `a b; the column "sambaAcctFlags" was not used, but may mark people who have left: line 3 has…`},
+		{"login,IsActive,IsFrozen\na,true,false\nb,true,true", "", `a b; the column "IsFrozen" was ignored…`},
+		{"login,Enabled,Offboarded\na,True,No\nb,False,Yes\nc,True,Yes", "", `a !b c; the column "Offboarded" was ignored, but may mark people who have left: line 4 has "Yes"…`},
+		{"login,Kontoablauf,passwordexpirydate\na,2024-01-31,2024-01-31", "", `a; the column "Kontoablauf" was ignored…`},
+		{"login,Date de désactivation\na,\nb,2024-01-31", "", `a b; the column "Date de désactivation" was ignored, but may mark people who have left: line 3 has…`},
+		{"login,Ende\na,2024-01-31", "", `a; the column "Ende" was ignored…`},
+		{"uid,sambaAcctFlags\na,[U ]\nb,[DU ]", "", `a b; the column "sambaAcctFlags" was ignored, but may mark people who have left: line 3 has…`},
 		{"login,Offboarded\na,No\nb,Yes\nc,", "Offboarded", "a !b c"},
-		{"login,Enabled,Mailbox enabled\na,True,True\nb,True,False", "", `a b; the column "Mailbox enabled" was not used…`},
-		{"login,Termination date,Rehire date\na,2020-01-31,2021-01-01", "", `a; the column "Termination date" was not used…`},
-		{"login,Enabled,accountExpires\na,True,133563168000000000", "Enabled", `a; the column "accountExpires" was not used…`},
+		{"login,Enabled,Mailbox enabled\na,True,True\nb,True,False", "", `a b; the column "Mailbox enabled" was ignored…`},
+		{"login,Termination date,Rehire date\na,2020-01-31,2021-01-01", "", `a; the column "Termination date" was ignored…`},
+		{"login,Enabled,accountExpires\na,True,133563168000000000", "Enabled", `a; the column "accountExpires" was ignored…`},
 		{"login,Enabled,accountExpires\na,True,0", "none", "a"},
 
-		{"username,account_locked,suspended\na,True,False\nb,False,True", "", `a !b; the column "account_locked" was not used…`},
-		{"cn,uid,lockedByIntruder\nAnn,a,TRUE", "", `a; the column "lockedByIntruder" was not used…`},
-		{"login,Enabled,Locked\na,True,True", "", `a; the column "Locked" was not used…`},
+		{"username,account_locked,suspended\na,True,False\nb,False,True", "", `a !b; the column "account_locked" was ignored…`},
+		{"cn,uid,lockedByIntruder\nAnn,a,TRUE", "", `a; the column "lockedByIntruder" was ignored…`},
+		{"login,Enabled,Locked\na,True,True", "", `a; the column "Locked" was ignored…`},
 		{"login,Locked\na,Yes\nb,No", "", "!a b; people who are locked count as inactive: 1…"},
 		{"login,Locked\na,Yes\nb,No", "Locked", "!a b"},
 		{"login,Status\na,Locked\nb,Active", "", "!a b; people who are locked count as inactive: 1…"},
@@ -91,7 +91,7 @@ func TestWhatIsSaidOfLeavers(t *testing.T) {
 		{"login,Status\na,Locked\nb,Suspended", "Status=active", "!a !b"},
 		{"username,status,state\na,1,1\nb,2,1\nc,3,1\nd,4,1\ne,1,3", "", "a !b c d !e"},
 
-		{"upn,mail\ng_x#EXT#@t,gus@x\nh_i_y#EXT#@t,", "", "gus@x h_i@y; guests who are listed by their own address…"},
+		{"upn,mail\ng_x#EXT#@t,gus@x\nh_i_y#EXT#@t,", "", "gus@x h_i@y; guests who are listed under the address…"},
 		{"name\ng_x#EXT#@t", "", "g_x#EXT#@t; guests don't sign in with…"},
 	} {
 		if got := told(x.file, Options{State: x.state}); !matches(got, x.want) {

@@ -148,12 +148,14 @@ func (s *nameSurvey) lastResort() (column, error) {
 		only = slices.MaxFunc(s.logins, func(a, b *candidate) int { return a.filled - b.filled })
 	}
 	if only.mostlyPersonal() && !s.t.sure() && only.title != Columns[0] {
-		return column{}, faultf(s.t.line, "the column %v has people's full names, and none has logins: export the logins too, or choose a column with %s",
+		return column{}, faultf(s.t.line, "the column %v has people's full names, and no column has logins: "+
+			"export the logins too, or choose a column with %s",
 			only, s.t.options.spell(OptionName))
 	}
 	return only.column, nil
 }
 
 func (s *nameSurvey) ask(a, b *candidate) error {
-	return faultf(s.t.line, "both the columns %v and %v could have the accounts' names: choose one with %s", a, b, s.t.options.spell(OptionName))
+	return faultf(s.t.line, "both the columns %v and %v could contain the user names: choose one with %s",
+		a, b, s.t.options.spell(OptionName))
 }

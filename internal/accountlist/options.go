@@ -76,5 +76,5 @@ func (o Options) soleArea() (string, error) {
 	if len(areas) > 1 {
 		has = fmt.Sprintf(", and the instance has the areas %s", strings.Join(areas, ", "))
 	}
-	return "", faultf(0, "the list has no column area%s: choose one with %s", has, o.spell(OptionArea))
+	return "", faultf(0, "the list has no area column%s: choose an area with %s", has, o.spell(OptionArea))
 }

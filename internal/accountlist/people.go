@@ -99,12 +99,12 @@ func (x *bareReading) add(r row) error {
 		return nil
 	case x.options.people && len(x.accounts) == 0 && headings[key(line)] && !x.headed:
 		x.headed = true
-		x.note("line %d was left out as a heading: %.40q", r.line, line)
+		x.note("line %d was skipped as a heading: %.40q", r.line, line)
 		return nil
 	case at >= 0:
 		return x.fault(r, intact("name", r.cells[at]))
 	case len(line) > maxLine:
-		return faultf(r.line, "it has more than %d MiB: write one name on each line", maxLine>>20)
+		return faultf(r.line, "the line is longer than %d MiB: write one name on each line", maxLine>>20)
 	}
 	people, err := Recipients(line)
 	if len(people) > 1 {
@@ -114,7 +114,8 @@ func (x *bareReading) add(r row) error {
 	case x.several > 1 && x.logins, wrong && len(x.accounts) == 0: // the cells of a table would pass for logins
 		return x.headless
 	case err != nil, wrong:
-		return x.fault(r, cmp.Or(err, errors.New("it has more than addresses: put a header above the list")))
+		return x.fault(r, cmp.Or(err, errors.New("the line contains something other than e-mail addresses: "+
+			"put a header above the list")))
 	}
 	return x.keepAll(r, people)
 }

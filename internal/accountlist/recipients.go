@@ -59,7 +59,8 @@ func Recipients(line string) (people []string, err error) {
 		line = strings.Join(words, ",")
 	}
 	if slip := commaForDot().FindString(line); slip != "" {
-		return nil, fmt.Errorf("%.80q can't be anybody's address: write a dot for the comma, or a space after it", trim(slip))
+		return nil, fmt.Errorf("%.80q is not a valid address: replace the comma with a dot, or add a space after it",
+			trim(slip))
 	}
 	for part := range strings.SplitSeq(line, ";") {
 		if surnameFirst().MatchString(trim(part)) {
@@ -125,9 +126,11 @@ func checkPerson(name string) error {
 	switch {
 	case name == "":
 	case strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name), strings.Count(name, "@") > 1, otherRow().MatchString(name):
-		return fmt.Errorf("%.80q can't be anybody's name: it looks like a row of a table, or like several people; give each login or address by itself", name)
+		return fmt.Errorf("%.80q is not a valid user name: it looks like a table row or several people; "+
+			"enter each login or address separately", name)
 	case !login().MatchString(name), noLogin().MatchString(name), isAddress(name) && strings.Contains(name, " "):
-		return fmt.Errorf("%.80q can't be anybody's name: write one person's login or address, such as ann or ann@acme.example", name)
+		return fmt.Errorf("%.80q is not a valid user name: "+
+			"write one person's login or address, such as ann or ann@acme.example", name)
 	}
 	return cmp.Or(intact("name", name), fsm.CheckLine("name", name))
 }

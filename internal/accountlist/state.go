@@ -249,7 +249,8 @@ func (t *table) standing(r row) (state standing, err error) {
 	case !asked:
 		err = t.saidElsewhere(r)
 	case !said && silent.number > 0:
-		err = fmt.Errorf("%s: it is empty: write Yes for an active account, or No; or %s", silent.title, t.askState(silent))
+		err = fmt.Errorf("%s: the cell is empty: write Yes for an active user or No for an inactive one; or %s",
+			silent.title, t.askState(silent))
 	}
 	return state, err
 }
@@ -258,14 +259,15 @@ func (t *table) standingIn(c stateColumn, cell string) (standing, error) {
 	on, ok := c.read(cell)
 	switch {
 	case !ok && c.isEnd():
-		why := "is no date that licet knows"
+		why := "is not in a known date format"
 		if c.dates.ends(cell) != nil {
-			why = "has passed or not, depending on whether the day or the month comes first"
+			why = "may or may not have passed, depending on whether the day or the month comes first"
 		}
 		return isOn, fmt.Errorf("%s: %.40q %s: write dates such as 2027-03-31, or set %s to another column, or to none",
 			c.title, storedNumber(cell), why, t.options.spell(OptionState))
 	case !ok:
-		return isOn, fmt.Errorf("%s: %.40q is neither Yes nor No, for active or not: %s", c.title, storedNumber(cell), t.askState(c.column))
+		return isOn, fmt.Errorf("%s: %.40q is neither Yes (active) nor No (inactive): %s",
+			c.title, storedNumber(cell), t.askState(c.column))
 	case on:
 		return isOn, nil
 	case c.isEnd() && c.active == nil && c.dates.ends(cell) != nil:
@@ -288,12 +290,13 @@ func (t *table) saidElsewhere(r row) error {
 			continue
 		}
 		if c.title = t.cell(c); !anyOf(wordsWithin(c.title), others) && !t.isState(c.number) {
-			return fmt.Errorf("%.40s: it says %q: %s", c.title, cell, t.askState(c))
+			return fmt.Errorf("%.40s: %q suggests that the user is inactive: %s", c.title, cell, t.askState(c))
 		}
 	}
 	return nil
 }
 
 func (t *table) askState(c column) string {
-	return fmt.Sprintf("set %s to %.110q with the values of active accounts, to another column, or to none", t.options.spell(OptionState), c.title+"=VALUE,VALUE")
+	return fmt.Sprintf("set %s to %.110q with the values that mean active, to another column, or to none",
+		t.options.spell(OptionState), c.title+"=VALUE,VALUE")
 }

@@ -115,7 +115,7 @@ func (t *table) eachFilled(visit func(row) error) error {
 }
 
 func tooMany() error {
-	return faultf(0, "it has more than the %d accounts that one list may have: split it", fsm.MaxListed)
+	return faultf(0, "the list has more than the maximum of %d users: split it", fsm.MaxListed)
 }
 
 // misplaced tells whether a row above the header could be an account: whoever sorts a list may have
@@ -168,7 +168,8 @@ func (t *table) list() (*List, error) {
 		return nil, err
 	}
 	if len(x.faults)+len(x.accounts) == 0 {
-		return nil, faultf(0, "no account is listed in the column %v below the header, which is in line %d", t.name, t.line)
+		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
+			t.name, t.line)
 	}
 	return x.finish(t.used())
 }
@@ -188,7 +189,8 @@ func (x *reading) finish(used string) (*List, error) {
 func (x *reading) add(r row) error {
 	switch {
 	case r.line < x.line && x.misplaced(r):
-		return x.fault(r, fmt.Errorf("it stands above the header, which is in line %d: remove it, or move it below", x.line))
+		return x.fault(r, fmt.Errorf("this row is above the header, which is in line %d: "+
+			"remove the row, or move it below the header", x.line))
 	case r.line < x.line:
 		if x.options.people && !isComment(r.cells[0]) {
 			x.above.add(r)
@@ -221,7 +223,8 @@ func (x *reading) keep(r row, a Account, wrong error) error {
 		return tooMany()
 	}
 	if x.kept += len(a.Name) + len(a.Area) + len(a.ExternalID); x.kept > maxKept {
-		return faultf(0, "its names, areas and ids take more than the %d MiB that one list may have: split it", maxKept>>20)
+		return faultf(0, "the list's names, areas and ids take more than the maximum of %d MiB: split the list",
+			maxKept>>20)
 	}
 	// A cell shares its memory with the whole line.
 	a.Name, a.Area, a.ExternalID = strings.Clone(a.Name), strings.Clone(a.Area), strings.Clone(a.ExternalID)
@@ -231,25 +234,27 @@ func (x *reading) keep(r row, a Account, wrong error) error {
 
 func (x *reading) addNotes() {
 	if at := slices.IndexFunc(x.accounts, func(a Account) bool { return x.foreign && !isASCII(a.Name) }); at >= 0 {
-		x.note("it is not UTF-8, and was read as Windows-1252: line %d has %q", x.accounts[at].Line, x.accounts[at].Name)
+		x.note("the file is not UTF-8, and was read as Windows-1252: line %d has %q",
+			x.accounts[at].Line, x.accounts[at].Name)
 	}
 	if at := slices.IndexFunc(x.accounts, func(a Account) bool { return isGuest(a.Name) }); at >= 0 {
-		x.note("guests don't sign in with a name that has #EXT#, as line %d has: list their own addresses", x.accounts[at].Line)
+		x.note("line %d has a name with #EXT#, which guests don't sign in with: list their own addresses instead",
+			x.accounts[at].Line)
 	}
 	tell := func(n tally, what string) {
 		if n.rows > 0 {
 			x.note("%s: %d, the first in line %d", what, n.rows, n.first)
 		}
 	}
-	tell(x.things, "rows left out as groups, computers or contacts")
-	tell(x.nameless, fmt.Sprintf("rows left out since %v is empty", x.name))
-	tell(x.above, "lines left out since they stand above the header")
-	tell(x.odd, "names that were taken for logins, but look like full names or titles")
-	tell(x.guests, "guests who are listed by their own address, with which they sign in")
-	tell(x.ended, "people who count as inactive since their date has passed")
-	tell(x.inactive, "people who were taken although the list calls them inactive")
+	tell(x.things, "rows skipped as groups, computers or contacts")
+	tell(x.nameless, fmt.Sprintf("rows skipped because %v is empty", x.name))
+	tell(x.above, "lines skipped because they are above the header")
+	tell(x.odd, "names that were read as logins, but look like full names or titles")
+	tell(x.guests, "guests who are listed under the address that they sign in with")
+	tell(x.ended, "people who count as inactive because their end date has passed")
+	tell(x.inactive, "people who were included although the list marks them as inactive")
 	if x.hidden > 0 {
-		x.note("rows that the sheet hides were read too: %d", x.hidden)
+		x.note("hidden rows were read too: %d", x.hidden)
 	}
 }
 
@@ -266,7 +271,8 @@ func (x *reading) account(r row) (Account, error) {
 		x.guests.add(r)
 	}
 	if x.width > 0 && r.filled(x.width) {
-		return a, fmt.Errorf("it has %d columns, and the header %d: put quotes around what has a separator in it", len(r.cells), x.width)
+		return a, fmt.Errorf("the row has %d columns, but the header has %d: "+
+			"put quotes around values that contain a separator", len(r.cells), x.width)
 	}
 	if err := x.checkName(a); err != nil || x.options.people {
 		x.countInactive(r)
@@ -314,7 +320,8 @@ func intact(field, cell string) error {
 	case isUnshown(cell):
 		return fmt.Errorf("%s: %s", field, whyUnshown(cell))
 	case strings.Contains(cell, "E+") && rounded().MatchString(cell):
-		return fmt.Errorf("%s: a spreadsheet has rounded a long number to %s: use the file as the directory saved it", field, cell)
+		return fmt.Errorf("%s: a spreadsheet has rounded a long number to %s: use the directory's original export",
+			field, cell)
 	}
 	return nil
 }

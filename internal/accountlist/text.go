@@ -23,9 +23,9 @@ const (
 // split finds the header of a text, and what separates its columns.
 func split(text string, o Options) (*table, error) {
 	if trim(text) == "" && !o.people {
-		return nil, faultf(0, "it is empty")
+		return nil, faultf(0, "the file is empty")
 	}
-	t := &table{options: o, headless: noHeader(fmt.Sprintf("none of its first %d lines is", maxAbove), o)}
+	t := &table{options: o, headless: noHeader(fmt.Sprintf("none of the first %d lines is", maxAbove), o)}
 	t.rows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	rest, afterName := text, false
 	for line, tried := 1, 0; tried < maxAbove && rest != "" && !t.sure(); line++ {
@@ -84,9 +84,11 @@ func textRows(above, fromHeader string, separator rune) func(func(row) error) er
 				return nil
 			case in.exceeded:
 				return faultf(before+1+strings.Count(fromHeader[:start], "\n"),
-					"the row has more than %d MiB or %d separators: look for a quotation mark that stands alone", maxLine>>20, maxSeparators)
+					"the row has more than %d MiB or %d separators: look for an unmatched quotation mark",
+					maxLine>>20, maxSeparators)
 			case errors.As(err, &syntax):
-				return faultf(before+syntax.StartLine, "a quotation mark stands alone here, so that columns and lines can't be told apart: remove it, or write two")
+				return faultf(before+syntax.StartLine,
+					"an unmatched quotation mark makes the columns and lines ambiguous: remove it, or double it")
 			case err == nil && !first:
 				line, _ := in.csv.FieldPos(0)
 				err = visit(row{before + line, cells})

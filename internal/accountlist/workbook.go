@@ -56,7 +56,8 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	if o.Sheet != "" {
 		at := slices.IndexFunc(sheets, func(s sheet) bool { return strings.EqualFold(s.name, o.Sheet) })
 		if at < 0 {
-			return nil, faultf(0, "%s names %.40q, but the workbook has the sheets %s", o.spell(OptionSheet), o.Sheet, listed(sheets))
+			return nil, faultf(0, "%s is %.40q, but the workbook has the sheets %s",
+				o.spell(OptionSheet), o.Sheet, listed(sheets))
 		}
 		sheets = sheets[at : at+1]
 	}

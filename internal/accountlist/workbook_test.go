@@ -106,7 +106,7 @@ func TestSheets(t *testing.T) {
 	}{
 		"two lists":      {book(`name="Now"`, ann, `name="Old"`, bob), "", `the sheets "Now" and "Old" each have a list: choose one with sheet`},
 		"one chosen":     {book(`name="Now"`, ann, `name="Old"`, bob), "old", "bob"},
-		"no such sheet":  {book(`name="Now"`, ann), "New", `sheet names "New", but the workbook has the sheets "Now"`},
+		"no such sheet":  {book(`name="Now"`, ann), "New", `sheet is "New", but the workbook has the sheets "Now"`},
 		"one hidden":     {book(`name="Old" state="hidden"`, bob, `name="Now"`, ann), "", "ann"},
 		"one with areas": {book(`name="Old"`, bob, `name="Now"`, textRow("name", "area")+textRow("ann", "primary")), "", "ann"},
 		"no list":        {book(`name="Notes"`, textRow("Notes")), "", "in its first 50 rows, no sheet of the workbook has a header…"},
@@ -120,7 +120,7 @@ func TestSheets(t *testing.T) {
 		}
 	}
 	list, err := ReadAny(book(`name="Now"`, ann+`<row hidden="1">`+textCell("bob")+"</row>"), Options{Area: "primary"})
-	if got := brief(list, err); got != "ann bob" || !strings.HasPrefix(list.Columns, `sheet "Now"`) || fmt.Sprint(list.Notes) != "[rows that the sheet hides were read too: 1]" {
+	if got := brief(list, err); got != "ann bob" || !strings.HasPrefix(list.Columns, `sheet "Now"`) || fmt.Sprint(list.Notes) != "[hidden rows were read too: 1]" {
 		t.Errorf("%s, %+v", got, list)
 	}
 }

@@ -117,7 +117,8 @@ func (s *sheetReader) end(name string) error {
 			return err
 		}
 		if s.at >= maxColumns {
-			return faultf(s.row.line, "the cell %.20q is beyond the %d columns that a list may have: empty it", s.place, maxColumns)
+			return faultf(s.row.line, "the cell %.20q is beyond the maximum of %d columns: clear it",
+				s.place, maxColumns)
 		}
 		if s.at < len(s.row.cells) {
 			return damaged(fmt.Errorf("the cell %.20q is out of place", s.place))

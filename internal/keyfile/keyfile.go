@@ -31,7 +31,8 @@ func Parse(saved []byte) ([]ed25519.PublicKey, error) {
 		keys = append(keys, key)
 	}
 	if len(keys) < blocks {
-		return nil, fmt.Errorf("public key: of %d blocks only %d can be read; have the keys sent again, as a file", blocks, len(keys))
+		return nil, fmt.Errorf("public key: found %d PEM blocks, but only %d can be read; "+
+			"ask for the keys again, as a file", blocks, len(keys))
 	}
 	if len(keys) == 0 {
 		return nil, errors.New("public key: no PEM block \"PUBLIC KEY\" found")

@@ -59,7 +59,8 @@ func (i *Issuer) caller(ctx context.Context, token string) (*Identity, *Error) {
 	who, _ := ctx.Value(identityKey{}).(*Identity)
 	if who == nil {
 		if len(token) > MaxToken {
-			return nil, refuse(anotherToken, "The token has %d bytes, more than %d.", len(token), MaxToken)
+			return nil, refuse(anotherToken, "The token is too long: %d bytes, and the limit is %d.",
+				len(token), MaxToken)
 		}
 		return i.identify(ctx, token)
 	}

@@ -71,7 +71,7 @@ type Issuer struct {
 // New returns the verifier of an issuer, which is not asked yet.
 func New(o Options) (*Issuer, error) {
 	if o.Name == "" || o.Audience == "" || o.Claim == "" || len(o.Roles) == 0 {
-		return nil, errors.New("issuer: name, audience, claim and roles are needed")
+		return nil, errors.New("identity provider: name, audience, claim and roles are required")
 	}
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
@@ -87,7 +87,7 @@ func New(o Options) (*Issuer, error) {
 	}
 	return &Issuer{options: o, client: &http.Client{
 		Transport:     bounded{transport},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("it redirects") },
+		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
 	}}, nil
 }
 
@@ -102,7 +102,7 @@ type Error struct {
 // explained adds the cause to the text. It is for sign-ins, whose tokens come from the issuer.
 func (e *Error) explained() *Error {
 	if e.cause != nil {
-		e.text += " The cause: " + clip(e.cause) + "."
+		e.text += " Cause: " + clip(e.cause) + "."
 	}
 	return e
 }
@@ -123,8 +123,8 @@ func refuse(next, format string, args ...any) *Error {
 	return &Error{code: "unauthorized", text: fmt.Sprintf(format, args...), next: next}
 }
 
-// anotherToken is what helps against most that can be wrong with one.
-const anotherToken = "Get another token from the issuer, for the audience that oidc.audience names."
+// anotherToken is the next step for most invalid tokens.
+const anotherToken = "Get a new token from the identity provider, for the audience set in oidc.audience."
 
 // Principal is whom a token stands for. It waits for the issuer if it has to be asked. Errors are *Error.
 // With the error of a good token that has no role, the principal still names the person, if the token does.
@@ -159,21 +159,24 @@ func (i *Issuer) verified(ctx context.Context, token string) (*gooidc.IDToken, *
 	return id, nil
 }
 
-// refusal says in our words what is wrong with a token: go-oidc's repeat what stands in it, verified or not.
+// refusal describes an invalid token in licet's own words. The errors of go-oidc quote the token's
+// content, even if it is unverified.
 func (i *Issuer) refusal(err error) *Error {
 	var expired *gooidc.TokenExpiredError
 	switch {
 	case errors.Is(err, errUnknownKey):
-		return refuse(fmt.Sprintf("If the issuer has changed its keys just now, try again in %s; otherwise get another token from it.", newKeysEvery),
+		return refuse(fmt.Sprintf("If the identity provider has just rotated its keys, try again in %s. "+
+			"Otherwise get a new token.", newKeysEvery),
 			"The token is signed with a key that %s does not list.", i.options.Name)
 	case errors.As(err, &expired):
 		return ended(expired.Expiry)
 	}
-	e := refuse(anotherToken, "The token is not one that %s made for %s and that is good now.", i.options.Name, i.options.Audience)
+	e := refuse(anotherToken, "The token is not a currently valid token issued by %s for %s.",
+		i.options.Name, i.options.Audience)
 	e.cause = err
 	return e
 }
 
 func ended(at time.Time) *Error {
-	return refuse(anotherToken, "The token ended at %s.", at.UTC().Format(time.RFC3339))
+	return refuse(anotherToken, "The token expired at %s.", at.UTC().Format(time.RFC3339))
 }

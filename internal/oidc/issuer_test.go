@@ -365,7 +365,7 @@ func TestIssuerDownAtTheStart(t *testing.T) {
 	if n := attempts(); n < 10 || n > 17 {
 		t.Errorf("the issuer was asked %d times in ten minutes", n)
 	}
-	if n := strings.Count(log.String(), "can't be asked"); n != 1 {
+	if n := strings.Count(log.String(), "can't fetch the keys"); n != 1 {
 		t.Errorf("it is told %d times:\n%s", n, log)
 	}
 	p.fail(false)
@@ -373,7 +373,7 @@ func TestIssuerDownAtTheStart(t *testing.T) {
 	if _, err := i.Principal(t.Context(), p.token(gooidc.ES256, map[string]any{"exp": epoch.Add(time.Hour).Unix()})); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(log.String(), "answers again") {
+	if !strings.Contains(log.String(), "is reachable again") {
 		t.Errorf("it is not told:\n%s", log)
 	}
 }

@@ -63,8 +63,11 @@ func (i *Issuer) ask(ctx context.Context) (*trust, *Error) {
 
 func (i *Issuer) unavailable(retry time.Duration) *Error {
 	return &Error{
-		code: "not_ready", text: "The issuer " + i.options.Name + " does not answer this node, so that nothing is known of the token.",
-		next: "Try again, or through another node; the node's log says why. Other tokens, and certificates, are not concerned.", retry: retry,
+		code: "not_ready",
+		text: "This node can't reach the identity provider " + i.options.Name + ", so it can't verify the token.",
+		next: "Try again, or use another node. The node's log has the cause. " +
+			"API tokens and certificates are not affected.",
+		retry: retry,
 	}
 }
 
@@ -101,9 +104,11 @@ func (i *Issuer) refresh(done chan<- struct{}) {
 	i.next = i.options.Now().Add(i.pause)
 	switch {
 	case err != nil && !failed:
-		i.options.Log.Warn("the issuer of OpenID Connect can't be asked", "issuer", i.options.Name, "reason", clip(err))
+		i.options.Log.Warn("can't fetch the keys of the OpenID Connect identity provider",
+			"issuer", i.options.Name, "reason", clip(err))
 	case err == nil && failed:
-		i.options.Log.Info("the issuer of OpenID Connect answers again", "issuer", i.options.Name, "keys", len(fresh.keys))
+		i.options.Log.Info("the OpenID Connect identity provider is reachable again",
+			"issuer", i.options.Name, "keys", len(fresh.keys))
 	}
 	i.asking = nil
 	close(done)

@@ -48,8 +48,9 @@ func (i *Issuer) principal(who *Identity) (fsm.Principal, *Error) {
 		return p, nil
 	}
 	if _, err := userOf(who.Claims, i.options.UserClaim); err != nil {
-		fault.text += fmt.Sprintf(" It names no person either (%v).", err)
-		fault.next += " People without a role see their own seats if oidc.user_claim names a claim that counts."
+		fault.text += fmt.Sprintf(" It doesn't identify a user either (%v).", err)
+		fault.next += " People without a role can see their own seats if oidc.user_claim names a claim that " +
+			"identifies them."
 	}
 	name, err := fsm.IssuedID(i.options.Name, who.Subject)
 	if person := personOf(who.Claims, i.options.UserClaim); err == nil && person != "" {
@@ -65,15 +66,20 @@ func (i *Issuer) withRole(who *Identity) (fsm.Principal, *Error) {
 	case len(roles) > 0:
 	case leftOut(claims, i.options.Claim):
 		return fsm.Principal{}, &Error{
-			code: "forbidden", text: "The token gives no role: whom it is for is in more groups than the issuer puts into a token, so that it has none of them.",
-			next: "In Entra ID, have the application's token configuration emit \"Groups assigned to the application\" only, and assign the groups of oidc.roles to it; or use app roles, with oidc.group_claim: roles.",
+			code: "forbidden",
+			text: "The token grants no role: " +
+				"the user is in more groups than fit into a token, so the identity provider left all groups out.",
+			next: "In Entra ID, set the application's token configuration to emit only \"Groups assigned to the " +
+				"application\", and assign the groups in oidc.roles to the application. " +
+				"Or use app roles, with oidc.group_claim: roles.",
 		}
 	case find(claims, i.options.Claim) == nil:
-		fault := roleless("the issuer sent no claim %s", i.options.Claim)
-		fault.next = "Have the issuer send the groups, or name their claim in oidc.group_claim."
+		fault := roleless("the identity provider sent no %s claim", i.options.Claim)
+		fault.next = "Configure the identity provider to send groups, " +
+			"or set oidc.group_claim to the claim that contains them."
 		return fsm.Principal{}, fault
 	default:
-		return fsm.Principal{}, roleless("its claim %s has none of the groups that have a role here", i.options.Claim)
+		return fsm.Principal{}, roleless("none of the groups in its %s claim has a role", i.options.Claim)
 	}
 	r := roles[0]
 	scope := r.Scope
@@ -116,11 +122,13 @@ func personOf(claims map[string]any, name string) string {
 	return ""
 }
 
-// roleless is the error of a token that is good, and of no use here.
+// roleless returns the error for a valid token that grants no role.
 func roleless(format string, args ...any) *Error {
 	return &Error{
-		code: "forbidden", text: "The token gives no role (" + strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; ") + ").",
-		next: "Have the issuer put whom it is for into one of the groups of oidc.roles, or an operator add a group there.",
+		code: "forbidden",
+		text: "The token grants no role (" + strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; ") + ").",
+		next: "Add the user to one of the groups in oidc.roles at the identity provider, " +
+			"or ask an operator to add the user's group to oidc.roles.",
 	}
 }
 
@@ -131,16 +139,17 @@ func leftOut(claims map[string]any, name string) bool {
 	return elsewhere[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
 }
 
-// userOf is the user that a claim names. An address counts only if the issuer says that it is verified: anybody could give
-// himself another's.
+// userOf returns the user that a claim names. An e-mail address is accepted only if the identity
+// provider has verified it, because anybody could enter somebody else's address.
 func userOf(claims map[string]any, name string) (string, error) {
 	user, ok := find(claims, name).(string)
 	if !ok || user == "" {
-		return "", fmt.Errorf("its claim %s names no user", name)
+		return "", fmt.Errorf("its %s claim contains no user name", name)
 	}
 	// Some issuers write it as a text.
 	if name == "email" && fmt.Sprint(claims[verifiedClaim]) != "true" {
-		return "", errors.New("its claim email counts only with email_verified, and the issuer has not verified the address")
+		return "", errors.New("its email claim requires email_verified, " +
+			"and the identity provider has not verified the address")
 	}
 	return user, nil
 }

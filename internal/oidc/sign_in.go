@@ -61,23 +61,24 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (*Identity,
 	}
 	token, _ := answer.Extra("id_token").(string)
 	if token == "" {
-		return nil, "", refuse("An operator should allow the client the scope openid.", "The issuer's answer has no ID token.")
+		return nil, "", refuse("Ask an operator to allow the openid scope for this client at the identity provider.",
+			"The identity provider's response has no ID token.")
 	}
 	who, fault := i.identify(ctx, token)
 	if fault != nil {
 		return nil, "", fault.explained()
 	}
 	if who.Claims["nonce"] != a.Nonce {
-		return nil, "", refuse("Try again.", "The issuer's token belongs to another sign-in.")
+		return nil, "", refuse("Try again.", "The identity provider's token belongs to another sign-in.")
 	}
 	// The token alone may be enough, so this failure does not end the sign-in.
 	missed := i.addUserInfo(ctx, known, answer, who)
 	if missed != nil {
-		i.options.Log.Warn("the issuer's UserInfo endpoint can't be used", "reason", clip(missed))
+		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", clip(missed))
 	}
 	if p, fault := i.principal(who); fault != nil && p.Person == "" {
 		if missed != nil {
-			fault.text += " The issuer's UserInfo endpoint can't be used: " + clip(missed) + "."
+			fault.text += " The identity provider's UserInfo endpoint can't be used: " + clip(missed) + "."
 		}
 		return nil, "", fault
 	}
@@ -103,12 +104,14 @@ func (i *Issuer) exchange(ctx context.Context, c *oauth2.Config, code, verifier 
 		}
 		refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 		if !ok {
-			return nil, refuse("Try again.", "The issuer's token endpoint gave no usable answer: %s.", clip(err))
+			return nil, refuse("Try again.", "The identity provider's token endpoint gave no usable response: %s.",
+				clip(err))
 		}
 		reasons = append(reasons, Explanation(cmp.Or(refused.ErrorCode, refused.Response.Status), refused.ErrorDescription))
 	}
-	return nil, refuse("Try again. If it stays so, an operator should check oidc.audience and oidc.client_secret_file.",
-		"The issuer refused the sign-in: %s.", strings.Join(slices.Compact(reasons), "; then "))
+	return nil, refuse("Try again. If the problem persists, "+
+		"ask an operator to check oidc.audience and oidc.client_secret_file.",
+		"The identity provider rejected the sign-in: %s.", strings.Join(slices.Compact(reasons), "; then "))
 }
 
 // Explanation puts an issuer's error code and description on one line of bounded length.
@@ -134,7 +137,7 @@ func (i *Issuer) addUserInfo(ctx context.Context, known *trust, answer *oauth2.T
 	}
 	// OpenID Connect Core 1.0, section 5.3.2.
 	if info.Subject != who.Subject {
-		return errors.New("it describes another subject than the token")
+		return errors.New("its subject differs from the token's")
 	}
 	var more map[string]any
 	if err := info.Claims(&more); err != nil {
@@ -183,7 +186,8 @@ func (i *Issuer) forBrowsers(ctx context.Context) (*trust, *Error) {
 		return nil, fault.explained()
 	}
 	if at := known.provider.Endpoint(); !strings.HasPrefix(at.AuthURL, "https://") || !strings.HasPrefix(at.TokenURL, "https://") {
-		return nil, refuse("Sign in with a token.", "The issuer %s names no https addresses for signing in.", i.options.Name)
+		return nil, refuse("Sign in with a token.", "The identity provider %s lists no HTTPS endpoints for signing in.",
+			i.options.Name)
 	}
 	return known, nil
 }

@@ -42,8 +42,8 @@ func typed(says any) bool {
 	return says == nil || isText && slices.Contains(types, strings.TrimPrefix(strings.ToLower(text), "application/"))
 }
 
-// errUnknownKey says that a token is signed with a key that the issuer has not listed.
-var errUnknownKey = errors.New("the issuer has not listed its key")
+// errUnknownKey means that a token is signed with a key that the identity provider does not list.
+var errUnknownKey = errors.New("the identity provider does not list the token's signing key")
 
 // trust is what an issuer said of itself. It does not change.
 type trust struct {
@@ -78,7 +78,7 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 	usable := func(a jose.SignatureAlgorithm) bool { return slices.Contains(document.Algorithms, a) }
 	t := &trust{since: since, algorithms: slices.DeleteFunc(slices.Clone(algorithms), func(a jose.SignatureAlgorithm) bool { return !usable(a) })}
 	if len(t.algorithms) == 0 {
-		return nil, fmt.Errorf("it signs with none of %v", algorithms)
+		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
 	t.provider, t.scopes = provider, texts(document.Scopes)
 	t.signOut, _ = document.SignOut.(string)
@@ -88,7 +88,7 @@ func (i *Issuer) fetch(ctx context.Context) (*trust, error) {
 
 func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebKey, error) {
 	if u, err := url.Parse(address); err != nil || u.Scheme != "https" {
-		return nil, errors.New("its keys are not at an https address")
+		return nil, errors.New("the identity provider's jwks_uri is not an HTTPS address")
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
 	if err != nil {
@@ -100,16 +100,16 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("for its keys it answers %s", response.Status)
+		return nil, fmt.Errorf("the request for the identity provider's keys failed with %s", response.Status)
 	}
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
 	if err := json.NewDecoder(response.Body).Decode(&set); err != nil {
-		return nil, fmt.Errorf("its keys: %w", err)
+		return nil, fmt.Errorf("the identity provider's keys can't be read: %w", err)
 	}
 	if len(set.Keys) > maxKeys {
-		return nil, fmt.Errorf("it lists %d keys, more than %d", len(set.Keys), maxKeys)
+		return nil, fmt.Errorf("the identity provider lists %d keys, and the limit is %d", len(set.Keys), maxKeys)
 	}
 	var keys []jose.JSONWebKey
 	for _, text := range set.Keys {
@@ -120,7 +120,8 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 		}
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("none of the %d keys that it lists verifies signatures", len(set.Keys))
+		return nil, fmt.Errorf("none of the identity provider's %d keys can be used to verify signatures",
+			len(set.Keys))
 	}
 	return keys, nil
 }
@@ -179,7 +180,7 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 	}
 	header := signature.Signatures[0].Header
 	if !typed(header.ExtraHeaders[jose.HeaderType]) {
-		return nil, errors.New("it is a token for something else")
+		return nil, errors.New("the token is not an ID token or access token")
 	}
 	k.unknown = true
 	for n := range k.keys {
@@ -196,7 +197,7 @@ func (k *keySet) VerifySignature(_ context.Context, token string) ([]byte, error
 			return payload, nil
 		}
 	}
-	return nil, errors.New("its signature is wrong")
+	return nil, errors.New("the token's signature is invalid")
 }
 
 // bounded cuts answers off that are longer than any of an issuer's.

@@ -55,7 +55,7 @@ func (p *parser) beginFeature(name, rest string, torn bool) {
 	p.entries = append(p.entries, e)
 	switch m := flexTotals().FindStringSubmatch(rest); {
 	case p.isDown():
-		e.why = "its server says " + quote(p.down)
+		e.why = "the license server reports " + quote(p.down)
 	case m != nil:
 		e.Issued, e.InUse, e.unexplained = number(m[1]), number(m[2]), number(m[2])
 		p.flexNet = flexNet{feature: e, apart: m[3] != "", terse: p.terse}
@@ -64,7 +64,7 @@ func (p *parser) beginFeature(name, rest string, torn bool) {
 	case torn:
 		e.why = cutOff
 	default:
-		e.why = "its server says " + quote(rest)
+		e.why = "the license server reports " + quote(rest)
 		p.fault = cmp.Or(p.fault, rest)
 	}
 }

@@ -39,7 +39,8 @@ func (s Status) Parts(server string, validFor uint32) (parts []apiv1.Observation
 		x, size, unlisted := f.observed()
 		if unlisted > 0 {
 			skipped = append(skipped, Skipped{
-				Name: fmt.Sprintf("the names of %d holders of %s", unlisted, f.Name), Why: "they are too many; their seats count as " + fsm.Unnamed,
+				Name: fmt.Sprintf("the names of %d users of %s", unlisted, f.Name),
+				Why:  "there are too many to list; their seats are counted under " + fsm.Unnamed,
 			})
 		}
 		if size > room {
@@ -68,9 +69,9 @@ func (s Status) named(server string) (list []Feature, skipped []Skipped) {
 		x := Skipped{Name: f.Name}
 		switch f.Name = product(f.Name); {
 		case len(fsm.WatchedPool(server, f.Name)) > fsm.MaxWatchedName:
-			x.Why = fmt.Sprintf("the name of its pool would have more than %d characters", fsm.MaxWatchedName)
+			x.Why = fmt.Sprintf("its pool name would be longer than %d characters", fsm.MaxWatchedName)
 		case signed.CheckName("name", f.Name) != nil:
-			x.Why = "its name begins with neither a letter nor a digit"
+			x.Why = "its name doesn't start with a letter or a digit"
 		case times[f.Name] > 1 && f.Name != x.Name:
 			x.Why = "another feature would also be called " + f.Name
 		case f.Issued == 0:

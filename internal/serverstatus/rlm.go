@@ -148,7 +148,7 @@ func (v *vendor) finish() {
 		case lacksPools, e.unexplained > 0 && !v.closed, v.torn && e.InUse+e.Reserved > 0:
 			e.why = cutOff
 		case e.owed > 0:
-			e.why = "its figures can't be read"
+			e.why = "its seat counts can't be read"
 		case !e.counted:
 			e.why = uncounted
 		case e.free > 0:

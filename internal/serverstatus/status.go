@@ -27,8 +27,8 @@ const (
 	maxLine  = 4096 // bytes of a line that are looked at; servers print a few hundred
 
 	uncounted = "it is uncounted"
-	repeated  = "it is listed again, and only the first counts"
-	cutOff    = "the text ends inside it"
+	repeated  = "it is listed more than once, and only the first entry is used"
+	cutOff    = "its part of the output is truncated"
 
 	commands = `"lmutil lmstat -a" or "rlmutil rlmstat -a"`
 )
@@ -94,13 +94,14 @@ type parser struct {
 func Read(r io.Reader) (Status, error) {
 	saved, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
 	if len(saved) > MaxBytes {
-		return Status{}, fmt.Errorf("the text has more than %d MiB; give one output of %s", MaxBytes>>20, commands)
+		return Status{}, fmt.Errorf("the input is larger than %d MiB; pass the output of a single run of %s",
+			MaxBytes>>20, commands)
 	}
 	if err == nil {
 		saved, err = io.ReadAll(text.NewReader(bytes.NewReader(saved))) // text.Decode gives up at a stray NUL
 	}
 	if err != nil {
-		return Status{}, fmt.Errorf("the text can't be read: %w", err)
+		return Status{}, fmt.Errorf("the input can't be read: %w", err)
 	}
 	p := parser{rlm: rlm{vendors: map[string]*vendor{}}}
 	for raw := range strings.Lines(string(saved)) {
@@ -165,16 +166,17 @@ func (p *parser) status() (status Status) {
 func (p *parser) refusal() error {
 	switch {
 	case p.first == "":
-		return errors.New("the text is empty; check that " + commands + " runs and prints a status")
+		return errors.New("the input is empty; check that " + commands + " runs and prints a status")
 	case p.isDown(), p.fault != "":
-		return fmt.Errorf("the license server is down or failing: %s; check that it runs and can be reached",
+		return fmt.Errorf("the license server is down or failing: %s; check that it is running and reachable",
 			quote(cmp.Or(p.fault, p.down)))
 	case len(p.entries) > 0:
 		return nil
 	case p.isStatus:
-		return errors.New("the status has no features; use -a, as in " + commands)
+		return errors.New("the status lists no features; use -a, as in " + commands)
 	}
-	return fmt.Errorf("the text is no status: it begins with %s; give the output of %s", quote(p.first), commands)
+	return fmt.Errorf("the input is not a license server status: it begins with %s; pass the output of %s",
+		quote(p.first), commands)
 }
 
 // clean gives a line's words with single spaces. Each word is decoded alone, since clients send names in their own

@@ -123,8 +123,8 @@ func TestRead(t *testing.T) {
 			{"dye", 9, 0, 4, nil},
 			{"spin", 1, 2, 0, []Line{{"ida", "desk-2", "ida desk-2 :0", "v1 17 Sat 8/8 7:06", 2}}},
 		}, []Skipped{
-			{"fire", `its server says "Cannot get users of fire: No such feature exists. (-5,222)"`, true},
-			{"glaze", `its server says "(Error: 4 licenses, unsupported by licensed server)"`, true},
+			{"fire", `the license server reports "Cannot get users of fire: No such feature exists. (-5,222)"`, true},
+			{"glaze", `the license server reports "(Error: 4 licenses, unsupported by licensed server)"`, true},
 			{"look", uncounted, false},
 			{"weave", repeated, false},
 		}},
@@ -192,8 +192,8 @@ func TestOddTexts(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for _, c := range [][2]string{
 		{" \r\n", "is empty"},
-		{"\nno such command\nsorry\n", `no status: it begins with "no such command"`},
-		{strings.Repeat("x", MaxBytes), "no status"},
+		{"\nno such command\nsorry\n", `not a license server status: it begins with "no such command"`},
+		{strings.Repeat("x", MaxBytes), "not a license server status"},
 		{flexBanner + "loom: UP v11\n", "no features; use -a"},
 		{flexBanner + daemonDown + users("a", 5, 0), `down or failing: "kiln: The desired`},
 		{"Users of a: Cannot get users of a\n", `down or failing: "Cannot get`},

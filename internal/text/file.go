@@ -25,7 +25,8 @@ func ReadFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	if len(saved) > MaxFile {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: fmt.Errorf("it has more than %d MiB; check that it is the right file", MaxFile>>20)}
+		tooLarge := fmt.Errorf("the file is larger than %d MiB; check that it is the right file", MaxFile>>20)
+		return nil, &fs.PathError{Op: "read", Path: name, Err: tooLarge}
 	}
 	return saved, nil
 }

@@ -18,7 +18,7 @@ func TestReadFileIsBounded(t *testing.T) {
 	if err := os.Truncate(name, MaxFile+1); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadPEM(name); err == nil || !strings.Contains(err.Error(), "ca.pem: it has more than 4 MiB") {
+	if _, err := ReadPEM(name); err == nil || !strings.Contains(err.Error(), "ca.pem: the file is larger than 4 MiB") {
 		t.Error(err)
 	}
 }

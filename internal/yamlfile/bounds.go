@@ -81,11 +81,11 @@ func checkBounds(tokens token.Tokens) *Fault {
 func excess(depth, keys, keyBytes, documents int) string {
 	switch {
 	case depth > maxDepth:
-		return fmt.Sprintf("lists and mappings are nested more than %d deep; is a bracket not closed?", maxDepth)
+		return fmt.Sprintf("lists and mappings are nested more than %d deep; check for an unclosed bracket", maxDepth)
 	case keys > maxKeys:
 		return fmt.Sprintf("a mapping has more than %d keys", maxKeys)
 	case keyBytes > maxKeyBytes:
-		return fmt.Sprintf("a key has more than %d bytes", maxKeyBytes)
+		return fmt.Sprintf("a key is longer than %d bytes", maxKeyBytes)
 	case documents > maxDocuments:
 		return fmt.Sprintf("the file has more than %d documents", maxDocuments)
 	}

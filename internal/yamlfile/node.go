@@ -29,7 +29,10 @@ const (
 
 // String names the kind in a message.
 func (k Kind) String() string {
-	return [...]string{"nothing", "a text", "a number", "a number", "true or false", "a list", "a mapping", "a merge key (<<)", "an anchor, alias or tag"}[k]
+	return [...]string{
+		"nothing", "text", "a number", "a number", "true or false", "a list", "a mapping", "a merge key (<<)",
+		"an anchor, alias or tag",
+	}[k]
 }
 
 // Scalar reports whether the kind is a single value.

@@ -41,7 +41,7 @@ func Parse(saved []byte) (root *Node, fault *Fault) {
 	// A bug in the library must not stop a node.
 	defer func() {
 		if recover() != nil {
-			root, fault = nil, &Fault{0, "the file is not YAML that can be read"}
+			root, fault = nil, &Fault{0, "the file can't be parsed as YAML"}
 		}
 	}()
 	tokens := lexer.Tokenize(string(data))
@@ -57,7 +57,8 @@ func Parse(saved []byte) (root *Node, fault *Fault) {
 		switch {
 		case document.Body == nil:
 		case body != nil:
-			return nil, &Fault{lineOf(document.Body), "a second document begins here, and a file may have only one"}
+			return nil, &Fault{lineOf(document.Body), "a second YAML document begins here, " +
+				"but the file may have only one"}
 		default:
 			body = document.Body
 		}
@@ -76,7 +77,7 @@ var layout = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`)
 func syntaxFault(err error, lines [][]byte) *Fault {
 	var at yaml.Error
 	if !errors.As(err, &at) || at.GetToken() == nil || at.GetToken().Position == nil {
-		return &Fault{0, fmt.Sprintf("not YAML: %.200q", err)}
+		return &Fault{0, fmt.Sprintf("invalid YAML: %.200q", err)}
 	}
 	n := at.GetToken().Position.Line
 	var line string
@@ -88,7 +89,7 @@ func syntaxFault(err error, lines [][]byte) *Fault {
 	case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
 		message = "the line is indented with a tab; use spaces"
 	case strings.HasPrefix(message, "mapping value is not allowed") && strings.Count(line+" ", ": ") > 1:
-		message = "the line has a second colon; put a text with a colon in quotes"
+		message = "the line has a second colon; put quotes around a value that contains a colon"
 	}
-	return &Fault{n, "not YAML: " + message}
+	return &Fault{n, "invalid YAML: " + message}
 }
