@@ -10,7 +10,8 @@ import (
 // The cluster may have a borrow for this machine that the store lacks, because a response was lost or the user's
 // directory was deleted. Borrowing again gets its token back, and takes no second seat (rule K11).
 
-// recoverBorrow gets such a borrow back if its lease number is above known. It reports whether it has.
+// recoverBorrow gets such a borrow back if its lease number is above known. It reports whether it
+// has. It fails if the cluster doesn't respond, because there may still be a borrow to recover.
 func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, known uint64) (bool, error) {
 	r.Ask = apiv1.Checkout{
 		Pool: r.Ask.Pool, Product: r.Ask.Product, Vendor: r.Ask.Vendor,
@@ -25,12 +26,16 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	}
 	brief, cancel := context.WithTimeout(ctx, glance)
 	defer cancel()
-	next, _ := checkoutAsIs(client.WithDryRun(brief), c, r.Ask) // a denial means that there is none
+	next, err := checkoutAsIs(client.WithDryRun(brief), c, r.Ask)
+	if Unanswered(err) {
+		return false, err
+	}
+	// A denial means that there is no borrow to recover.
 	if next == nil || next.Replaced <= known {
 		return false, nil
 	}
 	r.Ask.Pool = next.Pool
-	_, err := s.Borrow(ctx, c, r)
+	_, err = s.Borrow(ctx, c, r)
 	return err == nil, err
 }
 
