@@ -29,6 +29,7 @@ type place struct {
 
 func (p *place) leave() {
 	if p != nil && p.lock != nil {
+		// Errors are harmless: the lock ends with the process, and usedIn removes files that nobody has locked.
 		_, _ = p.lock.Close(), os.Remove(p.lock.Path())
 	}
 }
@@ -70,6 +71,8 @@ func (e Entry) admit(ctx context.Context, count uint64, from Entry, has *place) 
 		return nil, fullError{room}
 	}
 	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.of, count, rand.Text())))
+	// The name is new, so only the file system can make this fail. The program then runs without being counted,
+	// which is better than denying a valid borrowed seat while offline.
 	_, _ = p.lock.TryLock()
 	return p, nil
 }
@@ -90,9 +93,9 @@ func usedIn(dir, borrow string) (used uint64) {
 		switch parts, path := strings.Split(file.Name(), "-"), filepath.Join(dir, file.Name()); {
 		case len(parts) != 3:
 		case !isHeld(path):
-			_ = os.Remove(path)
+			_ = os.Remove(path) // the next call tries again
 		case parts[0] == borrow:
-			n, _ := strconv.ParseUint(parts[1], 10, 32)
+			n, _ := strconv.ParseUint(parts[1], 10, 32) // a file that admit didn't create counts as 0
 			used += n
 		}
 	}
@@ -103,6 +106,6 @@ func usedIn(dir, borrow string) (used uint64) {
 func isHeld(path string) bool {
 	lock := flock.New(path, flock.SetFlag(os.O_RDWR))
 	locked, err := lock.TryLock()
-	_ = lock.Close()
+	_ = lock.Close() // the lock was only a probe
 	return !locked && err == nil
 }
