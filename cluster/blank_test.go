@@ -100,7 +100,7 @@ func TestLostLogIsNoticed(t *testing.T) {
 		own := files(t, s.options.DataDir)
 		refuses := func(what string) {
 			t.Helper()
-			if _, err := s.open(); err == nil || !strings.Contains(err.Error(), "turned back in time") {
+			if _, err := s.open(); err == nil || !strings.Contains(err.Error(), "rolled back to an older state") {
 				t.Errorf("%s: %v", what, err)
 			}
 		}

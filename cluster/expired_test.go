@@ -56,8 +56,8 @@ func TestExpiredCertificateIsToldOnBothEnds(t *testing.T) {
 		}
 		t.Cleanup(expired.stop)
 		for i, want := range [][]string{
-			{"[WARN]", "bordeaux.port: connection refused", "certificate has expired", "licet:node:lyon"},
-			{"[WARN]", "lyon.cluster: no connection to node", valid.listen, "the other end refuses this node's certificate", "certificate has expired"},
+			{"[WARN]", "bordeaux.port: rejected an incoming connection", "certificate has expired", "licet:node:lyon"},
+			{"[WARN]", "lyon.cluster: can't connect to node", valid.listen, "the other node rejected this node's certificate", "certificate has expired"},
 		} {
 			eventually(t, list[i].options.ID+" says why", func() error {
 				if n := len(logs[i].with(want...)); n != 1 {
@@ -68,7 +68,7 @@ func TestExpiredCertificateIsToldOnBothEnds(t *testing.T) {
 		}
 		// The node with the valid certificate also dials.
 		eventually(t, "the valid node refuses the other's certificate", func() error {
-			if n := len(logs[0].with("[WARN]", "bordeaux.cluster: no connection to node", expired.listen, "certificate has expired")); n != 1 {
+			if n := len(logs[0].with("[WARN]", "bordeaux.cluster: can't connect to node", expired.listen, "certificate has expired")); n != 1 {
 				return fmt.Errorf("%d times; it warns %q", n, logs[0].with("[WARN]"))
 			}
 			return nil

@@ -108,7 +108,7 @@ func olderBuild(without []int32, snapshot uint32) feature.Announcement {
 func (n *Node) AdoptRulesIfDue() error {
 	term := n.core.LeadsTerm.Load()
 	if term == 0 {
-		return failure.Errorf(failure.NotLeader, "This node does not lead.")
+		return failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	n.writer.AdoptRules(term, n.timekeeper.RulesKnownFor(n.core.ProbeMembers(n.core.Ctx, 0)))
 	return nil

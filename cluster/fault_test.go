@@ -314,7 +314,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 		s := sites(t, 1)[0]
 		s.options.OpenStore = func() (cluster.Store, error) { return fullStore{memoryStore{raft.NewInmemStore()}}, nil }
 		_, err := s.open()
-		if !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "wipe") || !strings.Contains(err.Error(), "make room") {
+		if !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "wipe") || !strings.Contains(err.Error(), "free up space") {
 			t.Errorf("a start on a full disk: %v", err)
 		}
 	})

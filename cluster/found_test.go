@@ -348,10 +348,10 @@ func TestForeignPeersAreToldWhy(t *testing.T) {
 		}
 		for i, s := range list {
 			other := list[1-i].listen
-			foreign := []string{s.options.ID + ".cluster", "no connection to node", other, "does not lead to the cluster's authority", "x509: certificate signed by unknown authority"}
+			foreign := []string{s.options.ID + ".cluster", "can't connect to node", other, "is not signed by the cluster's CA", "x509: certificate signed by unknown authority"}
 			eventually(t, s.options.ID+" says why", func() error {
 				if len(logs[i].with(foreign...)) == 0 {
-					return fmt.Errorf("it logs %q", logs[i].with("no connection"))
+					return fmt.Errorf("it logs %q", logs[i].with("can't connect"))
 				}
 				return nil
 			})
@@ -362,10 +362,10 @@ func TestForeignPeersAreToldWhy(t *testing.T) {
 				}
 				return nil
 			})
-			if told := logs[i].with("[WARN]", "no connection to node"); len(told) != 1 {
+			if told := logs[i].with("[WARN]", "can't connect to node"); len(told) != 1 {
 				t.Errorf("%s tells it %d times: %q", s.options.ID, len(told), told)
 			}
-			if told := logs[i].with("forming", "0 of 1 peers answer", other); len(told) != 1 {
+			if told := logs[i].with("looking for a cluster", "0 of 1 peers are reachable", other); len(told) != 1 {
 				t.Errorf("%s tells that it waits %d times: %q", s.options.ID, len(told), told)
 			}
 		}

@@ -153,7 +153,7 @@ func TestTrailAfterASnapshotHasAGap(t *testing.T) {
 		if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.Rows != r.Last-(r.Gaps[0].To-had) {
 			t.Errorf("%+v, and it had %d rows", r, had)
 		}
-		if told := log.with("never had a part of the audit trail"); len(told) != 1 {
+		if told := log.with("audit trail has a gap"); len(told) != 1 {
 			t.Errorf("told %d times: %v", len(told), told)
 		}
 	})
@@ -181,7 +181,7 @@ func TestTrailThatCannotBeWrittenEndsTheNode(t *testing.T) {
 		flood(t, others, 50)
 		select {
 		case err := <-broken.node.Failed():
-			if !strings.Contains(err.Error(), "the audit trail can't be written") || !strings.Contains(err.Error(), dir) {
+			if !strings.Contains(err.Error(), "can't write the audit trail") || !strings.Contains(err.Error(), dir) {
 				t.Errorf("%v", err)
 			}
 		case <-time.After(20 * time.Second):

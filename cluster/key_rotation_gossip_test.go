@@ -183,7 +183,7 @@ func TestGossipKeyRotates(t *testing.T) {
 		cancel()
 		_, err := leader.node.RotateGossipKey(ctx, byOperator)
 		var known *cluster.Error
-		if !errors.As(err, &known) || known.Code() != string(cluster.RotationIncomplete) || !strings.Contains(err.Error(), "1 of 3 voters") {
+		if !errors.As(err, &known) || known.Code() != string(cluster.RotationIncomplete) || !strings.Contains(err.Error(), "1 of 3 voting nodes") {
 			t.Errorf("got %v", err)
 		}
 		if id := sameGossipKey(t, list); id != late {

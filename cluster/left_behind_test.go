@@ -54,7 +54,7 @@ func TestNodesLeftBehindStop(t *testing.T) {
 		// They have a write that the survivor lacks, so they keep their logs.
 		for _, s := range others {
 			s.options.Policy.Rejoin, s.options.Peers = true, []string{survivor.listen}
-			if err := s.tryStart(); err == nil || !strings.Contains(err.Error(), "more than the cluster") {
+			if err := s.tryStart(); err == nil || !strings.Contains(err.Error(), "ahead of the cluster's") {
 				t.Errorf("%s rejoins: %v", s.options.ID, err)
 			}
 		}

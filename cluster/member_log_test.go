@@ -80,7 +80,7 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 						}
 					}
 				}
-				led := func(line map[string]any) bool { return line["@message"] == "leading" }
+				led := func(line map[string]any) bool { return line["@message"] == "this node is now the leader" }
 				if len(found) != 1 || !slices.ContainsFunc(logs[found[0]].lines(t), led) {
 					return fmt.Errorf("%q is told by %v", message, found)
 				}
@@ -89,7 +89,7 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		}
 		fourth.start()
 		fourth.ready()
-		once("node admitted as non-voter", "node "+fourth.options.ID, map[string]any{"node": fourth.options.ID, "address": fourth.options.Advertise})
+		once("node added as non-voter", "node "+fourth.options.ID, map[string]any{"node": fourth.options.ID, "address": fourth.options.Advertise})
 		once("member promoted to voter", "autopilot", map[string]any{"node": fourth.options.ID})
 		// Send this request through a follower.
 		if err := fourth.node.Remove(t.Context(), fourth.options.ID, fsm.Principal{Kind: fsm.ByCertificate, ID: "ann", Role: fsm.Operator}); err != nil {
@@ -100,7 +100,7 @@ func TestChangesOfMembersAreLogged(t *testing.T) {
 		if err := next.node.Transfer(t.Context(), next.options.ID, fsm.Principal{Kind: fsm.ByCertificate, ID: "bob", Role: fsm.Operator}); err != nil {
 			t.Fatal(err)
 		}
-		once("leadership handed over", "cert-bob", map[string]any{"to": next.options.ID, "reason": "asked for"})
+		once("leadership transferred", "cert-bob", map[string]any{"to": next.options.ID, "reason": "requested"})
 		eventually(t, "the next one leads", func() error {
 			if next.node.Status().Role != cluster.Leader {
 				return fmt.Errorf("%s does not lead", next.options.ID)

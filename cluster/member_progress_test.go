@@ -47,7 +47,7 @@ func TestDirectoryTurnedBackIsRefused(t *testing.T) {
 
 				put(t, victim.options.DataDir, older)
 				_, err := victim.open()
-				if err == nil || !strings.Contains(err.Error(), "turned back in time") || !strings.Contains(err.Error(), "licet cluster replace "+victim.options.ID) {
+				if err == nil || !strings.Contains(err.Error(), "rolled back to an older state") || !strings.Contains(err.Error(), "licet cluster replace "+victim.options.ID) {
 					t.Fatalf("with an older copy in its place: %v", err)
 				}
 				if o := others[0].propose(createInstance("without-it", 1)); o.Refusal != nil {

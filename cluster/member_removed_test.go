@@ -120,7 +120,7 @@ func TestRemovedNodeIsNotHeard(t *testing.T) {
 	if now := leader.node.Raft().CurrentTerm(); now != term || leaderOf(t, []*site{leader, other, down}) != leader {
 		t.Errorf("%s has led in term %d, and now there is term %d", leader.options.ID, term, now)
 	}
-	if told := logs[other].with("is ignored", gone.options.ID); len(told) != 1 {
+	if told := logs[other].with("ignoring a node that was removed", gone.options.ID); len(told) != 1 {
 		t.Errorf("%s says %d times that it refuses %s: %q", other.options.ID, len(told), gone.options.ID, told)
 	}
 	other.stop()

@@ -352,15 +352,15 @@ func TestJoinToken(t *testing.T) {
 		stranger.options.Log = hclog.New(&hclog.LoggerOptions{Output: log, IndependentLevels: true})
 		for _, c := range []struct{ token, why string }{
 			{"", "has no join token"},
-			{"licet", "is not one of this cluster"},
-			{other, "is not one of this cluster"},
-			{issue("paris", time.Hour), "with the join token of node paris"},
-			{issue("lyon", -time.Minute), "ended 1m"},
+			{"licet", "was not issued by this cluster"},
+			{other, "was not issued by this cluster"},
+			{issue("paris", time.Hour), "a join token that is for node paris"},
+			{issue("lyon", -time.Minute), "expired 1m"},
 		} {
 			stranger.options.JoinToken = c.token
 			stranger.start()
 			eventually(t, "it is refused: "+c.why, func() error {
-				if len(log.with("forming", c.why)) == 0 {
+				if len(log.with("looking for a cluster", c.why)) == 0 {
 					return errors.New("it does not say so")
 				}
 				return nil

@@ -252,7 +252,7 @@ func (n *Node) start(f func()) {
 func (n *Node) Ready() error {
 	switch unfit := n.guard.Unfit(); {
 	case n.core.Stopping.Load():
-		return failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", n.core.Options.ID)
+		return failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", n.core.Options.ID)
 	case unfit != nil:
 		return unfit
 	case !n.core.Formed():

@@ -209,7 +209,7 @@ func TestNodeThatDiffersDoesNotServe(t *testing.T) {
 				odd.node.Diverge()
 				good.propose(createInstance("a", 1))
 				eventually(t, "it stops serving, and the others agree", func() error {
-					if err := odd.node.Ready(); err == nil || !strings.Contains(err.Error(), "has another state") || odd.node.Status().Role == cluster.Leader {
+					if err := odd.node.Ready(); err == nil || !strings.Contains(err.Error(), "has diverged") || odd.node.Status().Role == cluster.Leader {
 						return fmt.Errorf("it is %s and says %w", odd.node.Status().Role, err)
 					}
 					for _, s := range list {

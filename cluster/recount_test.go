@@ -74,7 +74,7 @@ func wantAnnAtHerLimit(t *testing.T, s *site) {
 
 func awaitRecount(t *testing.T, list []*site) {
 	t.Helper()
-	eventually(t, "the cluster has counted anew", func() error {
+	eventually(t, "recount completed", func() error {
 		for _, s := range list {
 			if v := s.node.View(); v.Rules() < fsm.RulesOfCounts {
 				return errors.New(s.options.ID + " has not")

@@ -41,7 +41,7 @@ func Recover(o Options) (dropped []string, err error) {
 		return nil, err
 	}
 	if before.Cluster == "" || before.LastIndex == 0 && len(before.Snapshots) == 0 {
-		return nil, fmt.Errorf("%s: %w: it has no data of a cluster", o.DataDir, inspection.ErrNoData)
+		return nil, fmt.Errorf("%s: %w: it contains no cluster data", o.DataDir, inspection.ErrNoData)
 	}
 	others := slices.DeleteFunc(slices.Clone(before.Members), func(m identity.Member) bool { return m.ID == o.ID })
 	for _, m := range others {
@@ -107,7 +107,7 @@ func ForgetAdmission(dir string) error {
 		return err
 	}
 	if found.LastIndex > 0 || len(found.Snapshots) > 0 {
-		return fmt.Errorf("%s has the data of cluster %s by now", dir, found.Cluster)
+		return fmt.Errorf("%s already contains data of cluster %s", dir, found.Cluster)
 	}
 	is, err := identity.Lock(dir, found.Node)
 	if err != nil {

@@ -86,7 +86,7 @@ func TestCopyAndOriginalNeverBothVote(t *testing.T) {
 		moved.listen = freeAddress(t)
 		moved.options.Advertise = moved.listen
 		original.start()
-		if err := moved.tryStart(); err == nil || !strings.Contains(err.Error(), "the original still answers") {
+		if err := moved.tryStart(); err == nil || !strings.Contains(err.Error(), "the original node is still running") {
 			t.Fatalf("beside the original: %v", err)
 		}
 
@@ -183,7 +183,7 @@ func TestCopyKeepsALongerLog(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		list := stoppedApart(t)
 		shorter, longer := list[0].copied(), list[1].copied()
-		if err := longer.tryStart(); err == nil || !strings.Contains(err.Error(), "is unchanged") || !strings.Contains(err.Error(), "no answer from bordeaux, paris") {
+		if err := longer.tryStart(); err == nil || !strings.Contains(err.Error(), "is unchanged") || !strings.Contains(err.Error(), "no response from bordeaux, paris") {
 			t.Fatalf("without a leader: %v", err)
 		}
 		shorter.recover()
@@ -191,7 +191,7 @@ func TestCopyKeepsALongerLog(t *testing.T) {
 		shorter = shorter.copied()
 		shorter.start()
 		shorter.ready()
-		if err := longer.tryStart(); err == nil || !strings.Contains(err.Error(), "more than the cluster") {
+		if err := longer.tryStart(); err == nil || !strings.Contains(err.Error(), "ahead of the cluster's") {
 			t.Fatalf("beside a shorter log: %v", err)
 		}
 		kept, err := cluster.Inspect(longer.options.DataDir, 0)

@@ -144,7 +144,7 @@ func TestFormerDiskIsNotHeard(t *testing.T) {
 			if behind.node.Status().Leader != "" {
 				t.Fatal("a former disk helped to elect a leader")
 			}
-			if n := len(log.with("for another admission")); n < 4 {
+			if n := len(log.with("meant for another node")); n < 4 {
 				return fmt.Errorf("%d times", n)
 			}
 			return nil
@@ -258,7 +258,7 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		lyon.start()
 		eventually(t, "the leader says who is to be upgraded", func() error {
 			err := leader.node.Replace(t.Context(), lyon.options.ID, byOperator)
-			if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "to be upgraded: "+old.options.ID+" (version 0.0.1-old)") {
+			if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "Nodes to upgrade: "+old.options.ID+" (version 0.0.1-old)") {
 				return fmt.Errorf("it says %w", err)
 			}
 			return nil

@@ -45,7 +45,8 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 // certificate.
 func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Node {
-		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused, "Node %s asks in the name of %s.", caller, request.Node).Proto()}, nil
+		return &clusterpb.JoinReply{Fault: failure.Errorf(failure.MemberRefused,
+			"Node %s sent a request on behalf of node %s.", caller, request.Node).Proto()}, nil
 	}
 	return s.node.members.Admit(ctx, request)
 }

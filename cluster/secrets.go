@@ -28,7 +28,7 @@ func PutSecrets(ctx context.Context, certificates *transport.Certificates, id, a
 	case status.Code(err) == codes.Unimplemented:
 		return nil, errors.New("it runs an older version")
 	case status.Code(err) == codes.DeadlineExceeded, strings.Contains(status.Convert(err).Message(), "while dial"):
-		return nil, errors.New("it does not answer")
+		return nil, errors.New("it is unreachable")
 	case err != nil:
 		return nil, errors.New(status.Convert(err).Message())
 	}

@@ -61,7 +61,8 @@ func (n *Node) handOver(ctx context.Context) {
 	}
 	done := make(chan *Error, 1)
 	go func() {
-		done <- n.members.TransferHere("", members.Handover{By: members.NodeItself(n.core.Options.ID), Reason: "it stops"})
+		done <- n.members.TransferHere("", members.Handover{By: members.NodeItself(n.core.Options.ID), Reason: "it " +
+			"is shutting down"})
 	}()
 	timer := time.NewTimer(stopTimeout / 2)
 	defer timer.Stop()
@@ -75,7 +76,7 @@ func (n *Node) handOver(ctx context.Context) {
 	case <-timer.C:
 	case <-ctx.Done():
 	}
-	n.core.Log.Warn("stopping without having handed leadership over", "reason", reason)
+	n.core.Log.Warn("stopping without transferring leadership", "reason", reason)
 }
 
 // close releases everything that open and run acquired, in reverse order.

@@ -37,9 +37,9 @@ const backdating = 5 * time.Minute
 
 var (
 	errNotPositive = errors.New("validity must be positive")
-	errEmptyName   = errors.New("authority needs a name")
+	errEmptyName   = errors.New("the CA needs a name")
 	errNotSigner   = errors.New("key cannot sign")
-	errBeyond      = errors.New("authority is not valid then")
+	errBeyond      = errors.New("the CA is not valid at that time")
 
 	hostNameGrammar = lazy.Regexp(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$`)
 )
@@ -198,7 +198,7 @@ func (a *Authority) limit(template *x509.Certificate, validity Validity) error {
 	}
 	end := a.certificate.NotAfter
 	if from.After(end) {
-		return fmt.Errorf("%w: it ends at %s", errBeyond, end.Format(time.RFC3339))
+		return fmt.Errorf("%w: it expires at %s", errBeyond, end.Format(time.RFC3339))
 	}
 	if until.After(end) {
 		until = end

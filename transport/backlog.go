@@ -10,7 +10,7 @@ import (
 
 // ErrBacklogFull says that a node's connection was closed because as many as
 // are kept were already waiting for Raft or for the RPC server to accept them.
-var ErrBacklogFull = errors.New("too many connections wait to be accepted")
+var ErrBacklogFull = errors.New("too many connections are waiting to be accepted")
 
 // maxBacklog is far above what the nodes of one cluster open at a time.
 const maxBacklog = 64
@@ -40,7 +40,7 @@ func (b *backlog) push(conn *nodeConn) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		return fmt.Errorf("hand on: %w", net.ErrClosed)
+		return fmt.Errorf("pass on the connection: %w", net.ErrClosed)
 	}
 	select {
 	case b.waiting <- conn:

@@ -108,14 +108,15 @@ func (c *Certificates) Reload() error {
 	defer c.reload.Unlock()
 	loaded, err := readMaterial(c.files)
 	if err != nil {
-		return fmt.Errorf("reload certificates, keeping those in use: %w", err)
+		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %w", err)
 	}
 	err = checkNode(loaded.own.Leaf, c.Identity().Name)
 	if err == nil && c.site != "" {
 		err = checkSite(loaded.own.Leaf, c.site)
 	}
 	if err != nil {
-		return fmt.Errorf("reload certificates, keeping those in use: %s: %w", c.files.Certificate, err)
+		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %s: %w",
+			c.files.Certificate, err)
 	}
 	c.current.Store(loaded)
 	for conn := range c.open.Range {
@@ -196,7 +197,7 @@ func readPair(certificateFile, keyFile string) (tls.Certificate, error) {
 func readAuthorities(file string) ([]*x509.Certificate, error) {
 	rest, err := text.ReadPEM(file)
 	if err != nil {
-		return nil, fmt.Errorf("read authority: %w", err)
+		return nil, fmt.Errorf("read CA certificate: %w", err)
 	}
 	var authorities []*x509.Certificate
 	for {
@@ -211,14 +212,14 @@ func readAuthorities(file string) ([]*x509.Certificate, error) {
 		authorities = append(authorities, authority)
 	}
 	if len(authorities) == 0 {
-		return nil, fmt.Errorf("%s: holds no certificate in PEM", file)
+		return nil, fmt.Errorf("%s: contains no PEM certificate", file)
 	}
 	return authorities, nil
 }
 
 func parseAuthority(block *pem.Block) (*x509.Certificate, error) {
 	if block.Type != "CERTIFICATE" {
-		return nil, fmt.Errorf("holds a %q, where only certificates belong", block.Type)
+		return nil, fmt.Errorf("contains a %q block, but only certificates are allowed", block.Type)
 	}
 	authority, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -230,4 +231,4 @@ func parseAuthority(block *pem.Block) (*x509.Certificate, error) {
 	return authority, nil
 }
 
-var errNotAuthority = errors.New("certificate is not an authority's")
+var errNotAuthority = errors.New("certificate is not a CA certificate")

@@ -95,7 +95,7 @@ func readPresented(files Files) (*material, error) {
 		m.presented = append(m.presented, certificate)
 	}
 	if len(m.presented) == 0 {
-		return nil, fmt.Errorf("%s: holds no certificate in PEM", files.Certificate)
+		return nil, fmt.Errorf("%s: contains no PEM certificate", files.Certificate)
 	}
 	return m, nil
 }

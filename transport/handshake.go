@@ -18,13 +18,13 @@ const (
 
 // ErrProtocol says that the two ends agreed on no protocol that this end serves
 // or asked for.
-var ErrProtocol = errors.New("no protocol of licet's was agreed on")
+var ErrProtocol = errors.New("the two ends did not agree on a licet protocol")
 
 const defaultHandshakeTimeout = 10 * time.Second
 
 // ErrRefusedByPeer says that the other end did not accept this node's certificate.
-// Why stands in its log: TLS tells no more than that.
-var ErrRefusedByPeer = errors.New("the other end refuses this node's certificate; its log says why")
+// The reason is only in the other node's log, because TLS doesn't report it.
+var ErrRefusedByPeer = errors.New("the other node rejected this node's certificate; see its log for the reason")
 
 // Refused is told of a connection to another node that came to nothing because one
 // of the two ends did not take the other for a node of its cluster. It is called

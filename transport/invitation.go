@@ -23,11 +23,12 @@ import (
 // ProtocolInvited is the ALPN name for a machine that has an invitation and no certificate yet.
 const ProtocolInvited = "licet-invited/1"
 
-// Errors about invitations.
+// Errors about invitations. `licet join`, also of earlier releases, recognises the last two by their
+// first words, "the token".
 var (
-	ErrNoAuthorityKey    = errors.New("the node does not have the authority's key")
-	ErrInvitationText    = errors.New("it is not whole, or not a token of `licet init` or `licet cluster invite`")
-	ErrInvitationForged  = errors.New("the token is not one that this node has made, or it was withdrawn")
+	ErrNoAuthorityKey    = errors.New("the node does not have the CA's private key")
+	ErrInvitationText    = errors.New("it is incomplete, or is not a token from `licet init` or `licet cluster invite`")
+	ErrInvitationForged  = errors.New("the token was not issued by this node, or has been revoked")
 	ErrInvitationExpired = errors.New("the token has expired")
 )
 
@@ -146,7 +147,7 @@ func (i Invitation) Accept(ctx context.Context, name string) (json.RawMessage, e
 	}
 	var got invitedAnswer
 	if err := json.NewDecoder(io.LimitReader(conn, maxAnswer)).Decode(&got); err != nil {
-		return nil, fmt.Errorf("read the node's answer: %w", err)
+		return nil, fmt.Errorf("read the node's response: %w", err)
 	}
 	if got.Declined != "" {
 		return nil, got.Declined
@@ -194,7 +195,7 @@ func (m *material) checkInvitation(secret []byte) (id string, _ error) {
 	}
 	until := time.Unix(int64(binary.BigEndian.Uint64(secret[pinBytes:])), 0) //nolint:gosec // G115: Invite wrote it from an int64
 	if !m.now().Before(until) {
-		return "", fmt.Errorf("%w: it was good until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
+		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
 	}
 	if proof, err := m.authority.prove(secret[:signedBytes]); err == nil && hmac.Equal(proof, secret[signedBytes:]) {
 		return "", nil

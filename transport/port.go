@@ -153,7 +153,7 @@ func (p *Port) admit(raw net.Conn) {
 		return
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("not done within %s: %w", p.options.HandshakeTimeout, err)
+		err = fmt.Errorf("handshake timed out after %s: %w", p.options.HandshakeTimeout, err)
 	}
 	p.options.Rejected(raw.RemoteAddr(), err)
 }

@@ -102,8 +102,8 @@ func TestBindHoldsNodeAndSite(t *testing.T) {
 	for _, test := range []struct{ certified, id, site, want string }{
 		{"east", "lyon", "east", ""},
 		{"", "lyon", "anywhere", ""},
-		{"east", "lyon", "west", `certificate is for another site (wanted site west)`},
-		{"east", "paris", "east", `certificate is another node's (wanted node paris)`},
+		{"east", "lyon", "west", `certificate is for another site (expected site west)`},
+		{"east", "paris", "east", `certificate belongs to another node (expected node paris)`},
 	} {
 		err := load(t, authority, at(test.certified)).Bind(test.id, test.site)
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {

@@ -17,7 +17,7 @@ import (
 const requestType = "CERTIFICATE REQUEST"
 
 var (
-	errNoRequest = errors.New("holds no certificate request in PEM")
+	errNoRequest = errors.New("contains no PEM certificate request")
 
 	usageExtension = asn1.ObjectIdentifier{2, 5, 29, 37}
 	usageNames     = map[x509.ExtKeyUsage]asn1.ObjectIdentifier{

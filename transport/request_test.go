@@ -67,8 +67,8 @@ func TestSignTakesWhatTheOperatorSays(t *testing.T) {
 		{"another node", asked.Certificate, Identity{Role: RoleNode, Name: "paris", Site: ""}, hour, "the request is for"},
 		{"another role", asked.Certificate, Identity{Role: RoleClient, Name: "lyon", Site: ""}, hour, "the request is for"},
 		{"another site", asked.Certificate, Identity{Role: RoleNode, Name: "lyon", Site: "east"}, hour, "the request is for"},
-		{"a certificate", text, lyon, hour, "no certificate request"},
-		{"nothing", nil, lyon, hour, "no certificate request"},
+		{"a certificate", text, lyon, hour, "no PEM certificate request"},
+		{"nothing", nil, lyon, hour, "no PEM certificate request"},
 		{"a request of another key", pem.EncodeToMemory(block), lyon, hour, ""},
 		{"no time", asked.Certificate, lyon, Validity{}, "validity must be positive"},
 	} {

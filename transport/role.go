@@ -29,13 +29,15 @@ const (
 	accessScheme = "licet-role"
 )
 
-// The reasons, besides the chain's, for which a certificate's role is refused.
+// The reasons, besides the chain's, for which a certificate's role is rejected.
 var (
-	ErrNoRole       = errors.New("certificate carries no licet role")
-	ErrSeveralRoles = errors.New("certificate carries more than one licet role")
-	ErrUnknownRole  = errors.New("certificate carries a licet role that is malformed or not known here")
-	ErrAccess       = errors.New("certificate carries a licet-role that is malformed, more than one, or one besides a node's role")
-	ErrSite         = errors.New("certificate carries a licet-site that is malformed, or more than one")
+	ErrNoRole       = errors.New("certificate has no licet role")
+	ErrSeveralRoles = errors.New("certificate has more than one licet role")
+	ErrUnknownRole  = errors.New("certificate has a malformed or unknown licet role")
+	ErrAccess       = errors.New("certificate has an invalid licet-role URI: only a client certificate may have one, " +
+		"and it must be well-formed and the only one")
+	ErrSite = errors.New("certificate has an invalid licet-site URI: only a node certificate may have one, " +
+		"and it must be well-formed and the only one")
 )
 
 // accessGrammar leaves to others what the roles are.
@@ -139,12 +141,13 @@ func urisOf(certificate *x509.Certificate, scheme string) []string {
 // uris are what a certificate of this identity carries.
 func (i Identity) uris() ([]*url.URL, error) {
 	if !nameGrammar().MatchString(i.Name) {
-		return nil, fmt.Errorf("%s name %q: want 1 to 63 of a-z, 0-9 and -, not starting with -", i.Role, i.Name)
+		return nil, fmt.Errorf("invalid %s name %q: use 1 to 63 characters from a-z, 0-9 and -, not starting with -",
+			i.Role, i.Name)
 	}
 	uris := []*url.URL{{Scheme: roleScheme, Opaque: string(i.Role) + ":" + i.Name}}
 	if i.Access != "" {
 		if i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
-			return nil, fmt.Errorf("%s %s can't have the role %.80q at the API", i.Role, i.Name, i.Access)
+			return nil, fmt.Errorf("%s %s can't have the API role %.80q", i.Role, i.Name, i.Access)
 		}
 		role, scope, _ := strings.Cut(i.Access, "?")
 		uris = append(uris, &url.URL{Scheme: accessScheme, Opaque: role, RawQuery: scope})
@@ -153,9 +156,10 @@ func (i Identity) uris() ([]*url.URL, error) {
 	case i.Site == "":
 		return uris, nil
 	case i.Role != RoleNode:
-		return nil, fmt.Errorf("%s %s has no site; only nodes do", i.Role, i.Name)
+		return nil, fmt.Errorf("%s %s can't have a site; only nodes have one", i.Role, i.Name)
 	case !nameGrammar().MatchString(i.Site):
-		return nil, fmt.Errorf("site %q: want 1 to 63 of a-z, 0-9 and -, not starting with -", i.Site)
+		return nil, fmt.Errorf("invalid site %q: use 1 to 63 characters from a-z, 0-9 and -, not starting with -",
+			i.Site)
 	}
 	return append(uris, &url.URL{Scheme: siteScheme, Opaque: i.Site}), nil
 }

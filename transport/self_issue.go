@@ -96,7 +96,7 @@ func HasKey(authorities, key []byte) bool {
 func (m *material) readAuthorityKey(authorities string) error {
 	key, err := text.ReadPEM(m.self.AuthorityKey)
 	if err != nil {
-		return fmt.Errorf("read the authority's key: %w", err)
+		return fmt.Errorf("read the CA's private key: %w", err)
 	}
 	if m.former, err = readFormer(key); err != nil {
 		return fmt.Errorf("%s: %w", m.self.AuthorityKey, err)
@@ -106,5 +106,5 @@ func (m *material) readAuthorityKey(authorities string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s is not the private key of an authority in %s", m.self.AuthorityKey, authorities)
+	return fmt.Errorf("%s is not the private key of any CA in %s", m.self.AuthorityKey, authorities)
 }

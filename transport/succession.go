@@ -25,7 +25,7 @@ const (
 )
 
 // ErrManyFormer says that MaxFormer is reached.
-var ErrManyFormer = errors.New("clients are still served for too many former authorities")
+var ErrManyFormer = errors.New("too many previous CAs are still kept for clients")
 
 // Successor makes a new authority, and returns the contents of its two files. The key's file also has this
 // node's present and former authorities.
@@ -63,7 +63,7 @@ func readFormer(keyFile []byte) (list []*Authority, _ error) {
 		}
 		a, err := authorityOf(block.Bytes, block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("a former authority is damaged: %w", err)
+			return nil, fmt.Errorf("a previous CA is damaged: %w", err)
 		}
 		list = append(list, a)
 	}

@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// The reasons for which a peer's certificate is refused, for errors.Is. They
+// The reasons for which a peer's certificate is rejected, for errors.Is. They
 // come wrapped in a *CertificateError that says which certificate it was.
 var (
 	ErrNoCertificate    = errors.New("peer presented no certificate")
-	ErrForeignAuthority = errors.New("certificate does not lead to the cluster's authority")
+	ErrForeignAuthority = errors.New("certificate is not signed by the cluster's CA")
 	ErrExpired          = errors.New("certificate has expired")
 	ErrNotYetValid      = errors.New("certificate is not valid yet")
-	ErrAuthorityInvalid = errors.New("authority that issued the certificate is not in its validity")
+	ErrAuthorityInvalid = errors.New("CA that issued the certificate has expired or is not valid yet")
 	ErrUsage            = errors.New("certificate's extended key usage does not allow this use")
-	ErrWrongRole        = errors.New("certificate is not a node's")
-	ErrWrongNode        = errors.New("certificate is another node's")
+	ErrWrongRole        = errors.New("certificate is not a node certificate")
+	ErrWrongNode        = errors.New("certificate belongs to another node")
 	ErrWrongSite        = errors.New("certificate is for another site")
 )
 
@@ -50,7 +50,7 @@ func (e *CertificateError) Error() string {
 		if errors.Is(e.Reason, ErrWrongSite) {
 			what = "site"
 		}
-		fmt.Fprintf(&text, " (wanted %s %s)", what, e.Want)
+		fmt.Fprintf(&text, " (expected %s %s)", what, e.Want)
 	}
 	fmt.Fprintf(&text, ": subject %s, role %s, issuer %s, valid from %s to %s",
 		quote(e.Subject), describeRoles(e.Roles), quote(e.Issuer),

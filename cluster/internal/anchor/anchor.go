@@ -110,7 +110,8 @@ func Open(dir string, node Node) (*Anchor, error) {
 		err = json.Unmarshal(text, &a.promised)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s can't be read, so seats could be lent twice: %w; wipe the data directory and run `licet cluster replace`", a.path, err)
+		return nil, fmt.Errorf("can't read %s, and without it seats could be granted twice: %w; "+
+			"wipe the data directory, start the node and run `licet cluster replace`", a.path, err)
 	}
 	_, steady := node.Now()
 	a.forgotten = steady.Add(withDrift(a.promised.Owed))

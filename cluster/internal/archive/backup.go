@@ -79,9 +79,11 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, r Restore) (*Re
 	case err != nil:
 		return nil, err
 	case b.Cluster != r.Into && b.Cluster != r.From:
-		return nil, failure.Errorf(failure.WrongCluster, "The backup is of cluster %s, and this is cluster %s; nothing was changed.", b.Cluster, r.Into)
+		return nil, failure.Errorf(failure.WrongCluster,
+			"The backup is from cluster %s, but this is cluster %s. Nothing was changed.", b.Cluster, r.Into)
 	case r.From != "" && r.From != b.Cluster:
-		return nil, failure.Errorf(failure.WrongCluster, "The backup is of cluster %s, not of %s; nothing was changed.", b.Cluster, r.From)
+		return nil, failure.Errorf(failure.WrongCluster,
+			"The backup is from cluster %s, not from %s. Nothing was changed.", b.Cluster, r.From)
 	}
 	if b.Cluster == r.Into {
 		if err := b.Verify(present.SigningKeys()); err != nil {
@@ -102,7 +104,7 @@ func refuseRetiredKey(b *backup.Backup, present *fsm.View) *failure.Error {
 		return nil
 	}
 	fault := failure.Errorf(failure.BackupInvalid, "Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.", signed.KeyID(current))
-	fault.Advice = "If you have a later copy of signing.key, wipe the nodes and set them up with that one. " +
+	fault.Advice = "If you have a newer copy of signing.key, wipe the nodes and set them up with that copy. " +
 		"Otherwise run `licet cluster signing-key rotate`, and restore again."
 	return fault
 }
@@ -170,16 +172,19 @@ func restoration(r Restore, complete *fsmpb.CompleteRestoration) (*fsmpb.Command
 // writes get their turn.
 func (a *Archive) stage(ctx context.Context, term uint64, part *fsmpb.StageRestoration) *failure.Error {
 	if ctx.Err() != nil {
-		return failure.Errorf(failure.Timeout, "The request ended before the cluster was changed; nothing was.")
+		return failure.Errorf(failure.Timeout,
+			"The request timed out or was cancelled before the restore finished. Nothing was changed.")
 	}
 	o, fault := a.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_StageRestoration{StageRestoration: part}})
 	switch {
 	case fault != nil && (fault.Kind == failure.NotLeader || fault.Kind == failure.OutcomeUnknown):
-		return failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership before the others had the backup.")
+		return failure.Errorf(failure.NoLeader,
+			"Nothing was changed: this node lost leadership before the other nodes had received the backup.")
 	case fault != nil:
 		return fault
 	case o.Refusal != nil:
-		return failure.Errorf(failure.BackupInvalid, "Nothing was changed: part %d of the backup was refused: %s", part.Part, fsm.Detail(o.Refusal))
+		return failure.Errorf(failure.BackupInvalid, "Nothing was changed: part %d of the backup was rejected: %s",
+			part.Part, fsm.Detail(o.Refusal))
 	}
 	return nil
 }
@@ -193,7 +198,7 @@ func (a *Archive) complete(term uint64, parts *fsmpb.CompleteRestoration, r Rest
 	done, fault := a.writer.Commit(term, []*fsmpb.Command{command}, nil)
 	switch {
 	case fault != nil && fault.Kind == failure.NotLeader:
-		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
 	case fault != nil && fault.Kind == failure.OutcomeUnknown:
 		return nil, failure.Errorf(failure.OutcomeUnknown, "The backup may or may not have been restored: %s", fault.Detail)
 	case fault != nil:
@@ -203,9 +208,10 @@ func (a *Archive) complete(term uint64, parts *fsmpb.CompleteRestoration, r Rest
 	case "":
 		return done.View, nil
 	case fsm.Superseded:
-		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost its leadership.")
+		return nil, failure.Errorf(failure.NoLeader, "Nothing was changed: this node lost leadership.")
 	case fsm.StagingIncomplete:
-		return nil, failure.Errorf(failure.Timeout, "Nothing was changed: the backup was on its way for too long, and was dropped.")
+		return nil, failure.Errorf(failure.Timeout,
+			"Nothing was changed: replicating the backup took too long, so the cluster discarded it.")
 	default:
 		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %s", fsm.Detail(refusal))
 	}

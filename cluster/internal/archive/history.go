@@ -46,7 +46,8 @@ func (a *Archive) OpenHistory() (err error) {
 	a.Keeper, err = history.Start(audit.Options{
 		Dir: audit.Directory(o.DataDir), Node: o.ID, FileBytes: o.TrailFileBytes, TotalBytes: o.TrailTotalBytes,
 		Key: a.keys.HeldSigningKey, Removed: func(upTo uint64) {
-			a.core.Log.Warn("the oldest history was deleted for want of room; raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
+			a.core.Log.Warn("deleted the oldest audit entries because the audit trail reached its size limit; "+
+				"raise audit.total_bytes to keep more", "up_to_row", upTo, "total_bytes", o.TrailTotalBytes)
 		},
 	}, a.core.Log.Named("trail"), a.core.Fail, a.signTrail)
 	return err

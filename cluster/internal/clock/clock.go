@@ -177,7 +177,9 @@ func (c *Clock) Stamp() (ms, jumped int64, fault *failure.Error) {
 	now, steady := c.Now()
 	c.skipHang(steady)
 	if jump := now.Sub(c.at.Add(steady.Sub(c.checked))); jump.Abs() > c.most {
-		return 0, 0, failure.Errorf(failure.ClockSkew, "This node's clock jumped by %s, more than %s; it writes nothing until other nodes confirm its time.",
+		return 0, 0, failure.Errorf(failure.ClockSkew,
+			"This node's clock jumped by %s, which is more than the limit of %s. "+
+				"The node accepts no writes until other nodes confirm its time.",
 			jump.Round(time.Millisecond), c.most)
 	}
 	even := c.evenly(now, steady)
@@ -243,7 +245,9 @@ func (c *Clock) Compare(differences map[string]time.Duration) (disagree int, fau
 	c.fault = nil
 	c.others = differences
 	if disagree >= agree {
-		c.fault = failure.Errorf(failure.ClockSkew, "This node's clock differs from that of %d of %d nodes asked, most from %s: by %s; %s is allowed.",
+		c.fault = failure.Errorf(failure.ClockSkew,
+			"This node's clock disagrees with %d of the %d nodes that responded. "+
+				"The largest difference is with node %s (%s), and the limit is %s.",
 			disagree, len(differences), which, worst.Round(time.Millisecond), c.most)
 	}
 	c.mark()

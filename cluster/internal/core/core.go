@@ -109,14 +109,14 @@ func (c *Core) Fail(err error) {
 	c.Broken.Store(true)
 	select {
 	case c.Failed <- err:
-		c.Log.Error("the node can't go on", "reason", err)
+		c.Log.Error("the node is stopping because of a fatal error", "reason", err)
 	default:
 	}
 }
 
 // FailToWrite stops the node because it can't write a file of its data directory.
 func (c *Core) FailToWrite(err error) {
-	c.Fail(fmt.Errorf("a file of the node can't be written: %w; %s", err, raftstore.Remedy(err)))
+	c.Fail(fmt.Errorf("can't write a file in the data directory: %w; %s", err, raftstore.Remedy(err)))
 }
 
 // View returns the state that this node has applied so far. It never blocks, and is safe for
@@ -151,10 +151,10 @@ func (c *Core) ComeBack() string { return identity.ComeBack(c.Options.ID, c.Opti
 // TellLeader logs and counts a change of leader.
 func (c *Core) TellLeader(id string, without time.Duration) {
 	if id == "" {
-		c.Log.Warn("no leader is known, so that nothing can be written")
+		c.Log.Warn("no leader is known; writes are unavailable")
 		return
 	}
-	c.Log.Info("there is a leader", "leader", id, "without", without.Round(time.Millisecond))
+	c.Log.Info("leader elected", "leader", id, "without", without.Round(time.Millisecond))
 	if c.Metrics != nil {
 		c.Metrics.LeaderChanges.Inc()
 	}

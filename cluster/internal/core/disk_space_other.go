@@ -5,5 +5,5 @@ package core
 import "errors"
 
 func statfs(string) (Disk, error) {
-	return Disk{}, errors.New("the space of a file system is not known on this system")
+	return Disk{}, errors.New("free disk space can't be measured on this operating system")
 }

@@ -46,5 +46,6 @@ func (c *Core) MustLead() *failure.Error {
 	if c.LeadsTerm.Load() != 0 {
 		return nil
 	}
-	return failure.Errorf(failure.LeaderOnly, "Node %s does not lead; the leader is %q.", c.Options.ID, c.Leader.ID())
+	return failure.Errorf(failure.LeaderOnly, "Node %s is not the leader; the leader is %q.",
+		c.Options.ID, c.Leader.ID())
 }

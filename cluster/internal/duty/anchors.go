@@ -53,7 +53,8 @@ func confirm(ctx context.Context, leader Leader, anchors Anchors, asked *fsmpb.C
 	defer cancel()
 	confirmed, err := anchors.Ask(ctx, asked)
 	if err != nil {
-		leader.Log.Debug("an anchor has not confirmed", "anchor", asked.Node, "reason", err)
+		leader.Log.Debug("a home node has not confirmed that its leases have expired",
+			"anchor", asked.Node, "reason", err)
 	}
 	if err != nil || confirmed.GetNode() != asked.Node || !leader.View().Confirms(confirmed) {
 		confirmed = nil

@@ -31,7 +31,7 @@ func ExpireWhenDue(ctx context.Context, leader Leader) {
 		}
 		if err.Error() != logged {
 			logged = err.Error()
-			leader.Log.Warn("expiries could not be committed yet", "reason", err)
+			leader.Log.Warn("failed to commit expirations; will retry", "reason", err)
 		}
 		if !pace.Sleep(ctx, Retry) {
 			return

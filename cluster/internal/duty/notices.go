@@ -66,7 +66,7 @@ func DeliverNotices(ctx context.Context, leader Leader, post Post) {
 	for p.rest(ctx) {
 		fault := p.post()
 		if fault != nil && !behind {
-			leader.Log.Warn("notices can't be delivered yet", "reason", fault)
+			leader.Log.Warn("can't deliver notifications yet; will retry", "reason", fault)
 		}
 		if behind = fault != nil; behind {
 			pace.Sleep(ctx, noticeRetry)
@@ -151,7 +151,9 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter)
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}
 	if !done.Delivered {
-		p.leader.Log.Warn("a notice was not delivered", "delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason", mailAddresses().ReplaceAllString(done.Reason, "*@"))
+		p.leader.Log.Warn("failed to deliver a notification",
+			"delivery", l.ID, "to", loggedReceiver(l), "attempt", l.Attempts+1, "hopeless", done.Hopeless, "reason",
+			mailAddresses().ReplaceAllString(done.Reason, "*@"))
 	}
 	fault := p.leader.Propose(done.Note(l.ID))
 	if errors.Is(fault, errors.ErrUnsupported) {
@@ -161,7 +163,8 @@ func (p *dispatcher) attempt(ctx context.Context, view *fsm.View, l *fsm.Letter)
 		fault = p.leader.Propose(done.Note(l.ID))
 	}
 	if fault != nil {
-		p.leader.Log.Warn("a delivery could not be noted, and will be repeated", "delivery", l.ID, "to", loggedReceiver(l), "reason", fault)
+		p.leader.Log.Warn("failed to record a delivery; the notification will be sent again",
+			"delivery", l.ID, "to", loggedReceiver(l), "reason", fault)
 	}
 }
 

@@ -78,27 +78,37 @@ var Codes = []Code{
 }
 
 var advice = map[Code]string{
-	NoLeader:               "Try again shortly, or through another node; `licet status` shows which nodes reach each other.",
-	Overloaded:             "Try again after the time in Retry-After.",
-	ClockSkew:              "Set the clock of the node named; its time service is off.",
-	NotReady:               "Try again shortly, or through another node.",
-	ShuttingDown:           "Try again through another node.",
-	OutcomeUnknown:         "Send the same request again with the same Idempotency-Key: it is done once at most.",
-	IndexTimeout:           "Try again, or through another node; this one lags behind.",
-	Timeout:                "Try again with more time.",
-	MemberNotFound:         "`licet cluster members` shows the members.",
-	MemberRefused:          "`licet cluster members` shows the members and their state.",
-	GossipPlain:            "Make a key with `licet cluster gossip-key create`, name it as gossip.key_file on every node, and restart them one after the other.",
-	RotationIncomplete:     "The cluster goes on with the keys that it has. Fix the fault, and run the command again: it continues where it stopped.",
-	SigningKeyLimitReached: "Retire the oldest with `licet cluster signing-key retire`. Documents that it signed then become invalid.",
-	JoinRefused:            "`licet cluster join-token` on a member makes one; put it into the file of cluster.join_token_file.",
-	Unsupported:            "Finish the upgrade of all nodes first; `licet cluster members` shows their versions.",
-	LeaderOnly:             "Send it to the leader, as `licet cluster restore` does; `licet cluster members` shows which node that is.",
-	WrongCluster:           "Compare the ids: `licet cluster keys` and `licet cluster debug backup FILE` show them. If it is meant, name both with --into and --from.",
-	BackupInvalid:          "`licet cluster debug backup FILE` shows what the file is. Take a backup that is whole, not from a newer version of licet, and not sealed with a key that was retired.",
-	IdempotencyMismatch:    "Send this request with a new Idempotency-Key.",
-	Forbidden:              "Ask an operator for a token with this right: `licet token create`. `licet token self` says what this one may do.",
-	StorageFailed:          "See to the node's disk: `df` shows whether it is full.",
+	NoLeader: "Try again shortly, or use another node. " +
+		"`licet status` shows which nodes can reach each other.",
+	Overloaded:   "Try again after the time in Retry-After.",
+	ClockSkew:    "Correct the clock of the node that is wrong, and check its time synchronisation (NTP).",
+	NotReady:     "Try again shortly, or use another node.",
+	ShuttingDown: "Try again on another node.",
+	OutcomeUnknown: "Send the same request again with the same Idempotency-Key. " +
+		"It will be carried out at most once.",
+	IndexTimeout:   "This node is lagging behind. Try again, or use another node.",
+	Timeout:        "Try again with a longer timeout.",
+	MemberNotFound: "`licet cluster members` shows the members.",
+	MemberRefused:  "`licet cluster members` shows the members and their state.",
+	GossipPlain: "Generate a key with `licet cluster gossip-key create`, set gossip.key_file to it on " +
+		"every node, and restart the nodes one at a time.",
+	RotationIncomplete: "The cluster keeps working with its current keys. " +
+		"Fix the problem and run the command again; it continues where it stopped.",
+	SigningKeyLimitReached: "Retire the oldest key with `licet cluster signing-key retire`. " +
+		"Documents signed with that key then become invalid.",
+	JoinRefused: "Create a join token with `licet cluster join-token` on a member, and save it in the " +
+		"file that cluster.join_token_file names.",
+	Unsupported: "Finish upgrading all nodes first. `licet cluster members` shows their versions.",
+	LeaderOnly: "Send the request to the leader, as `licet cluster restore` does. " +
+		"`licet cluster members` shows which node is the leader.",
+	WrongCluster: "Compare the cluster ids, which `licet cluster keys` and `licet cluster debug backup FILE` show. " +
+		"To restore another cluster's backup, pass both --into and --from.",
+	BackupInvalid: "Inspect the file with `licet cluster debug backup FILE`. " +
+		"Use a backup that is intact, is not from a newer version of licet, and is not signed with a retired key.",
+	IdempotencyMismatch: "Send this request with a new Idempotency-Key.",
+	Forbidden: "Ask an operator to create a token with this permission (`licet token create`). " +
+		"`licet token self` shows what your token may do.",
+	StorageFailed: "Check the node's disk. `df` shows whether it is full.",
 }
 
 // Error describes why a request to a node failed.
@@ -119,15 +129,18 @@ func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Kind: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// CutOff is the error of a node that has been alone for too long to wait for an election.
+// CutOff is the error of a node that has been isolated for too long to wait for an election.
 func CutOff(site string, alone time.Duration) *Error {
-	e := Errorf(NoLeader, "Site %s has known no leader for %s: it is cut off from the majority, or there is none.", site, alone.Truncate(time.Second))
+	e := Errorf(NoLeader,
+		"Site %s has had no leader for %s: either a network partition has isolated it, or the cluster has lost its "+
+			"quorum.", site, alone.Truncate(time.Second))
 	e.site, e.alone = site, alone
-	e.Advice = "Try again when the line is back, or connect to another site's network. `licet status` shows which nodes reach each other."
+	e.Advice = "Try again when the network is back, or connect to another site's network. " +
+		"`licet status` shows which nodes can reach each other."
 	return e
 }
 
-// Alone returns the node's site and for how long it has been cut off. That is 0 for other errors.
+// Alone returns the node's site and for how long it has been isolated. That is 0 for other errors.
 func (e *Error) Alone() (site string, since time.Duration) { return e.site, e.alone }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
@@ -174,7 +187,7 @@ func FromProto(f *clusterpb.Fault) *Error {
 func FromRaft(err error) *Error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return Errorf(NotLeader, "This node does not lead any more.")
+		return Errorf(NotLeader, "This node is no longer the leader.")
 	default:
 		return Errorf(OutcomeUnknown, "The outcome is not known: %v.", err)
 	}

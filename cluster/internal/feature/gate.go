@@ -42,7 +42,9 @@ func (g Gate) Refuse(body *fsmpb.Body) error {
 	if behind == nil {
 		return nil
 	}
-	return refusalf("The command needs %s, which not every voter knows yet; to be upgraded: %s. Nothing was done.", missing, strings.Join(behind, ", "))
+	return refusalf(
+		"The command needs %s, which not all voting nodes support yet. Nodes to upgrade: %s. Nothing was done.",
+		missing, strings.Join(behind, ", "))
 }
 
 // dropOptionalFields clears the fields that a command can do without, so that contracts can be
@@ -87,7 +89,9 @@ func (g Gate) RefuseAll() error {
 	for _, id := range slices.Sorted(maps.Keys(g)) {
 		behind = append(behind, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 	}
-	return refusalf("Not every voter can read all that this node writes; to be upgraded: %s. Nothing was done.", strings.Join(behind, ", "))
+	return refusalf(
+		"Some voting nodes can't read everything that this node writes. Nodes to upgrade: %s. Nothing was done.",
+		strings.Join(behind, ", "))
 }
 
 // refusal is the error of a Gate: whole sentences, for the user who sent the command.

@@ -161,11 +161,12 @@ func (m *Members) ReadableByAll(members []string) error {
 	var behind []string
 	for _, id := range members {
 		if a := m.Of(id); a.Snapshot < fsm.SnapshotVersion {
-			behind = append(behind, fmt.Sprintf("%s (version %s) up to %d", id, a.Version, a.Snapshot))
+			behind = append(behind, fmt.Sprintf("%s (version %s, reads up to format %d)", id, a.Version, a.Snapshot))
 		}
 	}
 	if behind == nil {
 		return nil
 	}
-	return fmt.Errorf("no snapshot is written while members could not read its version %d; to be upgraded: %s", fsm.SnapshotVersion, strings.Join(behind, ", "))
+	return fmt.Errorf("snapshots are paused until all members can read snapshot format %d; nodes to upgrade: %s",
+		fsm.SnapshotVersion, strings.Join(behind, ", "))
 }

@@ -109,7 +109,7 @@ func (g *Gossip) Join() {
 
 func (g *Gossip) ask(seed string) {
 	if _, err := g.list.Join([]string{seed}); err != nil {
-		g.log.Debug("a seed does not answer", "seed", seed, "reason", err)
+		g.log.Debug("a gossip seed is unreachable", "seed", seed, "reason", err)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -175,7 +175,7 @@ func (g *Gossip) Alive() []string {
 // Stop tells the others that this node leaves, and closes its ports.
 func (g *Gossip) Stop() error {
 	if err := g.list.Leave(time.Second); err != nil {
-		g.log.Debug("the others were not told of the leave", "reason", err)
+		g.log.Debug("failed to tell the other nodes that this node is leaving gossip", "reason", err)
 	}
 	return g.list.Shutdown()
 }

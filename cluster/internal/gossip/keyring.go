@@ -60,7 +60,8 @@ func OpenKeyring(dir string, first []byte) (k *Keyring, superseded bool, err err
 			err = checkKeyring(is)
 		}
 		if err != nil {
-			return nil, false, fmt.Errorf("%s is damaged; remove it, and the node gets the keys from the others: %w", k.path, err)
+			return nil, false, fmt.Errorf(
+				"%s is damaged; delete it, and the node will get the gossip keys from the other nodes: %w", k.path, err)
 		}
 		superseded = !bytes.Equal(first, is.Primary) && !bytes.Equal(first, is.Other)
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -81,7 +82,7 @@ func checkKeyring(r *clusterpb.Keyring) error {
 	}
 	switch one := len(r.Other) == 0; {
 	case one != (r.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED), r.Step < 0, r.Step > clusterpb.KeyringStep_KEYRING_STEP_USED:
-		return fmt.Errorf("step %d does not go with its keys", r.Step)
+		return fmt.Errorf("rotation step %d does not match the keys", r.Step)
 	case one:
 		return nil
 	}
@@ -113,7 +114,7 @@ func (k *Keyring) Replace(r *clusterpb.Keyring, leaders bool) (done bool, err er
 			return false, err
 		}
 		if err := renameio.WriteFile(k.path, append(text, '\n'), 0o600); err != nil {
-			return false, fmt.Errorf("the gossip keys can't be written: %w", err)
+			return false, fmt.Errorf("can't write the gossip keys: %w", err)
 		}
 	}
 	if err := k.install(r); err != nil {

@@ -100,9 +100,9 @@ func TestKeyringTakesOnlyWhatIsNewer(t *testing.T) {
 		{"nothing", nil, true, false, "key size"},
 		{"a short key", &clusterpb.Keyring{Generation: 4, Primary: []byte("short")}, true, false, "key size"},
 		{"a short second key", &clusterpb.Keyring{Generation: 4, Step: 1, Primary: gossipKey(9), Other: []byte{1}}, true, false, "key size"},
-		{"two keys at rest", &clusterpb.Keyring{Generation: 4, Primary: gossipKey(9), Other: gossipKey(8)}, true, false, "does not go with"},
-		{"one key on the way", &clusterpb.Keyring{Generation: 4, Step: 1, Primary: gossipKey(9)}, true, false, "does not go with"},
-		{"an unknown step", &clusterpb.Keyring{Generation: 4, Step: 3, Primary: gossipKey(9), Other: gossipKey(8)}, true, false, "does not go with"},
+		{"two keys at rest", &clusterpb.Keyring{Generation: 4, Primary: gossipKey(9), Other: gossipKey(8)}, true, false, "does not match the keys"},
+		{"one key on the way", &clusterpb.Keyring{Generation: 4, Step: 1, Primary: gossipKey(9)}, true, false, "does not match the keys"},
+		{"an unknown step", &clusterpb.Keyring{Generation: 4, Step: 3, Primary: gossipKey(9), Other: gossipKey(8)}, true, false, "does not match the keys"},
 	} {
 		k := mustOpen(t, t.TempDir(), gossipKey(1))
 		if done, err := k.Replace(settled(3, 3), false); !done || err != nil {
@@ -129,7 +129,7 @@ func TestUnwritableKeyringStaysAsItWas(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, keyringFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if done, err := k.Replace(NextStep(k.Current()), true); done || err == nil || !strings.Contains(err.Error(), "can't be written") {
+	if done, err := k.Replace(NextStep(k.Current()), true); done || err == nil || !strings.Contains(err.Error(), "can't write the gossip keys") {
 		t.Errorf("%v, %v", done, err)
 	}
 	k.has(t, gossipKey(1))
@@ -148,7 +148,7 @@ func TestDamagedKeyringIsRefused(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := OpenKeyring(dir, gossipKey(1)); err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), "remove it") {
+		if _, _, err := OpenKeyring(dir, gossipKey(1)); err == nil || !strings.Contains(err.Error(), file) || !strings.Contains(err.Error(), "delete it") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

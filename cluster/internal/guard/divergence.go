@@ -63,9 +63,10 @@ func (g *Guard) compareWith(r *clusterpb.ProbeReply) {
 	fault := g.oddness(servers, next)
 	switch before := c.fault.Swap(fault); {
 	case fault != nil && before == nil:
-		g.core.Log.Error("this node's state differs, so it does not serve", "reason", fault, "next", fault.Advice)
+		g.core.Log.Error("this node's state has diverged from the cluster's; it has stopped serving requests",
+			"reason", fault, "next", fault.Advice)
 	case fault == nil && before != nil:
-		g.core.Log.Info("this node's state agrees with the cluster's, so it serves again")
+		g.core.Log.Info("this node's state matches the cluster's again; it is serving requests")
 	}
 }
 
@@ -92,7 +93,8 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 	case differ <= voters/2:
 		return nil
 	}
-	fault := failure.Errorf(failure.NotReady, "Node %s has another state than node %s at index %d.", g.core.Options.ID, other, with[other].index)
+	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
+		g.core.Options.ID, other, with[other].index)
 	if fault.Advice = replaceOdd(g.core.Options.ID); g.core.View().Rules() == fsm.RulesOfYears {
 		// A replaced node would replay the log as this one did, and differ again.
 		fault.Advice = `If the cluster is being upgraded, first follow "Wrong counts" in docs/recovery.md. ` + fault.Advice
@@ -101,7 +103,9 @@ func (g *Guard) oddness(servers []raft.Server, with map[string]comparison) *fail
 }
 
 func replaceOdd(id string) string {
-	return "Compare the nodes with `licet status --all`. If " + id + " is the odd one, stop it, keep a copy of its data directory, wipe that, start it and run `licet cluster replace " + id + "`."
+	return "Compare the nodes with `licet status --all`. If " + id + " is the one that differs, stop it, " +
+		"copy its data directory for a bug report, wipe the directory, start the node and run " +
+		"`licet cluster replace " + id + "`."
 }
 
 // Differs reports whether a probe reply shows that the member's data differs from the cluster's.

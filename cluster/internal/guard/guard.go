@@ -97,7 +97,8 @@ func (g *Guard) hear(r *clusterpb.ProbeReply) {
 func (g *Guard) MemberFault(ctx context.Context) *failure.Error {
 	caller, ok := transport.PeerNode(ctx)
 	if !ok || !slices.ContainsFunc(g.core.Members(), func(m raft.Server) bool { return string(m.ID) == caller }) {
-		return failure.Errorf(failure.MemberRefused, "Node %s is not a member that node %s knows.", caller, g.core.Options.ID)
+		return failure.Errorf(failure.MemberRefused, "Node %s is not a member of the cluster, according to node %s.",
+			caller, g.core.Options.ID)
 	}
 	return nil
 }

@@ -13,7 +13,8 @@ func (g *Guard) wasLeftBehind(r *clusterpb.ProbeReply) error {
 	own, theirs := g.core.Identity.Recovery(), identity.RecoveryOf(r.Recovery)
 	switch {
 	case theirs.AtMs < own.AtMs && r.Removed && r.Leads:
-		return g.core.Identity.Yield(fmt.Errorf("node %s was recovered after the cluster had removed it, says its leader %s; to come back, %s: %w",
+		return g.core.Identity.Yield(fmt.Errorf("node %s was recovered after it had been removed from the cluster, "+
+			"according to leader %s; to rejoin, %s: %w",
 			g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
 	case theirs.AtMs <= own.AtMs:
 		return nil
@@ -24,6 +25,7 @@ func (g *Guard) wasLeftBehind(r *clusterpb.ProbeReply) error {
 		// An older version admitted this node, and couldn't tell it about the recovery.
 		return g.core.Identity.Adopt(theirs)
 	}
-	return g.core.Identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, says node %s, and seats could be lent twice. "+
-		"Keep a copy of its data, which may have writes that the cluster lacks. Then %s: %w", g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
+	return g.core.Identity.Yield(fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+
+		"according to node %s, so seats could be granted twice. Keep a copy of its data, which may contain writes "+
+		"that the cluster lacks. Then %s: %w", g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember))
 }

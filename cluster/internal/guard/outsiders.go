@@ -130,7 +130,8 @@ func (g *Guard) noteForeign(r *clusterpb.ProbeReply, foreign bool) {
 		return
 	}
 	if _, known := g.Outsiders.foreign.LoadOrStore(r.Node, true); !known {
-		g.core.Log.Error("a node of another cluster answers in the place of a member, and is ignored", "node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
+		g.core.Log.Error("ignoring a node of another cluster that responds at a member's address",
+			"node", r.Node, "address", r.Address, "its_cluster", r.Cluster)
 		g.core.Stream.Drop(g.Outsiders.isForeign)
 	}
 }
@@ -157,13 +158,16 @@ func (g *Guard) foundedAgain(own string, r *clusterpb.ProbeReply) error {
 	if r.Cluster > own || !r.Member && !r.Former {
 		return nil
 	}
-	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it from the older cluster %s. To return to that one, %s: %w",
+	err := fmt.Errorf("node %s has data of cluster %s, but node %s knows it as a member of the older cluster %s. "+
+		"To rejoin the older cluster, %s: %w",
 		g.core.Options.ID, own, r.Node, r.Cluster, g.core.ComeBack(), identity.ErrNotMember)
 	switch view := g.core.View(); {
 	case view.ClusterID() != "" && len(view.Contracts("", 1)) == 0:
 		return g.core.Identity.Yield(err)
 	case r.Leads && !r.Removed:
-		return fmt.Errorf("%w. To keep cluster %s, turn the older one off, or run `licet cluster remove %s` there", err, own, g.core.Options.ID)
+		return fmt.Errorf(
+			"%w. To keep cluster %s instead, shut down the older cluster, or run `licet cluster remove %s` there",
+			err, own, g.core.Options.ID)
 	}
 	return nil
 }

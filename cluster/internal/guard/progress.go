@@ -20,7 +20,7 @@ import (
 )
 
 // errRolledBack means that a data directory lacks entries that the node is known to have had.
-var errRolledBack = errors.New("the data directory was turned back in time")
+var errRolledBack = errors.New("the data directory was rolled back to an older state")
 
 // Progress remembers the highest term and applied index that each other member has reported. Both
 // were on that member's disk (rule E3). If a member starts with less, its directory was replaced by
@@ -139,7 +139,8 @@ func (g *Guard) RefuseOlderData() error {
 		knownTerm = max(knownTerm, list[0].Term)
 	}
 	if last < known || term < knownTerm {
-		return fmt.Errorf("%w: %s ends with entry %d of term %d, and this node had come to entry %d and term %d. Raft's files were lost, or older ones put in their place; %s",
+		return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but this node had already reached entry %d, "+
+			"term %d. Raft's files were lost or replaced by older ones; %s",
 			errRolledBack, g.core.Options.DataDir, last, term, known, knownTerm, g.core.ComeBack())
 	}
 	if last == 0 {
@@ -172,6 +173,7 @@ func (g *Guard) checkProgress(r *clusterpb.ProbeReply, last, term uint64) error 
 	if cluster, _ := g.core.Identity.Cluster(); r.Cluster != cluster || r.SeenIndex <= last && r.SeenTerm <= term {
 		return nil
 	}
-	return fmt.Errorf("%w: %s ends with entry %d and term %d, and node %s saw this node at entry %d and term %d. An older copy was put in its place, or its disk lost what it had "+
-		"called written; %s", errRolledBack, g.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, g.core.ComeBack())
+	return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but node %s saw this node at entry %d, term %d. "+
+		"The directory was replaced by an older copy, or the disk lost synced writes; %s",
+		errRolledBack, g.core.Options.DataDir, last, term, r.Node, r.SeenIndex, r.SeenTerm, g.core.ComeBack())
 }

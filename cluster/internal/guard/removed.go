@@ -40,10 +40,12 @@ func (g *Guard) refuseBarred(node string) {
 		return
 	}
 	if g.core.Identity.Dropped(node) {
-		g.core.Log.Error("a member that the recovery left behind runs again; wipe its data directory, start it and run `licet cluster replace`", "node", node)
+		g.core.Log.Error("a member that was dropped by a recovery is running again; "+
+			"wipe its data directory, start it and run `licet cluster replace`", "node", node)
 		return
 	}
-	g.core.Log.Warn("a node that was removed from the cluster, or replaced, is ignored; if it does not stop by itself, its certificate may be stolen", "node", node)
+	g.core.Log.Warn("ignoring a node that was removed from the cluster or replaced; "+
+		"if it does not stop by itself, its certificate may have been stolen", "node", node)
 }
 
 // AdmitCalls is a gRPC interceptor that refuses barred nodes. They may still call Probe and Join,
@@ -53,11 +55,15 @@ func (g *Guard) AdmitCalls(ctx context.Context, request any, info *grpc.UnarySer
 	open := info.FullMethod == clusterpb.Node_Probe_FullMethodName || info.FullMethod == clusterpb.Node_Join_FullMethodName
 	if !open && info.FullMethod != clusterpb.Node_HandOverSeats_FullMethodName && g.core.Identity.Barred(caller) {
 		g.refuseBarred(caller)
-		return nil, status.Errorf(codes.PermissionDenied, "node %s is no longer a member, says node %s; to come back, wipe its data, start it and run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
+		return nil, status.Errorf(codes.PermissionDenied,
+			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
+				"run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
 	}
 	own, _ := g.core.Identity.Cluster()
 	if theirs := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader); !open && info.FullMethod != clusterpb.Node_Promise_FullMethodName && len(theirs) > 0 && identity.OtherCluster(own, theirs[0]) {
-		return nil, status.Errorf(codes.PermissionDenied, "node %s belongs to cluster %s, and node %s to %s", caller, theirs[0], g.core.Options.ID, own)
+		return nil, status.Errorf(codes.PermissionDenied,
+			"node %s belongs to cluster %s, but node %s belongs to cluster %s",
+			caller, theirs[0], g.core.Options.ID, own)
 	}
 	return handle(ctx, request)
 }

@@ -59,16 +59,18 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	first := g.waitsFor()
 	switch own := g.core.Identity.Admission(); {
 	case g.core.Blank():
-		g.core.Log.Debug("Raft messages are ignored before this node belongs to a cluster", "from", node)
+		g.core.Log.Debug("ignoring Raft messages until this node belongs to a cluster", "from", node)
 		g.Outsiders.Called(node, "")
 	case identity.OtherCluster(cluster, theirs), theirs == "" && g.Outsiders.isForeign(node):
-		g.core.Log.Debug("Raft messages from another cluster are ignored", "from", node, "its_cluster", theirs)
+		g.core.Log.Debug("ignoring Raft messages from another cluster", "from", node, "its_cluster", theirs)
 	case first != "" && node != first:
-		g.core.Log.Debug("Raft messages are ignored before the node with the longest log leads", "from", node, "longest_log", first)
+		g.core.Log.Debug("ignoring Raft messages until the node with the longest log is the leader",
+			"from", node, "longest_log", first)
 	case g.core.Identity.Barred(node), from < g.core.AdmissionOf(node):
 		g.refuseBarred(node)
 	case to != own:
-		g.core.Log.Debug("Raft messages for another admission of this node are ignored", "from", node, "means", to, "own", own)
+		g.core.Log.Debug("ignoring Raft messages meant for another node with this node's id",
+			"from", node, "means", to, "own", own)
 	default:
 		return true
 	}
@@ -82,7 +84,8 @@ func (g *Guard) wasReplaced(r *clusterpb.ProbeReply) error {
 	if own := g.core.Identity.Admission(); cluster == "" || r.Cluster != cluster || r.CallerAdmission <= own {
 		return nil
 	}
-	return fmt.Errorf("node %s was replaced, says node %s: another disk has taken the place of this one. To use this one, %s: %w",
+	return fmt.Errorf("node %s was replaced, according to node %s: a node with another data directory now has its "+
+		"id. To use this machine again, %s: %w",
 		g.core.Options.ID, r.Node, g.core.ComeBack(), identity.ErrNotMember)
 }
 

@@ -68,6 +68,7 @@ func (k *Keeper) erase(ctx context.Context, node Node, v *fsm.View, yield func()
 		return err
 	}
 	k.history.erased.Store(index)
-	node.Log.Info("old history and forgotten names are erased from this node", "index", index, "deleted_up_to_row", cut)
+	node.Log.Info("erased expired history and the data of erased people from this node",
+		"index", index, "deleted_up_to_row", cut)
 	return nil
 }

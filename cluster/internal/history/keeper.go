@@ -104,14 +104,15 @@ func openKeeper(o audit.Options, log hclog.Logger, fail func(error)) (*Keeper, e
 	o.Broken = h.broken.Store
 	files, repairs, err := audit.Open(o)
 	if err != nil {
-		return nil, fmt.Errorf("the audit trail: %w", err)
+		return nil, fmt.Errorf("can't open the audit trail: %w", err)
 	}
 	for _, r := range repairs {
 		if r.Aside == "" {
-			log.Info("a write to the audit trail was cut off; the row is written again", "file", r.File, "bytes", r.Cut)
+			log.Info("the last write to the audit trail was incomplete; writing the entry again",
+				"file", r.File, "bytes", r.Cut)
 			continue
 		}
-		log.Error("the audit trail was damaged; its rows are taken from the state, where it still has them",
+		log.Error("the audit trail was damaged; restoring the entries that the node's state still has",
 			"file", r.File, "bytes", r.Cut, "reason", r.Reason, "copy", r.Aside)
 	}
 	k := &Keeper{
@@ -182,7 +183,8 @@ func (k *Keeper) write() {
 	}
 	gap, err := k.files.Append(v)
 	if gap != nil {
-		k.log.Warn("this node never had a part of the audit trail: it took a snapshot instead; other nodes have it", "from", gap.From, "to", gap.To)
+		k.log.Warn("this node's audit trail has a gap because the node caught up from a snapshot; "+
+			"other nodes have the missing entries", "from", gap.From, "to", gap.To)
 	}
 	if k.failed(err) {
 		return
@@ -253,7 +255,7 @@ func (k *Keeper) failed(err error) bool {
 	if err == nil {
 		return false
 	}
-	err = fmt.Errorf("the audit trail can't be written: %w; %s", err, raftstore.Remedy(err))
+	err = fmt.Errorf("can't write the audit trail: %w; %s", err, raftstore.Remedy(err))
 	k.mu.Lock()
 	first := k.err == nil
 	k.err = errors.Join(k.err, err)

@@ -140,7 +140,7 @@ func TestTrailErrorsEndTheNode(t *testing.T) {
 				t.Errorf("%s: %v", name, waiting[name])
 			}
 		}
-		if !errors.Is(*failed, os.ErrNotExist) || fmt.Sprint(*failed)[:len("the audit trail can't be written")] != "the audit trail can't be written" {
+		if !errors.Is(*failed, os.ErrNotExist) || fmt.Sprint(*failed)[:len("can't write the audit trail")] != "can't write the audit trail" {
 			t.Errorf("the node was told %v", *failed)
 		}
 		if err := k.Keep(w.entry(time.Second, 1)); !errors.Is(err, os.ErrNotExist) {

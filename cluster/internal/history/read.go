@@ -21,7 +21,7 @@ func (k *Keeper) Rows(ctx context.Context, v *fsm.View, after uint64, limit int)
 	}
 	rows, err := audit.Rows(k.dir, after, limit)
 	if err != nil {
-		return nil, fmt.Errorf("the audit trail can't be read: %w", err)
+		return nil, fmt.Errorf("can't read the audit trail: %w", err)
 	}
 	first := oldest
 	for i, row := range rows {

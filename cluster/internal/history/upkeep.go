@@ -98,7 +98,8 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			pause = busyTick
 		}
 		if err != nil && ctx.Err() == nil && !node.Stopping() {
-			node.Log.Warn("history could not be counted, saved, packed or erased yet", "reason", err)
+			node.Log.Warn("audit trail maintenance (statistics, compaction or erasure) failed; will retry",
+				"reason", err)
 			pace.Sleep(ctx, historyRetry)
 		}
 	}

@@ -90,10 +90,12 @@ func (i *Identity) MayVote() error {
 	case i.is.Left && i.is.Yielded != "":
 		return fmt.Errorf("%s: %w", strings.TrimSuffix(i.is.Yielded, ": "+ErrNotMember.Error()), ErrNotMember)
 	case i.is.Left:
-		return fmt.Errorf("node %q left its cluster or was removed from it; to come back, %s: %w", node, ComeBack(node, i.dir), ErrNotMember)
+		return fmt.Errorf("node %q left its cluster or was removed from it; to rejoin, %s: %w",
+			node, ComeBack(node, i.dir), ErrNotMember)
 	case i.is.Directory != i.inode:
-		return fmt.Errorf("data directory %s is a copy of another one; two nodes with one past would break the cluster. "+
-			"Start the original. If it is gone, set cluster.rejoin to true and start the node. If the others still have a leader, also run `licet cluster replace %s`", i.dir, node)
+		return fmt.Errorf("data directory %s is a copy of another one, and running both would corrupt the cluster. "+
+			"Start the node with the original directory. If the original is gone, set cluster.rejoin to true and "+
+			"start the node. If the other nodes still have a leader, also run `licet cluster replace %s`", i.dir, node)
 	}
 	return nil
 }
@@ -161,7 +163,9 @@ func (i *Identity) load(node string) error {
 // owner of that data is unknown.
 func (i *Identity) create(node string, inode uint64) error {
 	if _, err := os.Stat(filepath.Join(i.dir, raftstore.File)); err == nil {
-		return fmt.Errorf("data directory %s has a log but no %s; it is not whole, restore it or wipe it", i.dir, File)
+		return fmt.Errorf(
+			"data directory %s is incomplete: it has a Raft log but no %s; restore the directory or wipe it",
+			i.dir, File)
 	}
 	i.is = Document{Node: node, Directory: inode}
 	return i.save()

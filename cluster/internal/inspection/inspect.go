@@ -25,7 +25,7 @@ var (
 	// ErrNoData means that the directory is not a node's data directory.
 	ErrNoData = errors.New("it is not the data directory of a node")
 	// ErrInUse means that a running node has locked the directory.
-	ErrInUse = errors.New("a running node uses it; stop the node first")
+	ErrInUse = errors.New("a running node is using it; stop the node first")
 )
 
 // Inspection describes the data directory of a stopped node.
@@ -206,7 +206,7 @@ func (i *Inspection) restored(dir string) (*fsm.State, uint64, error) {
 		return state, f.Index, err
 	}
 	if len(i.Snapshots) > 0 {
-		return nil, 0, fmt.Errorf("none of the snapshots is whole: %s: %s", i.Snapshots[0].ID, i.Snapshots[0].Fault)
+		return nil, 0, fmt.Errorf("none of the snapshots is intact: %s: %s", i.Snapshots[0].ID, i.Snapshots[0].Fault)
 	}
 	return fsm.New(), 0, nil
 }

@@ -59,12 +59,13 @@ func (j *Joiner) Form(ctx context.Context) {
 		case state != "" || founders == nil:
 			complete = time.Time{}
 		case complete.IsZero() && j.core.Options.FoundAfter > 0:
-			complete, state = j.core.Clock.Steady(), "all expected nodes are there and have no data; listening for an existing cluster"
+			complete, state = j.core.Clock.Steady(),
+				"all expected nodes are reachable and have no data; checking for an existing cluster"
 		case j.core.Clock.Since(complete) >= j.core.Options.FoundAfter:
 			state = j.foundIfLowest(ctx, founders)
 		}
 		if state != said && state != "" {
-			j.core.Log.Info("forming", "state", state)
+			j.core.Log.Info("looking for a cluster", "state", state)
 			said = state
 		}
 		if !pace.Sleep(ctx, formEvery) {
@@ -94,16 +95,17 @@ func (j *Joiner) formOnce(ctx context.Context) (founders []*clusterpb.ProbeReply
 	case j.calledByCluster() != "":
 		return nil, j.calledByCluster()
 	case j.core.Options.Expect == 0:
-		return nil, "waiting for a cluster to join; with cluster.expect 0 this node founds none"
+		return nil, "waiting for a cluster to join; this node won't create one, because cluster.expect is 0"
 	case j.core.Options.Nonvoter:
-		return nil, "waiting for a cluster to join; a node that never votes can't found one"
+		return nil, "waiting for a cluster to join; a non-voting node can't create one"
 	}
 	if len(quiet) > 0 {
 		// A silent peer may already belong to a cluster, so don't found one.
-		return nil, fmt.Sprintf("%d of %d peers answer; waiting for %s", len(addresses)-len(quiet), len(addresses), strings.Join(quiet, ", "))
+		return nil, fmt.Sprintf("%d of %d peers are reachable; waiting for %s",
+			len(addresses)-len(quiet), len(addresses), strings.Join(quiet, ", "))
 	}
 	if len(fresh)+1 < j.core.Options.Expect {
-		return nil, fmt.Sprintf("%d of %d expected nodes are there", len(fresh)+1, j.core.Options.Expect)
+		return nil, fmt.Sprintf("%d of %d expected nodes are reachable", len(fresh)+1, j.core.Options.Expect)
 	}
 	return append([]*clusterpb.ProbeReply{}, fresh...), ""
 }
@@ -128,8 +130,9 @@ func (j *Joiner) calledByCluster() string {
 	if len(callers) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("node %s founds no cluster, because an existing one called it (%s). To join that one, name its nodes in cluster.peers. "+
-		"To found a new one, turn them off and restart this node", j.core.Options.ID, strings.Join(callers, ", "))
+	return fmt.Sprintf("node %s won't create a cluster, because nodes of an existing cluster have contacted it (%s). "+
+		"To join that cluster, list its nodes in cluster.peers. To create a new one, shut those nodes down and "+
+		"restart this node", j.core.Options.ID, strings.Join(callers, ", "))
 }
 
 // classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster.
@@ -141,16 +144,20 @@ func (j *Joiner) classifyPeers(answers map[string]peers.Probed) (fresh []*cluste
 		case r.Node == j.core.Options.ID && r.Address == j.core.Options.Advertise:
 			// This is the node itself, reached through another name for its address.
 		case r.Node == j.core.Options.ID:
-			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; ids must differ", r.Node, address)
+			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
+				r.Node, address)
 		case r.Formed && formed != nil && formed.Reply.Cluster != r.Cluster:
-			return nil, nil, fmt.Sprintf("%s belongs to cluster %s and %s to %s; name peers of one cluster only",
+			return nil, nil, fmt.Sprintf("%s belongs to cluster %s, but %s belongs to cluster %s; "+
+				"list only nodes of one cluster in cluster.peers",
 				formed.Reply.Node, formed.Reply.Cluster, r.Node, r.Cluster)
 		case r.Formed:
 			formed = recoveredLast(formed, &a)
 		case r.Nonvoter || r.Expect == 0 || j.core.Options.Expect == 0:
 			// Such a node waits for a cluster and takes no part in founding it.
 		case int(r.Expect) != j.core.Options.Expect:
-			conflict = fmt.Sprintf("%s expects %d nodes, this one %d; they must agree", r.Node, r.Expect, j.core.Options.Expect)
+			conflict = fmt.Sprintf(
+				"%s expects %d nodes, but this node expects %d; set cluster.expect to the same value on both",
+				r.Node, r.Expect, j.core.Options.Expect)
 		default:
 			fresh = append(fresh, r)
 		}
@@ -180,10 +187,10 @@ func (j *Joiner) foundIfLowest(ctx context.Context, fresh []*clusterpb.ProbeRepl
 	slices.SortFunc(fresh, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
 	others := fresh[:j.core.Options.Expect-1]
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
-		return "waiting for " + others[0].Node + " to found the cluster"
+		return "waiting for " + others[0].Node + " to create the cluster"
 	}
 	if err := j.found(ctx, others); err != nil {
-		return "the cluster can't be founded yet: " + err.Error()
+		return "can't create the cluster yet: " + err.Error()
 	}
 	return ""
 }
@@ -197,7 +204,7 @@ func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) erro
 	signing := j.core.Identity.SigningKeys()
 	switch {
 	case founder != "" && founder != j.core.Options.ID:
-		return fmt.Errorf("this node is promised to %s", founder)
+		return fmt.Errorf("this node has already agreed to join the cluster that %s is creating", founder)
 	case founder == "" || signing.Private == nil:
 		var err error
 		if cluster, signing, err = newCluster(signing); err != nil {
@@ -219,7 +226,7 @@ func (j *Joiner) found(ctx context.Context, others []*clusterpb.ProbeReply) erro
 		id, address := core.RaftServer(other.Node, other.Address, 0)
 		servers = append(servers, raft.Server{ID: id, Address: address})
 	}
-	j.core.Log.Info("founding", "cluster", cluster, "nodes", len(servers))
+	j.core.Log.Info("creating the cluster", "cluster", cluster, "nodes", len(servers))
 	return j.core.Raft.BootstrapCluster(raft.Configuration{Servers: servers}).Error()
 }
 
@@ -247,7 +254,7 @@ func (j *Joiner) ResumeFounding() error {
 	if err != nil || term != 1 || voted != 0 || last != 0 || len(list) != 0 {
 		return err
 	}
-	j.core.Log.Info("founding was interrupted and begins again")
+	j.core.Log.Info("creating the cluster was interrupted; starting again")
 	return j.core.Store.SetUint64([]byte(core.CurrentTerm), 0)
 }
 
@@ -280,7 +287,7 @@ func (j *Joiner) gather(ctx context.Context, other *clusterpb.ProbeReply, cluste
 	defer cancel()
 	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, SigningKey: key})
 	if err != nil {
-		return fmt.Errorf("node %s did not promise itself: %w", other.Node, err)
+		return fmt.Errorf("node %s did not agree to join the new cluster: %w", other.Node, err)
 	}
 	if !reply.Promised {
 		return fmt.Errorf("%s", reply.Reason)
@@ -292,7 +299,7 @@ func (j *Joiner) gather(ctx context.Context, other *clusterpb.ProbeReply, cluste
 // reached, its promise stays for this founder's next attempt.
 func (j *Joiner) release(ctx context.Context, others []*clusterpb.ProbeReply, cluster string) {
 	if err := j.core.Identity.Release(cluster); err != nil {
-		j.core.Log.Error("the promise could not be taken back", "reason", err)
+		j.core.Log.Error("failed to cancel the attempt to create a cluster", "reason", err)
 		return
 	}
 	for _, other := range others {
@@ -302,7 +309,8 @@ func (j *Joiner) release(ctx context.Context, others []*clusterpb.ProbeReply, cl
 		}
 		ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
 		if _, err := client.Promise(ctx, &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, Release: true}); err != nil {
-			j.core.Log.Debug("a promise was not taken back", "node", other.Node, "reason", err)
+			j.core.Log.Debug("failed to tell a node that the attempt to create a cluster was cancelled",
+				"node", other.Node, "reason", err)
 		}
 		cancel()
 	}
@@ -314,16 +322,20 @@ func (j *Joiner) ServePromise(ctx context.Context, request *clusterpb.PromiseReq
 	j.forming.Lock()
 	defer j.forming.Unlock()
 	if caller, ok := transport.PeerNode(ctx); !ok || caller != request.Founder {
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s asks in the name of %s", caller, request.Founder)}, nil
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s sent a request on behalf of node %s",
+			caller, request.Founder)}, nil
 	}
 	cluster, founder := j.core.Identity.Cluster()
 	switch {
 	case j.core.Formed():
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s has data of cluster %s", j.core.Options.ID, cluster)}, nil
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s already has data of cluster %s",
+			j.core.Options.ID, cluster)}, nil
 	case j.core.Options.Expect == 0:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s only joins clusters", j.core.Options.ID)}, nil
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf(
+			"node %s only joins existing clusters, because its cluster.expect is 0", j.core.Options.ID)}, nil
 	case founder != "" && founder != request.Founder:
-		return &clusterpb.PromiseReply{Reason: fmt.Sprintf("node %s is promised to %s", j.core.Options.ID, founder)}, nil
+		return &clusterpb.PromiseReply{Reason: fmt.Sprintf(
+			"node %s has already agreed to join the cluster that %s is creating", j.core.Options.ID, founder)}, nil
 	case request.Release:
 		return &clusterpb.PromiseReply{}, j.core.Identity.Release(request.Cluster)
 	case j.calledByCluster() != "":

@@ -19,10 +19,13 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 		return bound
 	}
 	if a.Reply.Member && a.Reply.LeaderAddress == "" {
-		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady, "Node %s is a member of this cluster, which has no leader now, and has lost its data.", j.core.Options.ID), "Start the other nodes, then bring it back")
+		_ = j.guard.NoteLost(failure.Errorf(failure.NotReady,
+			"Node %s is a member of this cluster but has lost its data, and the cluster currently has no leader.",
+			j.core.Options.ID),
+			"Start the other nodes, then add this node again")
 	}
 	if a.Reply.LeaderAddress == "" {
-		return fmt.Sprintf("cluster %s has no leader now", a.Reply.Cluster)
+		return fmt.Sprintf("cluster %s currently has no leader", a.Reply.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(ctx, core.MemberTimeout)
 	defer cancel()
@@ -40,7 +43,7 @@ func (j *Joiner) join(ctx context.Context, a peers.Probed) string {
 	case fault.Kind == failure.NotLeader, fault.Kind == failure.NumberOffered:
 		return "looking for the leader of cluster " + a.Reply.Cluster
 	case reply.Lost:
-		fault = j.guard.NoteLost(fault, "Bring it back as a new member")
+		fault = j.guard.NoteLost(fault, "Add the node again as a new member")
 		fallthrough
 	default:
 		return "joining: " + fault.Error() + " " + fault.Next()
@@ -67,9 +70,10 @@ func (j *Joiner) boundTo(a peers.Probed) string {
 	case cluster == "":
 		return ""
 	case cluster != a.Reply.Cluster:
-		return fmt.Sprintf("this node is promised to cluster %s, but %s belongs to %s; wipe its data directory to join that one", cluster, a.Reply.Node, a.Reply.Cluster)
+		return fmt.Sprintf("this node has already agreed to join cluster %s, but %s belongs to cluster %s; "+
+			"to join the latter, wipe this node's data directory", cluster, a.Reply.Node, a.Reply.Cluster)
 	case founder == j.core.Options.ID:
-		return fmt.Sprintf("cluster %s has gone on without this founder's data; %s", cluster, j.core.ComeBack())
+		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s", cluster, j.core.ComeBack())
 	default:
 		return "waiting for the log of cluster " + cluster
 	}
@@ -111,6 +115,7 @@ func (j *Joiner) JoinAgain() {
 	answers := j.core.Peers.Probe(ctx, j.guard.Known(), j.core.ProbeRequest())
 	cancel()
 	if _, formed, conflict := j.classifyPeers(answers); formed != nil && conflict == "" {
-		j.core.Log.Info("joining again, as the leader that took this node in has not answered", "state", j.join(j.core.Ctx, *formed))
+		j.core.Log.Info("joining again, because the leader that added this node did not respond",
+			"state", j.join(j.core.Ctx, *formed))
 	}
 }

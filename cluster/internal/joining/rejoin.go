@@ -54,7 +54,8 @@ func (j *Joiner) Rejoin() (err error) {
 		return fmt.Errorf("node %s can't rejoin, and %s is unchanged: %w", o.ID, o.DataDir, err)
 	}
 	if resumed != nil {
-		j.core.Log.Info("most voters were moved, and go on with their data", "longest_log", resumed.First)
+		j.core.Log.Info("most voting nodes were moved; continuing with their existing data",
+			"longest_log", resumed.First)
 		j.guard.Resume(resumed)
 		return own.Claim()
 	}
@@ -141,8 +142,10 @@ func noLeaderFor(missing []string) error {
 	if len(missing) == 0 {
 		return errors.New("the other nodes have no leader; start them")
 	}
-	return fmt.Errorf("the other nodes have no leader, and it has no answer from %s. If most directories were moved, start all voters within %s, "+
-		"with cluster.rejoin on each copy. If a voter is gone for good, run `licet cluster recover` on the node with the longest log",
+	return fmt.Errorf("the other nodes have no leader, and there is no response from %s. "+
+		"If most data directories were moved, start all voting nodes within %s, with cluster.rejoin set on each "+
+		"moved node. If a voting node is permanently lost, run `licet cluster recover` on the node with the longest "+
+		"log",
 		strings.Join(missing, ", "), rejoinWithin)
 }
 
@@ -157,7 +160,7 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 		switch r := a.Reply; {
 		case r.Cluster != cluster:
 		case r.Node == j.core.Options.ID:
-			return nil, fmt.Errorf("the original still answers at %s; stop it there", a.Address)
+			return nil, fmt.Errorf("the original node is still running at %s; stop it first", a.Address)
 		case r.Recovery.GetAtMs() < latest && own.Dropped(r.Node):
 			// Ignore a node that a recovery left behind.
 		case r.Leads:
@@ -172,20 +175,26 @@ func (j *Joiner) findLeader(others *peers.Pool, own *identity.Identity, addresse
 // mayGiveUp returns an error if deleting this node's log could lose writes or lead to a second
 // cluster. An elected leader has every acknowledged write, but a recovered one may not.
 func (j *Joiner) mayGiveUp(own *identity.Identity, end identity.Position, leader *clusterpb.ProbeReply) error {
-	const choose = "To keep this log, stop the cluster and run `licet cluster recover` here. To give it up"
+	const choose = "To keep this node's log, stop the cluster and run `licet cluster recover` here. To discard it"
 	ours, theirs := own.Recovery(), identity.RecoveryOf(leader.Recovery)
 	forked := theirs.AtMs > ours.AtMs && !(leader.Member && leader.CallerAdmission == own.Admission())
 	switch {
 	case forked && (theirs.AfterMs != ours.AtMs || theirs.End.Index == 0 || end == unreadable) && end.Index != 0:
-		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this one, which may have more. %s, %s: %w", choose, j.core.ComeBack(), identity.ErrNotMember)
+		return fmt.Errorf("the cluster was recovered from a log that can't be compared with this node's log, which "+
+			"may contain additional writes. %s, %s: %w", choose, j.core.ComeBack(), identity.ErrNotMember)
 	case forked && end.Compare(theirs.End) > 0:
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and the recovered one ended with %s. %s, %s: %w", end, theirs.End, choose, j.core.ComeBack(), identity.ErrNotMember)
+		return fmt.Errorf(
+			"this node's log is ahead of the cluster's: it ends at %s, but the recovered log ended at %s. %s, %s: %w",
+			end, theirs.End, choose, j.core.ComeBack(), identity.ErrNotMember)
 	case !forked && end.Compare(identity.Position{Term: leader.LastTerm, Index: leader.LastIndex}) > 0:
 		// That leader may be out of date, so this error lets the node ask again.
-		return fmt.Errorf("it has more than the cluster: its log ends with %s, and node %s leads term %d at entry %d. %s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.ComeBack())
+		return fmt.Errorf(
+			"this node's log is ahead of the cluster's: it ends at %s, but leader %s is in term %d at entry %d. "+
+				"%s, %s", end, leader.Node, leader.LastTerm, leader.LastIndex, choose, j.core.ComeBack())
 	}
 	if j.core.Options.Expect == 1 {
-		return errors.New("with cluster.expect 1 it could found another cluster; expect 3, and name the others in cluster.peers")
+		return errors.New("with cluster.expect set to 1, the node could create a second cluster; " +
+			"set it to 3, and list the other nodes in cluster.peers")
 	}
 	return nil
 }
@@ -195,9 +204,12 @@ func (j *Joiner) resignAt(ctx context.Context, others *peers.Pool, leader *clust
 	case !leader.Member:
 		return nil
 	case leader.CallerAdmission != admission:
-		return fmt.Errorf("another disk has taken the place of this one, says node %s: %w", leader.Node, identity.ErrNotMember)
+		return fmt.Errorf("a node with another data directory has replaced this one, according to node %s: %w",
+			leader.Node, identity.ErrNotMember)
 	case !leader.Admissions:
-		return fmt.Errorf("node %s leads with version %s, which can't readmit a node under its name; upgrade it", leader.Node, leader.Version)
+		return fmt.Errorf(
+			"the leader %s runs version %s, which can't add a node again under the same id; upgrade the leader",
+			leader.Node, leader.Version)
 	}
 	fault := peers.Call(ctx, others, peers.Peer{Address: leader.Address, ID: leader.Node}, func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{Node: j.core.Options.ID, Actor: j.core.Self().Actor(), Principal: rights.PrincipalProto(j.core.Self())})

@@ -84,7 +84,7 @@ func (c *waitingCopy) ask(ctx context.Context, others *peers.Pool, addresses []s
 // voters that haven't answered, if any.
 func (c *waitingCopy) decide(answers map[string]*clusterpb.CompareLogsReply) (decided *guard.Resumption, missing []string) {
 	if answers[c.own.Node()].GetCopy() != c.number {
-		return nil, []string{c.own.Node() + " (it runs twice)"}
+		return nil, []string{c.own.Node() + " (it is running twice)"}
 	}
 	led := false
 	for _, r := range answers {

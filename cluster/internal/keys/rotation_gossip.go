@@ -98,7 +98,8 @@ func (ks *Keys) OpenKeyring() error {
 			return raftstore.Advise(err)
 		}
 		if superseded {
-			ks.core.Log.Info("the gossip key was rotated: gossip.key_file is not used any more", "key", gossip.Describe(keys.Current()).Primary)
+			ks.core.Log.Info("gossip.key_file is no longer used, because the gossip key was rotated",
+				"key", gossip.Describe(keys.Current()).Primary)
 		}
 		ks.Keyring = keys
 	}
@@ -119,7 +120,8 @@ func (ks *Keys) RotateFor(ctx context.Context, who fsm.Principal) (*clusterpb.Ro
 		return nil, err
 	}
 	if ks.Keyring == nil {
-		return nil, failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted, so it has no key to rotate.", ks.core.Options.ID)
+		return nil, failure.Errorf(failure.GossipPlain,
+			"Gossip is not encrypted on node %s, so there is no key to rotate.", ks.core.Options.ID)
 	}
 	ks.rotating.Lock()
 	defer ks.rotating.Unlock()
@@ -150,7 +152,9 @@ func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyri
 		case err != nil:
 			fault = failure.Errorf(failure.RotationIncomplete, "%v.", err)
 		case !done:
-			fault = failure.Errorf(failure.RotationIncomplete, "Node %s has generation %d already; another rotation is going on.", ks.core.Options.ID, before.Generation)
+			fault = failure.Errorf(failure.RotationIncomplete,
+				"Node %s already has key generation %d; another rotation is in progress.",
+				ks.core.Options.ID, before.Generation)
 		case before.Primary != gossip.KeyID(request.Keyring.Primary):
 			ks.core.Log.Info("gossip key changed", "key", gossip.KeyID(request.Keyring.Primary), "generation", request.Keyring.Generation, "from", caller)
 		}
@@ -163,7 +167,7 @@ func (ks *Keys) keyringFault(ctx context.Context) *failure.Error {
 		return fault
 	}
 	if ks.Keyring == nil {
-		return failure.Errorf(failure.GossipPlain, "Gossip of node %s is not encrypted.", ks.core.Options.ID)
+		return failure.Errorf(failure.GossipPlain, "Gossip is not encrypted on node %s.", ks.core.Options.ID)
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func (ks *Keys) RotateSigningHere(ctx context.Context, who fsm.Principal, reques
 	defer ks.rotating.Unlock()
 	term := ks.core.LeadsTerm.Load()
 	if term == 0 {
-		return nil, failure.Errorf(failure.NotLeader, "Node %s does not lead.", ks.core.Options.ID)
+		return nil, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ks.core.Options.ID)
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
 	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
@@ -106,7 +106,7 @@ func (ks *Keys) RotateSigningHere(ctx context.Context, who fsm.Principal, reques
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, failure.Errorf(failure.StorageFailed, "No key could be made: %v.", err)
+		return nil, failure.Errorf(failure.StorageFailed, "Failed to generate a key: %v.", err)
 	}
 	command, fault := ks.signingKeyCommand(key, who, requestID)
 	if fault != nil {
@@ -185,7 +185,7 @@ func (ks *Keys) WatchSigningKeys() {
 			return
 		}
 		if len(forgotten) > 0 {
-			ks.core.Log.Info("former signing keys forgotten", "keys", forgotten)
+			ks.core.Log.Info("deleted previous signing keys", "keys", forgotten)
 		}
 	}
 }

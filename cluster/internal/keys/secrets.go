@@ -17,7 +17,7 @@ func (ks *Keys) ServePutSecrets(ctx context.Context, request *clusterpb.PutSecre
 	}
 	files := ks.core.Options.Files
 	if files == nil {
-		return nil, errors.New("the node has no files with secrets")
+		return nil, errors.New("the node has no secret files")
 	}
 	caller, _ := transport.PeerNode(ctx)
 	if len(request.Files) > 0 {

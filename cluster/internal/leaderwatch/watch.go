@@ -184,7 +184,9 @@ func (w *Watch) Wait(ctx context.Context, changed <-chan struct{}) *failure.Erro
 		return failure.CutOff(w.Site, gone)
 	}
 	if gone > w.patience {
-		return failure.Errorf(failure.NoLeader, "This node has known no leader for %s: it is cut off from the majority, or there is none.",
+		return failure.Errorf(failure.NoLeader,
+			"This node has had no leader for %s: either a network partition has isolated it, or the cluster has lost "+
+				"its quorum.",
 			gone.Round(100*time.Millisecond))
 	}
 	tick := time.NewTimer(leaderTick)

@@ -16,20 +16,22 @@ import (
 // id at the old address.
 func (ro *Roster) Move(request *clusterpb.JoinRequest) *failure.Error {
 	if ro.core.Raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID)
 	}
 	if ro.core.Identity.Barred(request.Node) {
-		return failure.Errorf(failure.MemberRefused, "Node %s was a member that was removed.", request.Node)
+		return failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
 	if own, _ := ro.core.Identity.Cluster(); own != request.Cluster {
-		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s; this is %s.", request.Node, request.Cluster, own)
+		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s, but this is cluster %s.",
+			request.Node, request.Cluster, own)
 	}
 	old, _ := ro.core.Server(request.Node)
 	if string(old.Address) == request.Address {
 		return nil
 	}
 	if request.Node != ro.core.Options.ID && ro.hasTwin(string(old.Address), request) {
-		return failure.Errorf(failure.MemberRefused, "Node %s still answers at %s; stop it there.", request.Node, old.Address)
+		return failure.Errorf(failure.MemberRefused, "Node %s is still running at %s; stop it there first.",
+			request.Node, old.Address)
 	}
 	ro.changing.Lock()
 	defer ro.changing.Unlock()
@@ -38,7 +40,7 @@ func (ro *Roster) Move(request *clusterpb.JoinRequest) *failure.Error {
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", request.Node)
 	}
 	if ro.core.AdmissionOf(request.Node) != request.Admission {
-		return failure.Errorf(failure.MemberRefused, "Another node was taken in as %s since.", request.Node)
+		return failure.Errorf(failure.MemberRefused, "Another node has since joined as %s.", request.Node)
 	}
 	if err := ro.vacate(request); err != nil {
 		return err
@@ -54,7 +56,7 @@ func (ro *Roster) Move(request *clusterpb.JoinRequest) *failure.Error {
 func (ro *Roster) checkAddress(request *clusterpb.JoinRequest) *failure.Error {
 	for _, m := range ro.core.Members() {
 		if string(m.Address) == request.Address && string(m.ID) != request.Node {
-			return failure.Errorf(failure.MemberRefused, "The address %s is that of member %s.", request.Address, m.ID)
+			return failure.Errorf(failure.MemberRefused, "The address %s belongs to member %s.", request.Address, m.ID)
 		}
 	}
 	return nil

@@ -61,13 +61,15 @@ func (ro *Roster) Remove(ctx context.Context, id string, who fsm.Principal) erro
 // asked. Errors are *Error.
 func (ro *Roster) Leave(ctx context.Context, who fsm.Principal) error {
 	if len(ro.core.Members()) < 2 {
-		return failure.Errorf(failure.MemberRefused, "Node %s is the last member; a cluster without members is lost. Stop the node instead.", ro.core.Options.ID)
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the last member, and removing it would destroy the cluster. Stop the node instead.",
+			ro.core.Options.ID)
 	}
 	if ro.core.Raft.State() == raft.Leader {
 		if err := ro.rights.MayAdminister(who); err != nil {
 			return err
 		}
-		if err := ro.TransferHere("", Handover{who.Actor(), "it leaves"}); err != nil {
+		if err := ro.TransferHere("", Handover{who.Actor(), "it is leaving the cluster"}); err != nil {
 			return err
 		}
 	}
@@ -76,7 +78,8 @@ func (ro *Roster) Leave(ctx context.Context, who fsm.Principal) error {
 	}
 	ro.core.Removed.Store(true)
 	if err := ro.core.Identity.Leave(); err != nil {
-		return fmt.Errorf("node %s left, but its data directory could not be marked: %w", ro.core.Options.ID, err)
+		return fmt.Errorf("node %s left the cluster, but failed to record that in its data directory: %w",
+			ro.core.Options.ID, err)
 	}
 	return nil
 }
@@ -93,7 +96,7 @@ func (ro *Roster) RemoveFor(who fsm.Principal, id string) *failure.Error {
 // over leadership first, so that there is a leader to answer.
 func (ro *Roster) removeHere(id, by string) *failure.Error {
 	if ro.core.Raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID)
 	}
 	ro.changing.Lock()
 	defer ro.changing.Unlock()
@@ -103,7 +106,8 @@ func (ro *Roster) removeHere(id, by string) *failure.Error {
 	case i < 0:
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
 	case id == ro.core.Options.ID:
-		return failure.Errorf(failure.MemberRefused, "Node %s leads; `licet cluster transfer` first, or let it leave.", id)
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the leader. Run `licet cluster transfer` first, or run `licet cluster leave` on that node.", id)
 	}
 	return ro.removeMember(servers[i], by)
 }
@@ -134,7 +138,9 @@ func (ro *Roster) checkQuorumWithout(id string) *failure.Error {
 			return nil
 		}
 		if look == looks || !pace.Sleep(ro.core.Ctx, ro.core.Options.HeartbeatTimeout/looks) {
-			return failure.Errorf(failure.MemberRefused, "Without %s there are %d voters, of which %d are healthy and %d are needed; bring another one up first.", id, voters, well, need)
+			return failure.Errorf(failure.MemberRefused,
+				"Removing %s would lose the quorum: of the %d remaining voting nodes, %d are healthy and %d are "+
+					"needed. Bring another node up first.", id, voters, well, need)
 		}
 	}
 }

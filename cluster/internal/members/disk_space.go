@@ -26,12 +26,13 @@ func (ro *Roster) WatchSpace() {
 		free, err := ro.core.Options.FreeSpace(ro.core.Options.DataDir)
 		switch {
 		case err != nil:
-			ro.core.Log.Debug("the free space is not known", "reason", err)
+			ro.core.Log.Debug("can't measure the free disk space", "reason", err)
 			continue
 		case free < minSpace && !low:
-			ro.core.Log.Error("the disk is almost full: make room, or the node will end", "free_bytes", free, "directory", filepath.Clean(ro.core.Options.DataDir))
+			ro.core.Log.Error("the disk is almost full; free up space, or the node will stop",
+				"free_bytes", free, "directory", filepath.Clean(ro.core.Options.DataDir))
 		case free >= minSpace && low:
-			ro.core.Log.Info("there is room on the disk again", "free_bytes", free)
+			ro.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
 		low = free < minSpace
 		if gave = gave && low; gave || !low || ro.core.Raft.State() != raft.Leader {
@@ -39,7 +40,7 @@ func (ro *Roster) WatchSpace() {
 		}
 		gave = true
 		if err := ro.TransferHere("", Handover{NodeItself(ro.core.Options.ID), "its disk is almost full"}); err != nil {
-			ro.core.Log.Warn("leadership could not be given away", "reason", err)
+			ro.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}
 }

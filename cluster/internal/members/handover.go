@@ -33,14 +33,14 @@ func (ro *Roster) TransferFor(who fsm.Principal, id string) *failure.Error {
 	if err := ro.rights.MayAdminister(who); err != nil {
 		return err
 	}
-	return ro.TransferHere(id, Handover{who.Actor(), "asked for"})
+	return ro.TransferHere(id, Handover{who.Actor(), "requested"})
 }
 
 // TransferHere hands leadership to a voter, or to the best one if id is empty. This node must be
 // the leader.
 func (ro *Roster) TransferHere(id string, why Handover) *failure.Error {
 	if ro.core.Raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID)
 	}
 	if id == ro.core.Options.ID {
 		return nil
@@ -57,7 +57,7 @@ func (ro *Roster) TransferHere(id string, why Handover) *failure.Error {
 		to, err = ro.handToBest()
 	}
 	if err != nil {
-		return failure.Errorf(failure.MemberRefused, "Leadership could not be handed over: %v.", err)
+		return failure.Errorf(failure.MemberRefused, "Failed to transfer leadership: %v.", err)
 	}
 	ro.noteHandover(to, why)
 	return nil
@@ -66,9 +66,9 @@ func (ro *Roster) TransferHere(id string, why Handover) *failure.Error {
 // noteHandover logs a leadership transfer on the former leader.
 func (ro *Roster) noteHandover(to string, why Handover) {
 	if to == "" {
-		to = "whoever has most of the log"
+		to = "the most up-to-date node"
 	}
-	ro.core.Log.Info("leadership handed over", "to", to, "by", why.By, "reason", why.Reason)
+	ro.core.Log.Info("leadership transferred", "to", to, "by", why.By, "reason", why.Reason)
 }
 
 // NodeItself returns the actor name for something that a node does on its own initiative.
@@ -137,9 +137,9 @@ func (ro *Roster) CheckClock(answers map[string]peers.Probed) bool {
 	}
 	if ro.core.Raft.State() == raft.Leader && disagree > 1+len(differences)-disagree {
 		if err := ro.AwaitTransfer(ro.core.Raft.LeadershipTransfer()); err != nil {
-			ro.core.Log.Warn("leadership could not be handed over", "reason", err)
+			ro.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {
-			ro.noteHandover("", Handover{NodeItself(ro.core.Options.ID), "its clock is not believed"})
+			ro.noteHandover("", Handover{NodeItself(ro.core.Options.ID), "its clock is not trusted"})
 		}
 	}
 	return false
@@ -150,8 +150,9 @@ func (ro *Roster) CheckClock(answers map[string]peers.Probed) bool {
 func (ro *Roster) SettleDifference() {
 	disputed, successor := ro.guard.Dispute()
 	if ro.guard.IsOdd() && successor != "" && ro.core.Raft.State() == raft.Leader {
-		if err := ro.TransferHere(successor, Handover{NodeItself(ro.core.Options.ID), "its state differs"}); err != nil {
-			ro.core.Log.Warn("leadership could not be handed over", "reason", err)
+		if err := ro.TransferHere(successor, Handover{NodeItself(ro.core.Options.ID),
+			"its state has diverged"}); err != nil {
+			ro.core.Log.Warn("failed to transfer leadership", "reason", err)
 		}
 	}
 	if disputed {

@@ -86,20 +86,24 @@ func (ro *Roster) ReplaceFor(who fsm.Principal, id string) *failure.Error {
 		return err
 	}
 	if ro.core.LeadsTerm.Load() == 0 {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID)
 	}
 	m, member := ro.core.Server(id)
 	switch {
 	case id == ro.core.Options.ID:
-		return failure.Errorf(failure.MemberRefused, "Node %s leads, so it has its data.", id)
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
 	case !member && !ro.core.Identity.Barred(id):
-		return failure.Errorf(failure.MemberNotFound, "No member has the id %q, and node %s knows of none that had it.", id, ro.core.Options.ID)
+		return failure.Errorf(failure.MemberNotFound,
+			"No member has the id %q, and node %s knows of no former member with that id.", id, ro.core.Options.ID)
 	}
 	if err := ro.checkAdmissions(id); err != nil {
 		return err
 	}
 	if member && ro.guard.Differs(ro.core.Ask(string(m.Address))) {
-		return failure.Errorf(failure.MemberRefused, "Node %s runs with other data than the cluster. Stop it, keep a copy of its data directory, wipe that, start it and repeat this.", id)
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is running with data that differs from the cluster's. "+
+				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
 	if !member || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
 		ro.replacing.want(id, replacement{by: who.Actor(), until: ro.core.Clock.Steady().Add(replaceTime)})
@@ -111,7 +115,9 @@ func (ro *Roster) ReplaceFor(who fsm.Principal, id string) *failure.Error {
 // one.
 func (ro *Roster) checkAdmissions(id string) *failure.Error {
 	if behind := ro.upgrade.VotersWithoutAdmissions(id); len(behind) > 0 {
-		return failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name before every voter can tell it from the former one; to be upgraded: %s.", id, strings.Join(behind, ", "))
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
+				"Nodes to upgrade: %s.", id, strings.Join(behind, ", "))
 	}
 	return nil
 }
@@ -136,13 +142,14 @@ func (ro *Roster) Admit(ctx context.Context, request *clusterpb.JoinRequest) (*c
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
 	}
 	if ro.core.Raft.State() != raft.Leader {
-		return refuse(failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID))
+		return refuse(failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID))
 	}
 	if request.Cluster != "" {
 		return refuse(ro.Move(request))
 	}
 	if m, member := ro.core.Server(request.Node); member && string(m.Address) != request.Address && ro.hasTwin(string(m.Address), request) {
-		return refuse(failure.Errorf(failure.MemberRefused, "Node id %s belongs to the member that answers at %s; each node needs its own.", request.Node, m.Address))
+		return refuse(failure.Errorf(failure.MemberRefused,
+			"Node id %s belongs to the member running at %s; each node needs its own id.", request.Node, m.Address))
 	}
 	v := ro.core.View()
 	signing, fault := ro.keys.SigningKey(v)
@@ -171,7 +178,7 @@ func (ro *Roster) Admit(ctx context.Context, request *clusterpb.JoinRequest) (*c
 func (ro *Roster) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *failure.Error) {
 	term := ro.core.LeadsTerm.Load()
 	if term == 0 {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead.", ro.core.Options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ro.core.Options.ID)
 	}
 	servers := ro.core.Latest()
 	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
@@ -196,7 +203,7 @@ func (ro *Roster) takeIn(request *clusterpb.JoinRequest) (number uint64, fault *
 		}
 	}
 	if ro.core.LeadsTerm.Load() != term {
-		return 0, failure.Errorf(failure.NotLeader, "Node %s does not lead any more.", ro.core.Options.ID)
+		return 0, failure.Errorf(failure.NotLeader, "Node %s is no longer the leader.", ro.core.Options.ID)
 	}
 	if fault := ro.addMember(request, number, by); fault != nil {
 		return 0, fault
@@ -226,7 +233,7 @@ func (ro *Roster) addMember(request *clusterpb.JoinRequest, number uint64, by st
 	}
 	// gofail: var afterAdmission struct{}
 	ro.replacing.forget(request.Node)
-	ro.core.Log.Info("node admitted as non-voter", "node", request.Node, "address", request.Address, "by", by)
+	ro.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", by)
 	return nil
 }
 
@@ -238,7 +245,8 @@ func (ro *Roster) mayJoin(request *clusterpb.JoinRequest, member, again bool) (b
 		fault = ro.checkAddress(request)
 	}
 	if fault != nil && fault.Kind == failure.JoinRefused {
-		ro.core.Log.Warn("a node was refused", "node", request.Node, "address", request.Address, "reason", fault)
+		ro.core.Log.Warn("rejected a node's request to join",
+			"node", request.Node, "address", request.Address, "reason", fault)
 	}
 	return by, fault
 }
@@ -254,13 +262,15 @@ func (ro *Roster) checkJoin(request *clusterpb.JoinRequest, member, again bool) 
 	by, wanted := ro.wanted(request)
 	switch {
 	case wanted && !request.Admissions:
-		return "", failure.Errorf(failure.MemberRefused, "Node %s can't come back under its name with this version of licet; upgrade it.", request.Node)
+		return "", failure.Errorf(failure.MemberRefused,
+			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
 	case wanted:
 		return by, ro.checkAdmissions(request.Node)
 	}
-	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, and has lost its data.", request.Node)
+	fault = failure.Errorf(failure.MemberRefused, "Node %s is a member of this cluster, but has lost its data.",
+		request.Node)
 	if !member {
-		fault = failure.Errorf(failure.MemberRefused, "Node %s was a member that was removed.", request.Node)
+		fault = failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
 	fault.Lost = true
 	return "", fault

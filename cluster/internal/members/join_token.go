@@ -19,7 +19,8 @@ func (ro *Roster) SignJoinToken(node string, lasts time.Duration) (token string,
 		return "", time.Time{}, fault
 	}
 	if m, member := ro.core.Server(node); member && (node == ro.core.Options.ID || ro.core.Ask(string(m.Address)).GetFormed()) {
-		return "", time.Time{}, failure.Errorf(failure.MemberRefused, "Node id %s belongs to a member that has its data; it needs no token.", node)
+		return "", time.Time{}, failure.Errorf(failure.MemberRefused,
+			"Node %s is already a member and still has its data, so it needs no join token.", node)
 	}
 	expiry = ro.core.Clock.Wall().Add(lasts).UTC().Truncate(time.Second)
 	j := &signed.JoinToken{Cluster: v.ClusterID(), Node: node, Expiry: expiry}
@@ -46,17 +47,19 @@ func (ro *Roster) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	}
 	j, err := signed.VerifyJoinToken(r.Token, ro.core.View().SigningKeys())
 	if err != nil {
-		return failure.Errorf(failure.JoinRefused, "The join token of node %s is not one of this cluster.", r.Node)
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s was not issued by this cluster.", r.Node)
 	}
 	cluster, _ := ro.core.Identity.Cluster()
 	switch {
 	case j.Cluster != cluster:
-		return failure.Errorf(failure.JoinRefused, "The join token of node %s is one of cluster %s.", r.Node, j.Cluster)
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.", r.Node, j.Cluster)
 	case j.Node != r.Node:
-		return failure.Errorf(failure.JoinRefused, "Node %s came with the join token of node %s.", r.Node, j.Node)
+		return failure.Errorf(failure.JoinRefused, "Node %s presented a join token that is for node %s.",
+			r.Node, j.Node)
 	}
 	if late := ro.core.Clock.Wall().Sub(j.Expiry); late >= 0 {
-		return failure.Errorf(failure.JoinRefused, "The join token of node %s ended %s ago.", r.Node, late.Round(time.Second))
+		return failure.Errorf(failure.JoinRefused, "The join token of node %s expired %s ago.",
+			r.Node, late.Round(time.Second))
 	}
 	return nil
 }

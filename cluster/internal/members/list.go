@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/cluster/internal/upgrade"
 )
 
 // Member describes one node of the cluster, as this node sees it.
@@ -53,7 +54,7 @@ func (m *Member) takeUpkeep(r *clusterpb.ProbeReply) {
 		}
 	}
 	if x := r.Rollback; x != nil {
-		m.Rollback = &Rollback{Version: x.Version, ClosedBy: x.ClosedBy, Closed: timeAt(x.ClosedMs)}
+		m.Rollback = &Rollback{Version: x.Version, ClosedBy: upgrade.Reword(x.ClosedBy), Closed: timeAt(x.ClosedMs)}
 	}
 }
 

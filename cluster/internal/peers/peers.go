@@ -206,7 +206,7 @@ func Call(ctx context.Context, p *Pool, leader Peer,
 		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
 	}
 	if err != nil {
-		return failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
+		return failure.Errorf(failure.OutcomeUnknown, "The leader did not respond: %s.", status.Convert(err).Message())
 	}
 	return failure.FromProto(fault)
 }

@@ -70,8 +70,8 @@ func TestProbesBelieveCertificatesOnly(t *testing.T) {
 	address := port.Addr().String()
 	for _, test := range []struct{ node, site, want string }{
 		{"lyon", "east", ""},
-		{"paris", "east", `certificate is another node's (wanted node paris)`},
-		{"lyon", "west", `certificate is for another site (wanted site west)`},
+		{"paris", "east", `certificate belongs to another node (expected node paris)`},
+		{"lyon", "west", `certificate is for another site (expected site west)`},
 	} {
 		liar.reply = &clusterpb.ProbeReply{Node: test.node, Site: test.site}
 		log.Reset()

@@ -34,11 +34,11 @@ func (r *Refusals) Add(remote net.Addr, err error) {
 		// The node is stopping, so this is not a real refusal.
 		level = hclog.Debug
 	}
-	r.log.Log(level, "connection refused", "remote", remote, "reason", err)
+	r.log.Log(level, "rejected an incoming connection", "remote", remote, "reason", err)
 }
 
 // AddOutgoing logs an outgoing connection that failed because one end didn't accept the other as a
 // node of its cluster. Use it as a transport.Refused.
 func (r *Refusals) AddOutgoing(address string, err error) {
-	r.log.Log(r.News.Level(address, err.Error()), "no connection to node", "address", address, "reason", err)
+	r.log.Log(r.News.Level(address, err.Error()), "can't connect to node", "address", address, "reason", err)
 }

@@ -186,8 +186,8 @@ func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
 	if p.node.AnswersAs(string(s.Address), string(s.ID)) {
 		return
 	}
-	p.node.Log.Warn("removing a member that is silent", "node", s.ID, "silent", silent.Round(time.Second))
+	p.node.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silent.Round(time.Second))
 	if err := p.node.Remove(string(s.ID)); err != nil {
-		p.node.Log.Warn("the silent member was not removed", "node", s.ID, "reason", err)
+		p.node.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
 	}
 }

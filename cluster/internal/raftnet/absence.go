@@ -13,7 +13,7 @@ import (
 const absenceEvery = time.Second
 
 // errAway is returned for a message that was held for an absent follower and not sent.
-var errAway = errors.New("the follower was away")
+var errAway = errors.New("the follower was unreachable")
 
 // absences tracks unreachable followers, from a failed message until the next successful heartbeat.
 // It is safe for concurrent use.

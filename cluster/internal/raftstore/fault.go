@@ -11,10 +11,12 @@ import (
 var errDamaged = errors.New("it is damaged")
 
 const (
-	makeRoom  = "the disk is full: make room, then start the node again"
-	mendMount = "the data directory can't be written: see to the disk and its mount, then start the node again"
-	raise     = "the node has run out of open files or memory: raise its limits, then start the node again"
-	replace   = "wipe the data directory, start the node and run `licet cluster replace` with its id, on a disk that is sound"
+	makeRoom  = "the disk is full: free up space, then start the node again"
+	mendMount = "the data directory is not writable: check the disk, its mount and the permissions, then start the " +
+		"node again"
+	raise   = "the node has run out of open files or memory: raise its limits, then start the node again"
+	replace = "wipe the data directory or replace the disk if it is faulty, start the node and run " +
+		"`licet cluster replace` with its id"
 )
 
 // remedies has the advice for each error of the system. A failed write comes first, because the data

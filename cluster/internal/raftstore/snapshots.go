@@ -47,7 +47,7 @@ type Snapshots struct {
 // written. It calls fail when the node must stop.
 func OpenSnapshots(dir string, log hclog.Logger, fail func(error)) (*Snapshots, error) {
 	if err := removeLeftovers(dir); err != nil {
-		return nil, fmt.Errorf("half-written files in %s: %w; %s", dir, err, Remedy(err))
+		return nil, fmt.Errorf("remove partly written files in %s: %w; %s", dir, err, Remedy(err))
 	}
 	// Raft would let others read the directory, unless the umask forbids it.
 	var files *raft.FileSnapshotStore

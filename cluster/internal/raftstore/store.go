@@ -94,7 +94,7 @@ func (s Store) Close() error {
 // Rewrite copies the database into a new file, so that deleted entries leave the disk.
 func (s Store) Rewrite() error {
 	if file, ok := s.bolt.(*boltFile); ok {
-		return s.do("write its file anew", file.rewrite)
+		return s.do("rewrite its file", file.rewrite)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func checkLength(path string) error {
 		}
 	}
 	if size := uint64(info.Size()); size < need { //nolint:gosec // G115: sizes of files and disks are below 2^63
-		return fmt.Errorf("it has %d bytes of %d", size, need)
+		return fmt.Errorf("it is truncated to %d of %d bytes", size, need)
 	}
 	return nil
 }
@@ -145,7 +145,8 @@ func checkLength(path string) error {
 // no disk (hashicorp/raft #503).
 func (s Store) do(what string, operation func() error) (err error) {
 	hung := time.AfterFunc(diskPatience, func() {
-		s.fail(fmt.Errorf("the disk did not %s within %s; see to the disk, then start the node again", what, diskPatience))
+		s.fail(fmt.Errorf("the disk did not %s within %s; check the disk, then start the node again",
+			what, diskPatience))
 	})
 	defer func() {
 		hung.Stop()
@@ -222,7 +223,7 @@ func entrySum(l *raft.Log) []byte {
 // checkEntry verifies an entry's index and checksum. Entries from older versions have no checksum.
 func checkEntry(index uint64, l *raft.Log) error {
 	if l.Index != index || len(l.Extensions) > 0 && !bytes.Equal(l.Extensions, entrySum(l)) {
-		return fmt.Errorf("%w: entry %d is not the one that was written", errDamaged, index)
+		return fmt.Errorf("%w: entry %d differs from what was written", errDamaged, index)
 	}
 	return nil
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // errDivergent explains why a node must restart before it can use the leader's snapshot.
-var errDivergent = errors.New("the log had entries that no majority ever had, and the leader's snapshot ends among them; they are gone now: start the node again")
+var errDivergent = errors.New("the log had uncommitted entries that conflict with the leader's snapshot; " +
+	"they have been removed, so start the node again")
 
 // truncateAtSnapshots removes the log entries that conflict with the newest snapshot, now and after
 // each new one.

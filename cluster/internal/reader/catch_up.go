@@ -84,14 +84,17 @@ func (rd *Reader) Behind() error {
 		if fault := rd.core.Clock.Suspect(); fault != nil {
 			return fault
 		}
-		return failure.Errorf(failure.NotReady, "Node %s was elected, and does not serve as the leader yet.", rd.core.Options.ID)
+		return failure.Errorf(failure.NotReady, "Node %s was elected leader, but is not ready to serve requests yet.",
+			rd.core.Options.ID)
 	}
 	has, last := rd.core.View().Index(), uint64(0)
 	if t := rd.core.Transport.LastAppend(); t != nil {
 		last = t.Committed
 	}
 	if last <= has {
-		return failure.Errorf(failure.NotReady, "Node %s waits for the log of leader %s.", rd.core.Options.ID, rd.core.Leader.ID())
+		return failure.Errorf(failure.NotReady, "Node %s is waiting for log entries from leader %s.",
+			rd.core.Options.ID, rd.core.Leader.ID())
 	}
-	return failure.Errorf(failure.NotReady, "Node %s catches up with leader %s: it is at entry %d of %d.", rd.core.Options.ID, rd.core.Leader.ID(), has, last)
+	return failure.Errorf(failure.NotReady, "Node %s is catching up with leader %s: it is at entry %d of %d.",
+		rd.core.Options.ID, rd.core.Leader.ID(), has, last)
 }

@@ -44,21 +44,25 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, asking str
 	askOthers := sync.OnceFunc(func() { ask(places[first:]) })
 	defer time.AfterFunc(core.Patience, askOthers).Stop()
 	ask(places[:first])
-	fault := failure.Errorf(failure.NotLeader, "The voters can't be asked whether this node still leads.")
+	fault := failure.Errorf(failure.NotLeader,
+		"This node can't reach the voting nodes to confirm that it is still the leader.")
 	for range places {
 		a := <-answers
 		switch {
 		case status.Code(a.err) == codes.Unimplemented:
 			// The voter runs an older version without Vouch, so fall back to Raft's check.
 			if err := rd.core.Raft.VerifyLeader().Error(); err != nil {
-				return failure.Errorf(failure.NotLeader, "This node does not lead any more: %v.", err)
+				return failure.Errorf(failure.NotLeader, "This node is no longer the leader: %v.", err)
 			}
 			return nil
 		case a.err != nil:
 			askOthers()
-			fault = failure.Errorf(failure.NotLeader, "The voters did not confirm that this node still leads: %s.", status.Convert(a.err).Message())
+			fault = failure.Errorf(failure.NotLeader,
+				"The voting nodes did not confirm that this node is still the leader: %s.",
+				status.Convert(a.err).Message())
 		case a.term > term:
-			return failure.Errorf(failure.NotLeader, "This node does not lead any more: there is a term %d after its own, %d.", a.term, term)
+			return failure.Errorf(failure.NotLeader,
+				"This node is no longer the leader: term %d has superseded its term %d.", a.term, term)
 		default:
 			missing--
 		}
@@ -116,7 +120,8 @@ func (rd *Reader) askTerm(ctx context.Context, place raft.ServerAddress) termRep
 // also refuses.
 func (rd *Reader) ServeVouch(_ context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {
 	if rd.core.Blank() || request.Admission != rd.core.Identity.Admission() {
-		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the one that votes", rd.core.Options.ID)
+		return nil, status.Errorf(codes.FailedPrecondition, "node %s is not the voting member with that id",
+			rd.core.Options.ID)
 	}
 	return &clusterpb.VouchReply{Term: rd.core.Raft.CurrentTerm()}, nil
 }

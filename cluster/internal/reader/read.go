@@ -137,7 +137,7 @@ func (rd *Reader) readIndex(ctx context.Context) (uint64, error) {
 				return 0, a.err
 			}
 		case <-ctx.Done():
-			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm itself in time.")
+			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm its leadership in time.")
 		case <-rd.core.Stopped:
 			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", rd.core.Options.ID)
 		}
@@ -179,7 +179,7 @@ func (rd *Reader) confirmedIndex(ctx context.Context) (uint64, *failure.Error) {
 	reply, err := client.ReadIndex(ctx, &clusterpb.ReadIndexRequest{Term: rd.core.Raft.CurrentTerm(), Admission: rd.core.Identity.Admission()})
 	if err != nil {
 		// Reads are always safe to retry.
-		return 0, failure.Errorf(failure.NotLeader, "The leader did not answer: %s.", status.Convert(err).Message())
+		return 0, failure.Errorf(failure.NotLeader, "The leader did not respond: %s.", status.Convert(err).Message())
 	}
 	return reply.Index, failure.FromProto(reply.Fault)
 }
@@ -200,7 +200,7 @@ func (rd *Reader) leaderIndex(ctx context.Context, asking string, at uint64) (ui
 	// The confirmed term must be the opened one. A node that lost leadership and was re-elected may
 	// not have applied the writes in between.
 	if term == 0 || rd.core.Raft.CurrentTerm() != term || rd.core.LeadsTerm.Load() != term {
-		return 0, failure.Errorf(failure.NotLeader, "This node does not lead.")
+		return 0, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	return index, nil
 }

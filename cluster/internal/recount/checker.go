@@ -70,7 +70,8 @@ func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 		return
 	}
 	if _, err := c.check(ctx, v); err != nil && ctx.Err() == nil {
-		c.Log.Error("this node's counts could not be checked; that is a bug, please report it", "index", v.Index(), "reason", err)
+		c.Log.Error("failed to check this node's counts; this is a bug, please report it",
+			"index", v.Index(), "reason", err)
 	}
 }
 
@@ -82,7 +83,8 @@ func (c *Checker) check(ctx context.Context, v *fsm.View) ([]string, error) {
 	}
 	if c.note(finding{v.Index(), v.CountedAt(), wrong}, time.Since(began)) {
 		c.Found()
-		c.Log.Warn("this node's counts differ from its data; the cluster counts anew, once no node runs an older version",
+		c.Log.Warn("this node's counts don't match its data; the cluster will recount as soon as no node runs an "+
+			"older version",
 			"counts", strings.Join(wrong, ", "), "index", v.Index())
 	}
 	return wrong, err
@@ -127,7 +129,8 @@ func (c *Checker) Wrong(v *fsm.View) []string {
 func (c *Checker) AllowSnapshot(v *fsm.View) error {
 	wrong, err := c.check(context.Background(), v)
 	if len(wrong) > 0 {
-		err = fmt.Errorf("the snapshot waits until the cluster has counted anew; these counts are wrong: %s", strings.Join(wrong, ", "))
+		err = fmt.Errorf("snapshots are paused until the cluster has recounted; these counts are wrong: %s",
+			strings.Join(wrong, ", "))
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

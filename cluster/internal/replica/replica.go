@@ -188,7 +188,8 @@ func (r *Replica) Wait(ctx context.Context, index uint64) (*fsm.View, error) {
 	case <-done:
 		return r.view.Load(), nil
 	case <-ctx.Done():
-		return nil, failure.Errorf(failure.IndexTimeout, "This node is at index %d; index %d was not reached in time.", r.view.Load().Index(), index)
+		return nil, failure.Errorf(failure.IndexTimeout,
+			"This node is at index %d, and did not reach index %d in time.", r.view.Load().Index(), index)
 	}
 }
 
@@ -218,7 +219,7 @@ func (r *Replica) Restore(source io.ReadCloser) error {
 	// gofail: var beforeRestore struct{}
 	state, err := fsm.Restore(source)
 	if err != nil {
-		return fmt.Errorf("the snapshot is refused and the state kept: %w", err)
+		return fmt.Errorf("rejected the snapshot and kept the current state: %w", err)
 	}
 	// gofail: var restoreFails string
 	// return errors.New(restoreFails)
@@ -291,6 +292,6 @@ func AppliedOf(f raft.ApplyFuture) (*Applied, error) {
 	case error:
 		return nil, response
 	default:
-		return nil, fmt.Errorf("the state machine answered %T", response)
+		return nil, fmt.Errorf("the state machine returned an unexpected %T", response)
 	}
 }

@@ -27,7 +27,8 @@ func (r *Rideout) HandOverSeats(ctx context.Context) {
 			continue
 		}
 		if err := r.tellAnyMember(ctx, r.Anchor.Leave(name)); err != nil {
-			r.core.Log.Warn("the seats that were anchored here are not handed over; `licet cluster mark-down` with this node's id frees those that wait", "reason", err)
+			r.core.Log.Warn("failed to hand over the leases that have this node as their home node; "+
+				"to free their seats, run `licet cluster mark-down` with this node's id", "reason", err)
 		}
 	}
 }

@@ -63,7 +63,8 @@ func (r *Rideout) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	if o.GetLease() != nil {
 		r.core.Metrics.Extensions.Inc()
 		if first {
-			r.core.Log.Warn("renewals can't be committed, so this node extends the leases that are anchored here")
+			r.core.Log.Warn(
+				"can't commit renewals; this node is extending its own leases locally for the partition grace period")
 		}
 	}
 	return o
@@ -118,7 +119,7 @@ func (r *Rideout) ServeConfirm(ctx context.Context, request *clusterpb.ConfirmRe
 // confirmHere gives up as much of what the leader asks as this node's extensions allow (rule S3).
 func (r *Rideout) confirmHere(ctx context.Context, asked *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	if !r.isAnchor(asked.GetNode()) || r.core.Blank() {
-		return nil, fmt.Errorf("node %s is not the anchor %q", r.core.Options.ID, asked.GetNode())
+		return nil, fmt.Errorf("node %s is not the home node %q", r.core.Options.ID, asked.GetNode())
 	}
 	if _, err := r.core.Replica.Wait(ctx, asked.Index); err != nil {
 		return nil, err

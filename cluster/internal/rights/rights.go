@@ -63,7 +63,7 @@ func (c *Checker) VerifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.
 		id, err := strconv.ParseUint(who.ID, 10, 64)
 		token := c.core.View().Token(id)
 		if err != nil || token == nil || token.Expired(c.timekeeper.Wall().UnixMilli()) {
-			return who, ForbiddenTo(who, "its token was revoked, or has ended")
+			return who, ForbiddenTo(who, "its token was revoked or has expired")
 		}
 		return token.Principal(), nil
 	case fsm.ByLicenseKey:
@@ -81,15 +81,15 @@ func (c *Checker) VerifiedPrincipal(who fsm.Principal) (fsm.Principal, *failure.
 // gossip keys. It fails if this node is not the leader.
 func (c *Checker) MayAdminister(who fsm.Principal) *failure.Error {
 	if c.core.Raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", c.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.core.Options.ID)
 	}
 	is, fault := c.VerifiedPrincipal(who)
 	if fault == nil && !is.Role.Has(fsm.MayAdminister) {
-		fault = ForbiddenTo(is, "it lacks the right "+string(fsm.MayAdminister))
+		fault = ForbiddenTo(is, "it lacks the permission "+string(fsm.MayAdminister))
 	}
 	if fault != nil && c.core.LeadsTerm.Load() == 0 {
 		// A new leader may not have applied the caller's token yet, so let the caller retry.
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead yet.", c.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not ready to act as the leader yet.", c.core.Options.ID)
 	}
 	return fault
 }

@@ -74,9 +74,11 @@ func (l Leader) gatherKeyrings(ctx context.Context) (others []raft.Server, misse
 func (l Leader) takeStep(ctx context.Context, step *clusterpb.Keyring, others []raft.Server) *Error {
 	switch done, err := l.Keyring.Replace(step, true); {
 	case err != nil:
-		return errorf(Incomplete, "The gossip key was not rotated: node %s could not take generation %d: %v.", l.ID, step.Generation, err)
+		return errorf(Incomplete, "The gossip key was not rotated: node %s failed to install key generation %d: %v.",
+			l.ID, step.Generation, err)
 	case !done:
-		return errorf(Incomplete, "The gossip key was not rotated: another rotation has come to generation %d.", l.Keyring.Current().Generation)
+		return errorf(Incomplete, "The gossip key was not rotated: another rotation has reached key generation %d.",
+			l.Keyring.Current().Generation)
 	}
 	var failed []string
 	for _, r := range askMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
@@ -87,7 +89,8 @@ func (l Leader) takeStep(ctx context.Context, step *clusterpb.Keyring, others []
 		}
 	}
 	if len(failed) > 0 {
-		return errorf(Incomplete, "The gossip key is rotated in part: %d of %d nodes have generation %d, not %s.",
+		return errorf(Incomplete,
+			"The gossip key is only partly rotated: %d of %d nodes have key generation %d. It failed on %s.",
 			1+len(others)-len(failed), 1+len(others), step.Generation, strings.Join(failed, ", "))
 	}
 	return nil

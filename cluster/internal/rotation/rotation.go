@@ -72,7 +72,8 @@ func (l Leader) checkMajority(key string, others []raft.Server) *Error {
 		return count
 	}
 	if answering, all := 1+voters(others), voters(l.Members()); answering <= all/2 {
-		return errorf(Incomplete, "The %s key was not rotated: %d of %d voters answer.", key, answering, all)
+		return errorf(Incomplete, "The %s key was not rotated: only %d of %d voting nodes are reachable.",
+			key, answering, all)
 	}
 	return nil
 }

@@ -20,7 +20,8 @@ import (
 // they are a majority of the voters.
 func (l Leader) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey, v *fsm.View) (reached []string, missed []*clusterpb.MissedNode, fault *Error) {
 	if err := l.KeepSigningKey(key, v); err != nil {
-		return nil, nil, errorf(Incomplete, "The signing key was not rotated: node %s could not keep it: %v.", l.ID, err)
+		return nil, nil, errorf(Incomplete, "The signing key was not rotated: node %s failed to store the new key: %v.",
+			l.ID, err)
 	}
 	text, err := signed.EncodePrivateKey(key)
 	if err != nil {
@@ -44,7 +45,8 @@ func (l Leader) ShareSigningKey(ctx context.Context, key ed25519.PrivateKey, v *
 		}
 	}
 	if len(failed) > 0 {
-		return nil, nil, errorf(Incomplete, "The signing key was not rotated: it could not be kept by %s.", strings.Join(failed, ", "))
+		return nil, nil, errorf(Incomplete, "The signing key was not rotated: storing the new key failed on %s.",
+			strings.Join(failed, ", "))
 	}
 	slices.Sort(reached)
 	return reached, missed, l.checkMajority("signing", others)

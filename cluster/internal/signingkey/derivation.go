@@ -71,7 +71,7 @@ func (k Set) Derivation() []byte { return k.derives[:] }
 // Deriving returns the set with other keys for handles and for tokens. An empty one stays as it is.
 func (k Set) Deriving(handles, tokens []byte) (Set, error) {
 	if k.derives == nil {
-		return k, errors.New("the node belongs to no cluster yet")
+		return k, errors.New("the node does not belong to a cluster yet")
 	}
 	k.derives = new(*k.derives)
 	copy(k.derives.handles(), handles)

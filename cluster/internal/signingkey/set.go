@@ -34,7 +34,7 @@ func New(key ed25519.PrivateKey, derives []byte) (Set, error) {
 	case len(derives) == len(derivation{}):
 		k.derives = (*derivation)(derives)
 	case len(derives) != 0:
-		err = fmt.Errorf("a derivation has %d bytes instead of %d", len(derives), len(derivation{}))
+		err = fmt.Errorf("the derivation keys have %d bytes instead of %d", len(derives), len(derivation{}))
 	default:
 		k.derives, err = deriveFrom(key)
 	}
@@ -108,7 +108,7 @@ func (k Set) With(key ed25519.PrivateKey, v *fsm.View) (next Set, changed bool, 
 		return k, false, nil
 	}
 	if len(k.Private) == 0 {
-		return k, false, errors.New("the node belongs to no cluster yet, and gets its keys when it does")
+		return k, false, errors.New("the node does not belong to a cluster yet; it gets its keys when it joins")
 	}
 	current := v.SigningKeys()
 	next = Set{derives: k.derives}

@@ -26,8 +26,8 @@ func TestEventsAreToldOnce(t *testing.T) {
 		ld.core.TellLeader(id, 1500*time.Millisecond)
 	}
 	want := []string{
-		"[WARN]  a member is out of reach: member=lyon", "[INFO]  a member answers again: member=lyon",
-		"[INFO]  there is a leader: leader=lyon", "[WARN]  no leader is known, so that nothing can be written", "[INFO]  there is a leader: leader=paris",
+		"[WARN]  a member is unreachable: member=lyon", "[INFO]  a member is reachable again: member=lyon",
+		"[INFO]  leader elected: leader=lyon", "[WARN]  no leader is known; writes are unavailable", "[INFO]  leader elected: leader=paris",
 	}
 	got := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(got) != len(want) {

@@ -22,10 +22,10 @@ func (ld *Leader) mendCounts(term uint64, answers map[string]peers.Probed) {
 	}
 	switch o, err := ld.writer.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: found}}); {
 	case err != nil:
-		ld.core.Log.Warn("the cluster could not count anew yet", "reason", err)
+		ld.core.Log.Warn("the recount failed; will retry", "reason", err)
 	case o.Refusal != nil:
-		ld.core.Log.Error("the cluster could not count anew; that is a bug, please report it", "reason", fsm.Detail(o.Refusal))
+		ld.core.Log.Error("the recount was rejected; this is a bug, please report it", "reason", fsm.Detail(o.Refusal))
 	default:
-		ld.core.Log.Info("the cluster has counted anew", "found_by", found.Node, "index", o.Index)
+		ld.core.Log.Info("recount completed", "found_by", found.Node, "index", o.Index)
 	}
 }

@@ -58,9 +58,9 @@ func (ld *Leader) tellPeers(before, now []Peer) {
 	for _, p := range now {
 		switch {
 		case !p.Reachable && !gone[p.ID]:
-			ld.core.Log.Warn("a member is out of reach", "member", p.ID)
+			ld.core.Log.Warn("a member is unreachable", "member", p.ID)
 		case p.Reachable && gone[p.ID]:
-			ld.core.Log.Info("a member answers again", "member", p.ID)
+			ld.core.Log.Info("a member is reachable again", "member", p.ID)
 		}
 	}
 }

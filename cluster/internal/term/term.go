@@ -59,7 +59,7 @@ func (ld *Leader) lead(ctx context.Context) {
 			return
 		}
 	}
-	ld.core.Log.Info("leading", "term", term)
+	ld.core.Log.Info("this node is now the leader", "term", term)
 	select {
 	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
 	default:
@@ -83,7 +83,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	// The last entry's stamp is only known once it is applied, and a node that has just started has
 	// applied nothing.
 	if err := ld.core.Await(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
-		ld.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
+		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
 	answers := ld.core.ProbeMembers(ctx, term)
@@ -97,7 +97,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		err = ld.initialise(term)
 	}
 	if err != nil {
-		ld.core.Log.Warn("the term could not be opened yet", "term", term, "reason", err)
+		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
 	if v := ld.core.View(); v.Rules() < fsm.RulesOfCounts && ld.upgrade.AwaitsRules(v) {
@@ -121,7 +121,8 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 	cluster, _ := ld.core.Identity.Cluster()
 	signing := ld.core.Identity.SigningKeys().Private
 	if cluster == "" || len(signing) == 0 {
-		return failure.Errorf(failure.NotReady, "This node leads a cluster whose identity it does not have.")
+		return failure.Errorf(failure.NotReady,
+			"This node is the leader, but doesn't have the cluster's id or signing key.")
 	}
 	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
 	if ld.upgrade.Gate() == nil {

@@ -44,9 +44,9 @@ func (u *Upgrade) Rollback() *clusterpb.Rollback {
 	}
 	if f.ClosedBy == "" {
 		if by, wallMs := u.closedWayBack(f); by != "" {
-			u.core.Log.Warn("the upgrade can't be rolled back any more", "former_version", f.Version, "reason", by)
+			u.core.Log.Warn("the upgrade can no longer be rolled back", "former_version", f.Version, "reason", Reword(by))
 			if err := u.Features.CloseWayBack(by, wallMs); err != nil {
-				u.core.Log.Warn("that could not be saved", "reason", err)
+				u.core.Log.Warn("failed to record that the upgrade can no longer be rolled back", "reason", err)
 			}
 			f = u.Features.Former()
 		}
@@ -96,6 +96,16 @@ func unreadableBy(f *feature.Former, c *fsmpb.Command) string {
 	}
 }
 
-func adopted(rules uint32) string {
-	return fmt.Sprintf("the cluster adopted revision %d of the rules", rules)
+// adoptedText is stored in the data directory and sent to other nodes. Reword turns it into what users see.
+const adoptedText = "the cluster adopted revision %d of the rules"
+
+func adopted(rules uint32) string { return fmt.Sprintf(adoptedText, rules) }
+
+// Reword returns the text that users see for a stored reason why an upgrade can't be rolled back.
+func Reword(closedBy string) string {
+	var rules uint32
+	if _, err := fmt.Sscanf(closedBy, adoptedText, &rules); err != nil {
+		return closedBy
+	}
+	return fmt.Sprintf("the upgrade was finalised (rules revision %d)", rules)
 }

@@ -50,7 +50,8 @@ func (w *Watcher) followAddress() {
 		fault = w.announce(w.probeLeader())
 	}
 	if fault != nil && fault.Kind != failure.NotLeader {
-		w.core.Log.Warn("the cluster does not take this node's new address", "address", w.core.Options.Advertise, "reason", fault)
+		w.core.Log.Warn("the cluster did not accept this node's new address",
+			"address", w.core.Options.Advertise, "reason", fault)
 	}
 }
 

@@ -81,7 +81,9 @@ func (w *Watcher) WatchMembership() {
 		}
 		w.followAddress()
 		if own, _ := w.core.Server(w.core.Options.ID); w.core.Options.Nonvoter && own.Suffrage == raft.Voter && own.ID != "" && !warned {
-			w.core.Log.Warn("this node is a voter and stays one; to make it a replica, let it leave, wipe its data directory, start it and run `licet cluster replace`")
+			w.core.Log.Warn("node.voter: false is ignored because this node is already a voter; " +
+				"to make it a non-voter, run `licet cluster leave`, wipe its data directory, start it and run " +
+				"`licet cluster replace`")
 			warned = true
 		}
 		if w.core.LeadsTerm.Load() == 0 && w.core.Clock.Since(compared) >= compareClocksEvery {
@@ -100,9 +102,9 @@ func (w *Watcher) wasRemoved() bool {
 	for _, r := range replies {
 		if r.Leads && !r.Member && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.Leave(); err != nil {
-				w.core.Log.Error("the data directory could not be marked", "reason", err)
+				w.core.Log.Error("failed to record the node's removal in its data directory", "reason", err)
 			}
-			w.core.Fail(fmt.Errorf("node %s was removed from the cluster, says its leader %s; to come back, %s: %w",
+			w.core.Fail(fmt.Errorf("node %s was removed from the cluster, according to leader %s; to rejoin, %s: %w",
 				w.core.Options.ID, r.Node, w.core.ComeBack(), identity.ErrNotMember))
 			return true
 		}
@@ -134,9 +136,11 @@ func (w *Watcher) noteReach(replies []*clusterpb.ProbeReply) {
 func (w *Watcher) Leaderless() *failure.Error {
 	r := w.reached.Load()
 	if r == nil {
-		return failure.Errorf(failure.NoLeader, "Node %s knows no leader.", w.core.Options.ID)
+		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
 	}
-	return failure.Errorf(failure.NoLeader, "Node %s knows no leader. It reaches %d of %d voters, and %d are needed to elect one.", w.core.Options.ID, r.reached, r.voters, r.voters/2+1)
+	return failure.Errorf(failure.NoLeader,
+		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.",
+		w.core.Options.ID, r.reached, r.voters, r.voters/2+1)
 }
 
 // probeLeader probes all known peers and members, and then the leaders that they name. It returns

@@ -92,7 +92,7 @@ func firstError(unknown, err *failure.Error) *failure.Error {
 // attempt sends the command once, to the current leader.
 func (w *Writer) attempt(ctx context.Context, who fsm.Principal, c *fsmpb.Command, body *fsmpb.Body, patient bool) answer {
 	if w.core.Stopping.Load() {
-		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is about to stop.", w.core.Options.ID)}
+		return answer{err: failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", w.core.Options.ID)}
 	}
 	deadline, _ := ctx.Deadline()
 	p := newProposal(who, c, deadline)
@@ -136,12 +136,15 @@ func (w *Writer) CheckCommand(c *fsmpb.Command) *failure.Error {
 
 func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	if len(c.GetBody()) > fsm.MaxBody {
-		return nil, failure.Errorf(failure.Unsupported, "A command of %d bytes is longer than %d.", len(c.GetBody()), fsm.MaxBody)
+		return nil, failure.Errorf(failure.Unsupported, "The command is %d bytes long, and the limit is %d.",
+			len(c.GetBody()), fsm.MaxBody)
 	}
 	// Unknown fields in a forwarded command would end up in the log entry, and every replica would
 	// stop there.
 	if unknown := c.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-		return nil, failure.Errorf(failure.Unsupported, "Node %s (version %s) does not understand the command: %d bytes of it are fields that it does not know.", w.core.Options.ID, w.core.Options.Version, len(unknown))
+		return nil, failure.Errorf(failure.Unsupported,
+			"Node %s (version %s) does not understand the command: it contains %d bytes of unknown fields.",
+			w.core.Options.ID, w.core.Options.Version, len(unknown))
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
@@ -150,7 +153,8 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	// A restore can carry rows that replicas can't read. Only Restore may propose one, because it
 	// has read the backup on the leader.
 	if body.GetStageRestoration() != nil || body.GetCompleteRestoration() != nil {
-		return nil, failure.Errorf(failure.Unsupported, "A backup is restored by the leader alone, and not by a command of others.")
+		return nil, failure.Errorf(failure.Unsupported,
+			"Only the leader can restore a backup; a restore can't be forwarded as a command.")
 	}
 	return body, nil
 }
@@ -202,10 +206,12 @@ func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequ
 		w.core.Metrics.Forward.Observe(time.Since(began).Seconds())
 	}
 	if err != nil {
-		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not answer: %s.", status.Convert(err).Message())
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader did not respond: %s.",
+			status.Convert(err).Message())
 	}
 	if len(reply.Results) != len(request.Commands) {
-		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader answered %d of %d commands.", len(reply.Results), len(request.Commands))
+		return nil, failure.Errorf(failure.OutcomeUnknown, "The leader returned results for only %d of %d commands.",
+			len(reply.Results), len(request.Commands))
 	}
 	return reply, nil
 }
@@ -214,7 +220,8 @@ func (w *Writer) sendForward(ctx context.Context, request *clusterpb.ForwardRequ
 // batches, and never forwards them again.
 func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardRequest) (*clusterpb.ForwardReply, error) {
 	if len(request.Commands) > w.core.Options.Queue {
-		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one frame exceed the limit of %d", len(request.Commands), w.core.Options.Queue)
+		return nil, status.Errorf(codes.InvalidArgument, "%d commands in one forwarded batch exceed the limit of %d",
+			len(request.Commands), w.core.Options.Queue)
 	}
 	// gofail: var forwardReceived struct{}
 	now := time.Now()
@@ -245,7 +252,7 @@ func received(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
 // accept validates and queues a command from another node.
 func (w *Writer) accept(p *proposal) *failure.Error {
 	if p.command == nil {
-		return failure.Errorf(failure.Unsupported, "The frame has an empty command.")
+		return failure.Errorf(failure.Unsupported, "The forwarded batch contains an empty command.")
 	}
 	body, err := w.decodeCommand(p.command)
 	if err != nil {

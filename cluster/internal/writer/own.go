@@ -65,10 +65,10 @@ func (w *Writer) AdoptRules(term uint64, known time.Duration) {
 		return
 	}
 	if _, err := w.ProposeOwn(term, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: fsm.Rules}}}); err != nil {
-		w.core.Log.Warn("the newest rules could not be adopted yet", "reason", err)
+		w.core.Log.Warn("failed to finalise the upgrade; will retry", "reason", err)
 		return
 	}
-	w.core.Log.Info("newest rules adopted: no older version can join from here on", "rules", fsm.Rules)
+	w.core.Log.Info("upgrade finalised; older versions can no longer join the cluster", "rules", fsm.Rules)
 }
 
 // adoptBeforeMiscount adopts the newest rules at once if the present ones would miscount a command

@@ -173,7 +173,8 @@ func dropLate(batch []*proposal) []*proposal {
 	kept := batch[:0]
 	for _, p := range batch {
 		if p.deadline.Before(now) {
-			p.done <- answer{err: failure.Errorf(failure.Timeout, "The command waited in the queue until its time ran out; nothing was done.")}
+			p.done <- answer{err: failure.Errorf(failure.Timeout,
+				"The request timed out while waiting in the write queue; nothing was done.")}
 		} else {
 			kept = append(kept, p)
 		}
@@ -186,7 +187,7 @@ func dropLate(batch []*proposal) []*proposal {
 // here (rule E3), or once that can no longer be known (rule E2). It reports the timing to told.
 func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, told *entryTrace) (*replica.Applied, *failure.Error) {
 	if term == 0 {
-		return nil, failure.Errorf(failure.NotLeader, "This node does not lead.")
+		return nil, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	entry := &fsmpb.Entry{Term: term, Commands: commands}
 	future, fault := w.stampAndApply(entry)
@@ -215,7 +216,7 @@ func (w *Writer) awaitEntry(entry *fsmpb.Entry, future raft.ApplyFuture, told *e
 	w.core.Metrics.Commit.Observe(time.Since(began).Seconds())
 	done, err := replica.AppliedOf(future)
 	if err != nil {
-		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while it applied the entry: %v", err)
+		return nil, failure.Errorf(failure.OutcomeUnknown, "This node failed while applying the log entry: %v", err)
 	}
 	told.applied(future.Index(), entry.Term, done)
 	// Record this here and not in Apply, which runs on every node and again after a restart.
@@ -269,7 +270,7 @@ func (w *Writer) mayCommit(p *proposal) *failure.Error {
 		return fault
 	}
 	if w.core.LeadsTerm.Load() == 0 || w.core.Stopping.Load() {
-		return failure.Errorf(failure.NotLeader, "Node %s does not lead.", w.core.Options.ID)
+		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
 	}
 	return w.Judge(p.principal, p.command, p.body)
 }
@@ -281,7 +282,8 @@ func (w *Writer) await(ctx context.Context, p *proposal) answer {
 	case a := <-p.done:
 		return a
 	case <-ctx.Done():
-		return answer{err: failure.Errorf(failure.OutcomeUnknown, "No outcome came in time.")}
+		return answer{err: failure.Errorf(failure.OutcomeUnknown,
+			"The request timed out before its outcome was known.")}
 	case <-w.core.Stopped:
 		return answer{err: failure.Errorf(failure.OutcomeUnknown, "Node %s stopped before the outcome was known.", w.core.Options.ID)}
 	}
