@@ -26,8 +26,10 @@ func (h HostPort) Port() int {
 }
 
 const (
-	listenAllowed    = "host:port with a port from 1 to 65535 and a name or an IP address (IPv6 in brackets); no host means every address"
-	reachableAllowed = "host:port with a port from 1 to 65535 and a name or an IP address (IPv6 in brackets), not 0.0.0.0 or ::"
+	listenAllowed = "host:port, where host is a name or an IP address (IPv6 in brackets) and port is from 1 to " +
+		"65535; an empty host means all addresses"
+	reachableAllowed = "host:port, where host is a name or an IP address (IPv6 in brackets), but not 0.0.0.0 or ::, " +
+		"and port is from 1 to 65535"
 )
 
 func address(at func(*Config) *HostPort, parse func(string) (HostPort, bool), allowed string) kind {

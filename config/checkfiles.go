@@ -39,17 +39,19 @@ func checkFile(kind fileKind, name string) error {
 		return nil
 	case err != nil && kind == secretFile:
 		// Where no file is, the name may be the secret itself, pasted into the wrong place.
-		return fmt.Errorf("%w (the name is not shown, in case it is the secret itself; the key takes a file's name, relative to the configuration file)", bare(err))
+		return fmt.Errorf("%w (the value is not shown, in case it is the secret itself; "+
+			"this setting takes a file name, relative to the configuration file)", bare(err))
 	case err != nil:
 		return fmt.Errorf("%s: %w", name, bare(err))
 	case kind == directory && !info.IsDir():
-		return fmt.Errorf("%s: found something else than a directory", name)
+		return fmt.Errorf("%s: not a directory", name)
 	case kind == directory:
 		return nil
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s: found something else than a regular file", name)
+		return fmt.Errorf("%s: not a regular file", name)
 	case kind == secretFile && info.Mode().Perm()&0o077 != 0 && !mounted(info):
-		return fmt.Errorf("%s: found mode %04o, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
+		return fmt.Errorf("%s: mode %04o lets other users access the secret; allowed: "+
+			"0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
 			name, info.Mode().Perm())
 	}
 	f, err := os.Open(name)

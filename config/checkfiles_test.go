@@ -38,7 +38,7 @@ func write(t *testing.T, name string, mode fs.FileMode) {
 }
 
 func TestCheckFiles(t *testing.T) {
-	const notShown = " (the name is not shown, in case it is the secret itself; the key takes a file's name, relative to the configuration file)"
+	const notShown = " (the value is not shown, in case it is the secret itself; this setting takes a file name, relative to the configuration file)"
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -55,7 +55,7 @@ func TestCheckFiles(t *testing.T) {
 		{name: "data directory there", spoil: func(c *Config, _ string) { must(os.Mkdir(c.Node.DataDir, 0o700)) }},
 		{
 			name: "data directory a file", spoil: func(c *Config, _ string) { write(t, c.Node.DataDir, 0o600) },
-			want: []string{"node.data_dir: DIR/data: found something else than a directory"},
+			want: []string{"node.data_dir: DIR/data: not a directory"},
 		},
 		{
 			name: "absent", spoil: func(_ *Config, dir string) { must(os.Remove(filepath.Join(dir, "ca.pem"))) },
@@ -73,7 +73,7 @@ func TestCheckFiles(t *testing.T) {
 		}, want: []string{"tls.key: file name too long" + notShown}},
 		{
 			name: "a directory", spoil: func(c *Config, dir string) { c.TLS.Cert = dir },
-			want: []string{"tls.cert: DIR: found something else than a regular file"},
+			want: []string{"tls.cert: DIR: not a regular file"},
 		},
 		{name: "empty by hand", spoil: func(c *Config, _ string) { c.TLS.CA = "" }, want: []string{"tls.ca: : no such file or directory"}},
 		{name: "secrets open to others", spoil: func(_ *Config, dir string) {
@@ -82,16 +82,16 @@ func TestCheckFiles(t *testing.T) {
 			must(os.Chmod(filepath.Join(dir, "web-key.pem"), 0o620))
 			must(os.Chmod(filepath.Join(dir, "gossip.key"), 0o777))
 		}, want: []string{
-			"http.key: DIR/web-key.pem: found mode 0620, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
-			"gossip.key_file: DIR/gossip.key: found mode 0777, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
-			"tls.key: DIR/node-key.pem: found mode 0640, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
-			"auth.operator_token_file: DIR/token: found mode 0604, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process",
+			"http.key: DIR/web-key.pem: mode 0620 lets other users access the secret; allowed: 0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
+			"gossip.key_file: DIR/gossip.key: mode 0777 lets other users access the secret; allowed: 0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
+			"tls.key: DIR/node-key.pem: mode 0640 lets other users access the secret; allowed: 0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
+			"auth.operator_token_file: DIR/token: mode 0604 lets other users access the secret; allowed: 0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups",
 		}},
 		{name: "a link is what it leads to", spoil: func(c *Config, dir string) {
 			must(os.Chmod(filepath.Join(dir, "token"), 0o644))
 			must(os.Symlink("token", filepath.Join(dir, "link")))
 			c.Auth.OperatorTokenFile = filepath.Join(dir, "link")
-		}, want: []string{"auth.operator_token_file: DIR/link: found mode 0644, which lets others at the secret; allowed: 0600 or less (chmod 600), or 0440 if it belongs to root and a group of this process"}},
+		}, want: []string{"auth.operator_token_file: DIR/link: mode 0644 lets other users access the secret; allowed: 0600 or stricter (chmod 600), or 0440 if the file belongs to root and to one of this process's groups"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

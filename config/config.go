@@ -5,7 +5,7 @@
 // own: a bad value in the file stays an error when something else overrides it, because the override may be gone
 // at the next start.
 //
-// All that the package knows about a key stands in one table (keys.go). File, environment, overrides, defaults,
+// All that the package knows about a key is in one table (keys*.go). File, environment, overrides, defaults,
 // [Example], [Reference] and [Config.CheckFiles] are all made from it.
 package config
 

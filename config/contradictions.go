@@ -25,18 +25,18 @@ func (l *loader) contradictions() {
 		[]string{"raft.election_timeout", "raft.heartbeat_timeout"}, "the first must not be shorter than the second")
 	l.contradiction(c.Limits.RequestTimeout <= c.Raft.ElectionTimeout,
 		[]string{"limits.request_timeout", "raft.election_timeout"},
-		"the first must be longer than the second, or no request could outlive an election")
+		"the first must be longer than the second, or every request would time out during an election")
 	l.contradiction(c.Limits.BodyBytes > c.Limits.BatchBytes,
 		[]string{"limits.body_bytes", "limits.batch_bytes"},
-		"the first must not be larger than the second, or a request's command could not fit into a Raft entry")
+		"the first must not be larger than the second, because a request must fit into one Raft entry")
 	l.contradiction(c.Audit.TotalBytes < 2*c.Audit.FileBytes,
 		[]string{"audit.total_bytes", "audit.file_bytes"},
-		"the first must be at least twice the second, or each new file would be the only one")
+		"the first must be at least twice the second, or each new file would replace all older ones")
 	l.contradiction(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
-		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "authorities are looked at in TLS only")
+		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "a CA file is only used with a tls:// address")
 	within, _ := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir) // an error leaves it empty, which is not local
 	l.contradiction(c.Backup.CopyDir != "" && filepath.IsLocal(within), []string{"backup.copy_dir", "node.data_dir"},
-		"a copy in the data directory is lost with the node; name a directory on another machine's share")
+		"a copy inside the data directory would be lost with the node; use a directory on a network share")
 }
 
 // contradiction records one, unless one of the values is wrong by itself. It stands at the first of the keys that
@@ -76,7 +76,7 @@ func (l *loader) cite(name string) string {
 	texts := k.get(&l.config)
 	value := strings.Join(texts, ", ")
 	if k.file != notAFile && value != "" || k.shown(value) == hidden {
-		value = "given" // as someone may have put the contents where the name belongs
+		value = "given" // somebody may have pasted the contents instead of the file name
 	}
 	if len(value) > 200 {
 		value = fmt.Sprintf("%d items", len(texts))
@@ -90,36 +90,47 @@ func (l *loader) cite(name string) string {
 // issuer wants all of an issuer or nothing.
 func (l *loader) issuer() {
 	o := &l.config.OIDC
-	l.contradiction(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"}, "an issuer's tokens are believed for an audience only")
-	l.contradiction(o.Issuer != "" && len(o.Roles) == 0, []string{"oidc.issuer", "oidc.roles"}, "without roles nobody whom the issuer names could do anything")
+	l.contradiction(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"},
+		"an identity provider needs an audience, to check that its tokens are meant for licet")
+	l.contradiction(o.Issuer != "" && len(o.Roles) == 0, []string{"oidc.issuer", "oidc.roles"},
+		"without roles, nobody who signs in through the identity provider could do anything")
 	l.contradiction(o.Issuer == "" && (o.Audience != "" || len(o.Roles) > 0 || o.CA != ""),
-		[]string{"oidc.audience", "oidc.roles", "oidc.ca", "oidc.issuer"}, "they say how far an issuer is believed, and there is none")
+		[]string{"oidc.audience", "oidc.roles", "oidc.ca", "oidc.issuer"},
+		"these settings need an identity provider; set oidc.issuer, or remove them")
 }
 
 func (l *loader) mail() {
 	m := &l.config.Mail
-	l.contradiction(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"}, "mail needs a sender")
+	l.contradiction(m.Server != "" && m.From == "", []string{"mail.server", "mail.from"},
+		"a mail server needs a sender address")
 	oauth, oauthKeys := m.OAuthTokenURL+m.OAuthClientID+m.OAuthSecretFile != "", []string{"mail.oauth_token_url", "mail.oauth_client_id", "mail.oauth_secret_file", "mail.user"}
-	l.contradiction(oauth && (m.OAuthTokenURL == "" || m.OAuthClientID == "" || m.OAuthSecretFile == "" || m.User == ""), oauthKeys, "OAuth needs all four")
-	l.contradiction(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"}, "a login uses a password or OAuth, not both")
-	l.contradiction(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"}, "both or neither must be given")
+	l.contradiction(oauth && (m.OAuthTokenURL == "" || m.OAuthClientID == "" || m.OAuthSecretFile == "" || m.User == ""),
+		oauthKeys, "OAuth needs all four settings")
+	l.contradiction(m.OAuthTokenURL != "" && m.PasswordFile != "", []string{"mail.password_file", "mail.oauth_token_url"},
+		"use either a password or OAuth, not both")
+	l.contradiction(!oauth && (m.User == "") != (m.PasswordFile == ""), []string{"mail.user", "mail.password_file"},
+		"set both or neither")
 	l.contradiction(m.User != "" && m.Security == "none" && !m.Server.loopback(), []string{"mail.security", "mail.user", "mail.server"},
-		"a password must not be sent in the clear to another machine")
+		"a password must not be sent unencrypted to another machine")
 }
 
 func (l *loader) pairOfFiles() {
 	h := &l.config.HTTP
 	own := &l.config.TLS
 	l.contradiction(own.CaKey != "" && own.Cert+own.Key != "", []string{"tls.ca_key", "tls.cert", "tls.key"},
-		"a node with the authority's key issues its own certificate; leave the other two out")
-	l.contradiction(own.CaKey == "" && len(own.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"}, "the names are for a certificate that the node issues itself")
-	l.contradiction((h.Cert == "") != (h.Key == ""), []string{"http.cert", "http.key"}, "both or neither must be given")
-	l.contradiction((h.ConsoleCert == "") != (h.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"}, "both or neither must be given")
+		"a node with the CA's key issues its own certificate; remove tls.cert and tls.key")
+	l.contradiction(own.CaKey == "" && len(own.Hosts) > 0, []string{"tls.hosts", "tls.ca_key"},
+		"tls.hosts only applies to a certificate that the node issues itself, which needs tls.ca_key")
+	l.contradiction((h.Cert == "") != (h.Key == ""), []string{"http.cert", "http.key"}, "set both or neither")
+	l.contradiction((h.ConsoleCert == "") != (h.ConsoleKey == ""), []string{"http.console_cert", "http.console_key"},
+		"set both or neither")
 	l.contradiction(h.ConsoleCert != "" && !l.config.APIUsesOwnCertificate(), []string{"http.console_cert", "tls.ca_key", "http.cert"},
-		"it stands beside a certificate that the node issues itself; otherwise give http.cert the console's name")
-	l.contradiction(h.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"}, "clients show certificates in TLS only")
+		"http.console_cert only works together with a certificate that the node issues itself; "+
+			"otherwise add the console's host name to http.cert")
+	l.contradiction(h.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"},
+		"client certificates need the API to use TLS")
 	l.contradiction(l.config.apiEncrypted() && strings.HasPrefix(h.Advertise, "http://"), []string{"http.advertise", "http.cert"},
-		"with a certificate the API speaks https, so clients must not be sent to http")
+		"with a certificate the API uses HTTPS, so the advertised URL must start with https://")
 }
 
 // inTheClear refuses what other machines could listen in on, unless that is asked for.
@@ -127,11 +138,15 @@ func (l *loader) inTheClear() {
 	c := &l.config
 	h, g := []string{"http.listen", "http.cert", "http.insecure"}, []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
 	l.contradiction(!c.HTTP.Listen.loopback() && !c.apiEncrypted() && !c.HTTP.Insecure, h,
-		"on an address that other machines reach tokens must not be sent in the clear; give http.cert and http.key, or set http.insecure to true")
+		"tokens must not be sent unencrypted on an address that other machines can reach; "+
+			"set http.cert and http.key, or set http.insecure to true")
 	l.contradiction(!c.Gossip.Listen.loopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure, g,
-		"on an address that other machines reach gossip must be encrypted; give gossip.key_file, or set gossip.insecure to true")
-	l.contradiction(c.HTTP.Cert != "" && c.HTTP.Insecure, h[1:], "with a certificate the API is not insecure; leave one of the two out")
-	l.contradiction(c.Gossip.KeyFile != "" && c.Gossip.Insecure, g[1:], "with a key gossip is not insecure; leave one of the two out")
+		"gossip must be encrypted on an address that other machines can reach; "+
+			"set gossip.key_file, or set gossip.insecure to true")
+	l.contradiction(c.HTTP.Cert != "" && c.HTTP.Insecure, h[1:],
+		"a certificate and http.insecure contradict each other; remove one of the two")
+	l.contradiction(c.Gossip.KeyFile != "" && c.Gossip.Insecure, g[1:],
+		"a key and gossip.insecure contradict each other; remove one of the two")
 }
 
 func (l *loader) listeners() {
@@ -152,7 +167,7 @@ func (l *loader) listeners() {
 func (l *loader) advertised() {
 	c := &l.config
 	l.contradiction(c.Node.Advertise == c.Gossip.Advertise && !c.Node.Listen.overlaps(c.Gossip.Listen),
-		[]string{"gossip.advertise", "node.advertise"}, "one address cannot lead to two listeners")
+		[]string{"gossip.advertise", "node.advertise"}, "two listeners cannot advertise the same address")
 }
 
 // formation compares the expected size with the means of finding anybody. Only other nodes count: lists are shared
@@ -167,9 +182,11 @@ func (l *loader) formation() {
 	}
 	alone := !other(c.Cluster.Peers, c.Node.Advertise) && !other(c.Cluster.GossipSeeds, c.Gossip.Advertise)
 	means := []string{"cluster.expect", "cluster.peers", "cluster.gossip_seeds"}
-	l.contradiction(c.Cluster.Expect > 1 && alone, means, "a node that expects others needs the address of at least one")
+	l.contradiction(c.Cluster.Expect > 1 && alone, means,
+		"a node that expects other nodes needs the address of at least one of them")
 	l.contradiction(c.Cluster.Expect == 1 && !alone, means,
-		"a node that expects no others forms a cluster by itself, apart from the ones named; to join them, expect 3 or more")
+		"a node that expects only itself creates its own cluster, separate from the listed nodes; "+
+			"to join them, set cluster.expect to 3 or more")
 }
 
 // swappedLists catches node addresses among gossip addresses.
@@ -177,7 +194,8 @@ func (l *loader) swappedLists() {
 	c := &l.config
 	both := func(h HostPort) bool { return slices.Contains(c.Cluster.Peers, h) }
 	l.contradiction(slices.ContainsFunc(c.Cluster.GossipSeeds, both),
-		[]string{"cluster.gossip_seeds", "cluster.peers"}, "no address can be in both, as the first are for gossip and the second for Raft")
+		[]string{"cluster.gossip_seeds", "cluster.peers"},
+		"no address can be in both lists, because the first is for gossip and the second for Raft")
 	l.contradiction(slices.Contains(c.Cluster.Peers, c.Gossip.Advertise),
 		[]string{"cluster.peers", "gossip.advertise"}, "peers are node addresses, not gossip addresses")
 	l.contradiction(slices.Contains(c.Cluster.GossipSeeds, c.Node.Advertise),

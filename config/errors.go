@@ -51,9 +51,9 @@ func (l *loader) problem(place, key, format string, args ...any) {
 	l.problems = append(l.problems, Problem{Place: place, Key: key, Text: fmt.Sprintf(format, args...)})
 }
 
-// hidden stands for a value that may hold a secret: what someone put where a secret's file name belongs, the
-// user information of a URL, a pasted PEM block.
-const hidden = "a value that is not shown, as it may be a secret"
+// hidden replaces a value that may contain a secret: the value of a setting that names a secret file, a URL
+// with user information, or a pasted PEM block.
+const hidden = "a hidden value (it may be a secret)"
 
 // shown quotes a value for an error.
 func (k *key) shown(text string) string {
@@ -76,5 +76,5 @@ func quoted(text string) string {
 	for !utf8.RuneStart(text[cut]) && cut > most-utf8.UTFMax {
 		cut--
 	}
-	return fmt.Sprintf("%q and %d bytes more", text[:cut], len(text)-cut)
+	return fmt.Sprintf("%q and %d more bytes", text[:cut], len(text)-cut)
 }

@@ -9,16 +9,16 @@ import (
 
 // Texts that many problems share.
 const (
-	idText     = "allowed: 1 to 63 of a-z, 0-9 and -, not beginning with -"
-	fileText   = "allowed: a file's name of 1 to 4096 bytes, without control characters, outer spaces or a leading ~"
-	listenText = "allowed: host:port with a port from 1 to 65535 and a name or an IP address (IPv6 in brackets); no host means every address"
-	reachText  = "allowed: host:port with a port from 1 to 65535 and a name or an IP address (IPv6 in brackets), not 0.0.0.0 or ::"
-	peersText  = "allowed: a list of at most 64: host:port with a port from 1 to 65535 and a name or an IP address (IPv6 in brackets), not 0.0.0.0 or ::"
-	urlText    = "allowed: http:// or https:// with a host and perhaps a port, nothing after it, and not 0.0.0.0 or ::"
-	expectText = "allowed: 0, 1, 3, 5, 7 or 9 (an even number survives no more failures than the odd one below it, and more than 9 only slow every write)"
+	idText     = "allowed: 1 to 63 characters from a-z, 0-9 and -, not starting with -"
+	fileText   = "allowed: a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
+	listenText = "allowed: host:port, where host is a name or an IP address (IPv6 in brackets) and port is from 1 to 65535; an empty host means all addresses"
+	reachText  = "allowed: host:port, where host is a name or an IP address (IPv6 in brackets), but not 0.0.0.0 or ::, and port is from 1 to 65535"
+	peersText  = "allowed: a list of up to 64 items, each host:port, where host is a name or an IP address (IPv6 in brackets), but not 0.0.0.0 or ::, and port is from 1 to 65535"
+	urlText    = "allowed: an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path"
+	expectText = "allowed: 0, 1, 3, 5, 7 or 9 (an even number tolerates no more failures than the odd number below it, and more than 9 nodes only slow down writes)"
 	raftKeys   = "heartbeat_timeout, election_timeout, snapshot_threshold, snapshot_interval, trailing_logs"
 	allNames   = "node, http, gossip, tls, cluster, autopilot, auth, oidc, raft, limits, audit, backup, mail, webhooks, log, tracing"
-	hiddenText = "a value that is not shown, as it may be a secret"
+	hiddenText = "a hidden value (it may be a secret)"
 	yamlEmpty  = `nothing (write "" for an empty value, or leave the key out)`
 )
 
@@ -101,18 +101,18 @@ func TestFileErrors(t *testing.T) {
 		},
 		{
 			name: "key twice", add: "log:\n  level: info\n  level: warn\n",
-			want: []string{"licet.yaml:12: log.level: stands here twice, first in line 11"},
+			want: []string{"licet.yaml:12: log.level: duplicate key, first set on line 11"},
 		},
 		{
 			name: "section twice, its keys not missing", add: "node: {}\n", replace: []string{"  data_dir: data\n", ""},
 			want: []string{
-				"licet.yaml:9: node: stands here twice, first in line 1",
+				"licet.yaml:9: node: duplicate key, first set on line 1",
 				"licet.yaml: node.data_dir: missing; set it in the file, as LICET_NODE_DATA_DIR or with --set node.data_dir=...; " + fileText,
 			},
 		},
 		{
 			name: "section twice, each with a half", add: "node: {data_dir: d}\n", replace: []string{"  data_dir: data\n", ""},
-			want: []string{"licet.yaml:9: node: stands here twice, first in line 1"},
+			want: []string{"licet.yaml:9: node: duplicate key, first set on line 1"},
 		},
 		{
 			name: "nothing", add: "log:\n  level:\n",
@@ -124,11 +124,11 @@ func TestFileErrors(t *testing.T) {
 		},
 		{
 			name: "mapping for a value", add: "log:\n  level: {a: b}\n",
-			want: []string{"licet.yaml:11: log.level: found a mapping (in a list inside { }, what holds a colon needs quotes); allowed: trace, debug, info, warn or error"},
+			want: []string{"licet.yaml:11: log.level: found a mapping (in a list inside { }, put quotes around values that contain a colon); allowed: trace, debug, info, warn or error"},
 		},
 		{
 			name: "address in a list inside braces", replace: []string{"cluster:\n  expect: 1\n  vendor_keys: [vendor.pub]\n", "cluster: {expect: 1, vendor_keys: [v], peers: [a:1]}\n"},
-			want: []string{"licet.yaml:5: cluster.peers: found a mapping (in a list inside { }, what holds a colon needs quotes); " + peersText},
+			want: []string{"licet.yaml:5: cluster.peers: found a mapping (in a list inside { }, put quotes around values that contain a colon); " + peersText},
 		},
 		{
 			name: "anchor", add: "log:\n  level: &x info\n",
@@ -176,13 +176,13 @@ func TestFileErrors(t *testing.T) {
 		},
 		{
 			name: "long value", add: "log:\n  level: x" + strings.Repeat("é", 40) + "\n",
-			want: []string{`licet.yaml:11: log.level: found "x` + strings.Repeat("é", 31) + `" and 18 bytes more; allowed: trace, debug, info, warn or error`},
+			want: []string{`licet.yaml:11: log.level: found "x` + strings.Repeat("é", 31) + `" and 18 more bytes; allowed: trace, debug, info, warn or error`},
 		},
 	})
 }
 
 func TestEnvironmentAndOverrideErrors(t *testing.T) {
-	link := " (Kubernetes makes such variables for a service; enableServiceLinks: false in the pod stops it)"
+	link := " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: false in the pod spec)"
 	runErrorTests(t, []errorTest{
 		{
 			name: "bad value", environ: []string{"LICET_RAFT_TRAILING_LOGS=many"},
@@ -198,25 +198,25 @@ func TestEnvironmentAndOverrideErrors(t *testing.T) {
 		},
 		{
 			name: "unknown key, its value not shown", environ: []string{"LICET_AUTH_TOKEN=s3cret"},
-			want: []string{"environment LICET_AUTH_TOKEN: no key has this variable, LICET_<SECTION>_<KEY>: unknown key; allowed in auth: operator_token_file, metrics_token_file"},
+			want: []string{"environment LICET_AUTH_TOKEN: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown key; allowed in auth: operator_token_file, metrics_token_file"},
 		},
 		{
 			name: "unknown section", environ: []string{"LICET_FOO=1"},
-			want: []string{"environment LICET_FOO: no key has this variable, LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames},
+			want: []string{"environment LICET_FOO: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames},
 		},
 		{
 			name: "lower case", environ: []string{"LICET_node_id=lyon"},
-			want: []string{"environment LICET_node_id: no key has this variable; variables are LICET_<SECTION>_<KEY> in upper case"},
+			want: []string{"environment LICET_node_id: unknown variable; variables are named LICET_<SECTION>_<KEY>, in upper case"},
 		},
 		{
 			name: "nearly the client's", environ: []string{"LICET_TOKENS=1"},
-			want: []string{"environment LICET_TOKENS: no key has this variable, LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames},
+			want: []string{"environment LICET_TOKENS: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames},
 		},
 		{
 			name: "Kubernetes service links, by name", environ: []string{"LICET_SERVICE_HOST=10.0.0.1", "LICET_HTTP_PORT=tcp://10.0.0.1:80"},
 			want: []string{
-				"environment LICET_HTTP_PORT: no key has this variable, LICET_<SECTION>_<KEY>: unknown key; allowed in http: listen, advertise, cert, key, console_cert, console_key, client_ca, insecure, console, profiling, trusted_proxies" + link,
-				"environment LICET_SERVICE_HOST: no key has this variable, LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames + link,
+				"environment LICET_HTTP_PORT: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown key; allowed in http: listen, advertise, cert, key, console_cert, console_key, client_ca, insecure, console, profiling, trusted_proxies" + link,
+				"environment LICET_SERVICE_HOST: unknown variable; variables are named LICET_<SECTION>_<KEY>: unknown section; allowed: " + allNames + link,
 			},
 		},
 		{

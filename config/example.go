@@ -8,12 +8,14 @@ import (
 	"github.com/licet/licet/internal/lazy"
 )
 
-const exampleHead = `# Configuration of a licet node. Every key stands here with its default; mandatory keys and the two lists of
-# addresses, which have none, with an example.
+const exampleHead = `# Configuration of a licet node. This file lists every key with its default.
+# Mandatory keys, the two lists of addresses and the vendor keys have no default, and show an example instead.
 #
-# LICET_<SECTION>_<KEY> in the environment overrides a key (LICET_RAFT_TRAILING_LOGS), and --set section.key=value
-# overrides both. Lists are comma-separated there. Relative file names begin at this file's directory.
-# Unknown keys are errors. "licet cluster config check" says what is wrong with a file.
+# An environment variable LICET_<SECTION>_<KEY>, such as LICET_RAFT_TRAILING_LOGS, overrides this file, and
+# --set section.key=value overrides both. In both, separate the items of a list with commas.
+#
+# Relative paths are resolved against this file's directory. Unknown keys are errors.
+# Run "licet cluster config check FILE" to validate a file.
 `
 
 // Example returns a complete configuration file with comments: every key, its meaning, bounds and default.
@@ -65,7 +67,7 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 func (k *key) standing() string {
 	switch {
 	case k.unless != "":
-		return "Mandatory without " + k.unless + "."
+		return "Mandatory unless " + k.unless + " is set."
 	case k.mandatory:
 		return "Mandatory."
 	case k.derived != "":
@@ -79,7 +81,7 @@ func (k *key) standing() string {
 // reloaded says whether a running node takes a new value.
 func (k *key) reloaded() string {
 	if k.reload {
-		return " Taken over at SIGHUP."
+		return " Reloaded on SIGHUP, without a restart."
 	}
 	return ""
 }

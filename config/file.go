@@ -49,7 +49,7 @@ func (l *loader) eachPair(m *yamlfile.Node, section string, f func(name string, 
 			name = section + "." + name
 		}
 		if pair.First != 0 {
-			l.problem(from.place(plain(name)), knownOrNone(name), "stands here twice, first in line %d", pair.First)
+			l.problem(from.place(plain(name)), knownOrNone(name), "duplicate key, first set on line %d", pair.First)
 			// A section's second half is read all the same, lest its keys be called missing.
 			if section != "" {
 				continue
@@ -111,7 +111,7 @@ func describe(node *yamlfile.Node) string {
 		return `nothing (write "" for an empty value, or leave the key out)`
 	case yamlfile.Mapping:
 		// The library takes h:1 for a mapping when it stands in [ ] inside { }, against YAML's rules.
-		return "a mapping (in a list inside { }, what holds a colon needs quotes)"
+		return "a mapping (in a list inside { }, put quotes around values that contain a colon)"
 	}
 	return node.Kind.String()
 }

@@ -48,7 +48,7 @@ func one[T any](at func(*Config) *T, parse func(string) (T, bool), format func(T
 // many makes the kind of a list of T.
 func many[T any](at func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, most int) kind {
 	return kind{
-		allowed:   fmt.Sprintf("a list of at most %d: %s", most, allowed),
+		allowed:   fmt.Sprintf("a list of up to %d items, each %s", most, allowed),
 		list:      true,
 		max:       most,
 		canonical: canonical(parse, format),
@@ -105,7 +105,7 @@ func number[T int | uint64](at func(*Config) *T, least, most T, unit string) kin
 	return one(at, parse, format, fmt.Sprintf("a whole number from %d to %d (%s)", least, most, unit))
 }
 
-// formation takes sizes of which each node more survives one failure more.
+// formation accepts 0 and the odd cluster sizes. An even size tolerates no additional failure.
 func formation(at func(*Config) *int) kind {
 	parse := func(text string) (int, bool) {
 		if !slices.Contains([]string{"0", "1", "3", "5", "7", "9"}, text) {
@@ -114,7 +114,8 @@ func formation(at func(*Config) *int) kind {
 		return int(text[0] - '0'), true
 	}
 	return one(at, parse, strconv.Itoa,
-		"0, 1, 3, 5, 7 or 9 (an even number survives no more failures than the odd one below it, and more than 9 only slow every write)")
+		"0, 1, 3, 5, 7 or 9 (an even number tolerates no more failures than the odd number below it, and more than 9 "+
+			"nodes only slow down writes)")
 }
 
 func duration(at func(*Config) *time.Duration, least, most time.Duration) kind {
@@ -123,7 +124,7 @@ func duration(at func(*Config) *time.Duration, least, most time.Duration) kind {
 		return d, err == nil && d >= least && d <= most
 	}
 	return one(at, parse, formatDuration,
-		fmt.Sprintf("a duration with its unit (ms, s, m, h), from %s to %s", formatDuration(least), formatDuration(most)))
+		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s", formatDuration(least), formatDuration(most)))
 }
 
 // formatDuration leaves out the zeros that time.Duration writes at the end: 1m instead of 1m0s.
@@ -187,7 +188,8 @@ func durationOrNever(at func(*Config) *time.Duration, least, most time.Duration)
 		return d, err == nil && (d == 0 || d >= least && d <= most)
 	}
 	return one(at, parse, formatDuration,
-		fmt.Sprintf("0s, or a duration with its unit (ms, s, m, h), from %s to %s", formatDuration(least), formatDuration(most)))
+		fmt.Sprintf("0s, or a duration with a unit (ms, s, m, h), from %s to %s",
+			formatDuration(least), formatDuration(most)))
 }
 
 func choice(at func(*Config) *string, words ...string) kind {
@@ -201,7 +203,7 @@ func truth(at func(*Config) *bool) kind {
 	return one(at, parse, strconv.FormatBool, "true or false")
 }
 
-const nameAllowed = "1 to 63 of a-z, 0-9 and -, not beginning with -"
+const nameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
 
 func parseName(text string) (string, bool) {
 	inner := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' }
@@ -217,7 +219,7 @@ func nodeName(at func(*Config) *string, empty bool) kind {
 	return one(at, parse, itself, nameAllowed)
 }
 
-const fileAllowed = "a file's name of 1 to 4096 bytes, without control characters, outer spaces or a leading ~"
+const fileAllowed = "a path of 1 to 4096 bytes, without control characters, leading or trailing spaces, or a leading ~"
 
 func parsePath(text string) (string, bool) {
 	name := filepath.Clean(text) // without the last slash of "a /"
@@ -255,7 +257,8 @@ func baseURL(at func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host, true
 	}
-	return one(at, optional(parse), itself, "http:// or https:// with a host and perhaps a port, nothing after it, and not 0.0.0.0 or ::")
+	return one(at, optional(parse), itself,
+		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path")
 }
 
 // webURL takes what a client could ask, its host as [HostPort] writes it.
@@ -289,7 +292,8 @@ func collector(at func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host + path, true
 	}
-	return one(at, optional(parse), itself, "http:// or https:// with a host, and perhaps a port and a path, and not 0.0.0.0 or ::")
+	return one(at, optional(parse), itself,
+		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), and an optional port and path")
 }
 
 // syslog takes the address of a receiver of syslog.
@@ -322,7 +326,8 @@ func issuerName(at func(*Config) *string) kind {
 		_, ok := webURL(text)
 		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= 256
 	}
-	return one(at, optional(parse), itself, "https:// with a host, and perhaps a port and a path, of at most 256 bytes")
+	return one(at, optional(parse), itself,
+		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
 }
 
 // claimText takes what a claim of a token can be, or be called.
@@ -333,7 +338,7 @@ func claimText(at func(*Config) *string, empty bool) kind {
 	return one(at, parseClaim, itself, claimAllowed)
 }
 
-const claimAllowed = "1 to 256 bytes of text, without control characters or outer spaces"
+const claimAllowed = "1 to 256 bytes of text, without control characters or leading or trailing spaces"
 
 func parseClaim(text string) (string, bool) {
 	return text, text != "" && len(text) <= 256 && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl) && strings.TrimSpace(text) == text
@@ -346,7 +351,7 @@ func mailAddress(at func(*Config) *string) kind {
 		unfit := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
 		return text, len(text) <= 254 && local != "" && domain != "" && !strings.ContainsFunc(local+domain, unfit)
 	}
-	return one(at, optional(parse), itself, "an e-mail address without a name, such as licet@example.com")
+	return one(at, optional(parse), itself, "an e-mail address without a display name, such as licet@example.com")
 }
 
 // mailHello takes what a client of a mail server calls itself (RFC 5321, 4.1.1.1), or nothing.
@@ -360,7 +365,8 @@ func mailHello(at func(*Config) *string) kind {
 		}
 		return text, strings.Contains(text, ".") && len(text) <= 253 && !slices.ContainsFunc(strings.Split(text, "."), noLabel)
 	}
-	return one(at, optional(parse), itself, "a full domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
+	return one(at, optional(parse), itself,
+		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
 }
 
 // parseHost takes what a certificate can be issued for.

@@ -197,7 +197,7 @@ func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *Hos
 	}
 	if listen.unspecified() {
 		l.problem(l.origins[listenKey].place(listenKey), key,
-			"listens on every address (%s), so %s must say at which one others reach it", listen, key)
+			"listens on all addresses (%s), so set %s to the address at which others reach this node", listen, key)
 		return
 	}
 	*advertise = listen

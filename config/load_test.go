@@ -178,7 +178,7 @@ func TestLoadWithoutFile(t *testing.T) {
 	}
 	_, err = Load("", environ[1:], nil)
 	want1 := "configuration: node.id: missing; set it in the file, as LICET_NODE_ID or with --set node.id=...; " +
-		"allowed: 1 to 63 of a-z, 0-9 and -, not beginning with -"
+		"allowed: 1 to 63 characters from a-z, 0-9 and -, not starting with -"
 	if err == nil || err.Error() != want1 {
 		t.Errorf("got  %v\nwant %s", err, want1)
 	}

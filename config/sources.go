@@ -46,9 +46,9 @@ func keyOfVariable(variable string) *key {
 func unknownVariable(variable string) string {
 	section, _, _ := strings.Cut(strings.TrimPrefix(variable, envPrefix), "_")
 	if section != strings.ToUpper(section) {
-		return "no key has this variable; variables are LICET_<SECTION>_<KEY> in upper case"
+		return "unknown variable; variables are named LICET_<SECTION>_<KEY>, in upper case"
 	}
-	return "no key has this variable, LICET_<SECTION>_<KEY>: " + unknown(strings.ToLower(section))
+	return "unknown variable; variables are named LICET_<SECTION>_<KEY>: " + unknown(strings.ToLower(section))
 }
 
 // serviceLinkHint helps where Kubernetes, for a service named licet, puts variables into every pod that look like
@@ -59,7 +59,8 @@ func serviceLinkHint(variable string) string {
 	if !linked {
 		return ""
 	}
-	return " (Kubernetes makes such variables for a service; enableServiceLinks: false in the pod stops it)"
+	return " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: " +
+		"false in the pod spec)"
 }
 
 // overrides takes "section.key=value" one by one.
