@@ -277,7 +277,7 @@ func TestDamageIsKeptAside(t *testing.T) {
 		return lines
 	})
 	w, repairs, err := audit.Open(o)
-	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" || !strings.Contains(repairs[0].Reason.Error(), "row 10") {
+	if err != nil || len(repairs) != 1 || repairs[0].Aside != path+".damaged" || !strings.Contains(repairs[0].Reason.Error(), "entry 10") {
 		t.Fatalf("%+v %v", repairs, err)
 	}
 	if w.Last() != 9 {
@@ -303,7 +303,7 @@ func TestGap(t *testing.T) {
 	v := h.state.View()
 	gap := write(t, o, v)
 	oldest := v.OldestWrite()
-	if gap == nil || gap.From != 7 || gap.To != oldest-1 || gap.String() != fmt.Sprintf("rows 7 to %d", oldest-1) {
+	if gap == nil || gap.From != 7 || gap.To != oldest-1 || gap.String() != fmt.Sprintf("entries 7 to %d", oldest-1) {
 		t.Fatalf("gap %+v", gap)
 	}
 	if gap := write(t, o, h.writes(5)); gap != nil {
@@ -331,7 +331,7 @@ func TestForeignFiles(t *testing.T) {
 	other.entry(time.Minute, expire())
 	w := open(t, o)
 	defer w.Close()
-	if _, err := w.Append(other.writes(9)); err == nil || !strings.Contains(err.Error(), "row 7 of the state does not follow") {
+	if _, err := w.Append(other.writes(9)); err == nil || !strings.Contains(err.Error(), "entry 7 of the node's state does not follow") {
 		t.Errorf("%v", err)
 	}
 }

@@ -37,25 +37,25 @@ func (c *checker) skip(g *Gap) {
 func (c *checker) strict(l *lines, x line, err error) error {
 	switch {
 	case !l.whole:
-		return errors.New("the line is unfinished")
+		return errors.New("the line is incomplete")
 	case err != nil:
 		return err
 	case (x.header != nil) != (l.n == 1):
-		return errors.New("a header stands elsewhere than in the first line, or there is none")
+		return errors.New("the header is missing, or is not on the first line")
 	case x.header != nil:
 		if x.header.First != c.next {
-			return fmt.Errorf("the header is that of the file that begins with row %d", x.header.First)
+			return fmt.Errorf("the header belongs to a file that starts with entry %d", x.header.First)
 		}
 		c.chain, c.known = Hash(x.header.Before), true
 	case x.gap != nil:
 		if x.gap.From != c.next {
-			return fmt.Errorf("a gap from row %d on stands where row %d was due", x.gap.From, c.next)
+			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", x.gap.From, c.next)
 		}
 		c.skip(x.gap)
 	case x.row.Seq != c.next:
-		return fmt.Errorf("row %d stands where row %d was due", x.row.Seq, c.next)
+		return fmt.Errorf("found entry %d where entry %d was expected", x.row.Seq, c.next)
 	case x.row.Fold != nil || !c.follows(x.row):
-		return fmt.Errorf("row %d does not match the hash chain", x.row.Seq)
+		return fmt.Errorf("entry %d does not match the hash chain", x.row.Seq)
 	}
 	return nil
 }

@@ -113,11 +113,12 @@ func (r *Report) holdOne(document string, own bool, keys []ed25519.PublicKey) er
 	c, err := readCheckpoint(document, keys)
 	switch {
 	case err != nil:
-		r.fault(Fault{Text: fmt.Sprintf("a checkpoint is not genuine: %v", err)})
+		r.fault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
 		return nil
 	// A copy may have been made before the checkpoint.
 	case c.Row > r.Last && (own || c.Node == r.Node) && !r.copied:
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf("%s missing at the end: the checkpoint of %s certifies row %d",
+		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf(
+			"%s missing at the end: the checkpoint of %s covers entries up to %d",
 			isAre(Gap{From: r.Last + 1, To: c.Row}), c.Issued.Format(time.RFC3339), c.Row)})
 		return nil
 	case c.Row > r.Last || c.Row < r.First:
@@ -129,7 +130,9 @@ func (r *Report) holdOne(document string, own bool, keys []ed25519.PublicKey) er
 // holdRow compares a checkpoint with the row that it names.
 func (r *Report) holdRow(c *signed.Checkpoint, genuine bool) error {
 	if r.keptOthers(c) {
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf("the packed rows up to row %d are not those that the node sealed at %s", c.Row, c.Issued.Format(time.RFC3339))})
+		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf(
+			"the compacted entries up to entry %d differ from those that the node signed at %s",
+			c.Row, c.Issued.Format(time.RFC3339))})
 		return nil
 	}
 	chain, known, err := ChainAt(r.Dir, c.Row)
@@ -137,7 +140,8 @@ func (r *Report) holdRow(c *signed.Checkpoint, genuine bool) error {
 		return err
 	}
 	if hex.EncodeToString(chain[:]) != c.Chain {
-		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf("the rows up to row %d are not those that the checkpoint of %s certifies: one was altered, and the chain behind it made anew",
+		r.fault(Fault{Row: c.Row, Text: fmt.Sprintf("the entries up to entry %d don't match the checkpoint of %s: "+
+			"an entry was altered, and the hash chain after it was recomputed",
 			c.Row, c.Issued.Format(time.RFC3339))})
 		return nil
 	}

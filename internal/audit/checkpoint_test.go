@@ -100,16 +100,16 @@ func TestCheckpoints(t *testing.T) {
 		blind bool
 	}{
 		{"as it was written", func(*testing.T, string) {}, true, "", 31, false},
-		{"the chain made anew", anew, false, "the rows up to row 11 are not those that the checkpoint of 2026-06-01T12:00:10Z certifies", 0, true},
+		{"the chain made anew", anew, false, "the entries up to entry 11 don't match the checkpoint of 2026-06-01T12:00:10Z", 0, true},
 		{"the chain made anew, and no checkpoints", both(anew, without), false, "", 0, false},
-		{"the same, and one kept elsewhere", both(anew, without), true, "the rows up to row 31 are not those", 0, false},
-		{"the end cut off", cut, false, "row 31 is missing at the end: the checkpoint of 2026-06-01T12:00:30Z certifies row 31", 0, true},
-		{"the end cut off, and one kept elsewhere", both(cut, without), true, "row 31 is missing at the end", 0, false},
-		{"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is not genuine: signature does not match", 0, true},
+		{"the same, and one kept elsewhere", both(anew, without), true, "the entries up to entry 31 don't match", 0, false},
+		{"the end cut off", cut, false, "entry 31 is missing at the end: the checkpoint of 2026-06-01T12:00:30Z covers entries up to 31", 0, true},
+		{"the end cut off, and one kept elsewhere", both(cut, without), true, "entry 31 is missing at the end", 0, false},
+		{"an altered checkpoint", change(".ey", ".eY"), false, "a checkpoint is invalid: signature does not match", 0, true},
 		{"a stranger's", func(t *testing.T, dir string) {
 			keep(t, dir, checkpoint(t, newHistory(t).writes(3), "lyon", strangerKey))
-		}, false, "a checkpoint is not genuine: signed by an unknown key", 0, false},
-		{"no document", func(t *testing.T, dir string) { keep(t, dir, "hello") }, false, "a checkpoint is not genuine: malformed", 0, true},
+		}, false, "a checkpoint is invalid: signed by an unknown key", 0, false},
+		{"no document", func(t *testing.T, dir string) { keep(t, dir, "hello") }, false, "a checkpoint is invalid: malformed", 0, true},
 		{"the last one unfinished", change("\n", ""), false, "", 11, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

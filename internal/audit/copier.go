@@ -99,7 +99,8 @@ func (c *Copier) Run(ctx context.Context) {
 	last, err := c.load()
 	if err != nil {
 		// Start from the oldest row: a row copied twice is better than one never copied.
-		c.Failed(fmt.Errorf("how far the copy is can't be read, so it begins anew: %w", err))
+		c.Failed(fmt.Errorf(
+			"can't read the saved position of the copy, so copying starts again from the oldest entry: %w", err))
 	}
 	c.sent, c.looked, c.savedAt = last, last, time.Now()
 	for ctx.Err() == nil {

@@ -160,7 +160,7 @@ func TestCopyLeavesOtherFilesAlone(t *testing.T) {
 			}
 			until(t, "recovery", func() bool { return strings.HasSuffix(c.said(), "recovered") })
 			copyOf(t, path, 1, 10)
-			if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "something else than copied rows") {
+			if strings.Count(c.said(), "failed") != 1 || !strings.Contains(c.said(), "is not a copy of the audit trail") {
 				t.Error(c.said())
 			}
 		}

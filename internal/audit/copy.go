@@ -53,7 +53,7 @@ func appendCopy(b []byte, w *fsm.Write, about func(*fsm.Write) (json.RawMessage,
 		l.Subject, err = told, nil
 	}
 	if err == nil && l.Subject != nil && !json.Valid(l.Subject) {
-		err = fmt.Errorf("row %d: what was asked is no JSON", w.Seq)
+		err = fmt.Errorf("entry %d: its request is not valid JSON", w.Seq)
 	}
 	if err != nil {
 		return nil, err

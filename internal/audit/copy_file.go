@@ -57,7 +57,7 @@ func resumeCopy(file *os.File) (last uint64, err error) {
 		return 0, err
 	}
 	if _, err := decode(l.text); err != nil && (l.whole || !begun(l.text)) {
-		return 0, fmt.Errorf("it holds something else than copied rows; move it away, or name another file: %w", err)
+		return 0, fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
 	}
 	size := min(info.Size(), maxLine)
 	tail := make([]byte, size)
@@ -76,7 +76,7 @@ func resumeCopy(file *os.File) (last uint64, err error) {
 	case len(kept) == 0:
 		return 0, nil
 	case err != nil:
-		return 0, fmt.Errorf("its last line is none of a copy: %w", err)
+		return 0, fmt.Errorf("its last line is not part of an audit trail copy: %w", err)
 	case x.row != nil:
 		return x.row.Seq, nil
 	case x.gap != nil:

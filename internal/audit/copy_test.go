@@ -94,32 +94,32 @@ func TestDamageOfCopies(t *testing.T) {
 		{"the code", func(l []string) []string {
 			l[3] = strings.Replace(l[3], "instance_not_found", "ok", 1)
 			return l
-		}, "row 13 is altered"},
+		}, "entry 13 is altered"},
 		{"a number behind it", func(l []string) []string {
 			l[3] = strings.Replace(l[3], `"facts":{"serial":12}`, `"facts":{"serial":13}`, 1)
 			return l
-		}, "row 13 is altered"},
+		}, "entry 13 is altered"},
 		{"what was asked", func(l []string) []string {
 			l[3] = strings.Replace(l[3], `"subject":{"serial":"12"}`, `"subject":{"serial":"13"}`, 1)
 			return l
-		}, "row 13 is altered"},
+		}, "entry 13 is altered"},
 		{"the chain", func(l []string) []string {
 			l[3] = strings.Replace(l[3], `"chain":"`, `"chain":"00`, 1)
 			return l
-		}, "row 13 is altered"},
+		}, "entry 13 is altered"},
 		{"a field is gone", func(l []string) []string {
 			at := strings.Index(l[3], `"subject"`)
 			l[3] = l[3][:at] + l[3][strings.Index(l[3], `"chain"`):]
 			return l
-		}, "row 13 is altered"},
-		{"another history's row", func(l []string) []string { l[3] = swapped; return l }, "row 13 is altered: it does not follow"},
+		}, "entry 13 is altered"},
+		{"another history's row", func(l []string) []string { l[3] = swapped; return l }, "entry 13 is altered: it does not follow"},
 		{"the first row", func(l []string) []string {
 			l[1] = strings.SplitAfter(string(copied(t, elsewhere.Dir, 10, 11, false)), "\n")[0]
 			return l
-		}, "row 11 is altered: it does not follow"},
-		{"a row is missing", func(l []string) []string { return slices.Delete(l, 3, 4) }, "row 13 is missing"},
-		{"reordered", func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, "row 13 is out of order"},
-		{"twice", func(l []string) []string { return slices.Insert(l, 4, l[3]) }, "row 13 appears twice"},
+		}, "entry 11 is altered: it does not follow"},
+		{"a row is missing", func(l []string) []string { return slices.Delete(l, 3, 4) }, "entry 13 is missing"},
+		{"reordered", func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, "entry 13 is out of order"},
+		{"twice", func(l []string) []string { return slices.Insert(l, 4, l[3]) }, "entry 13 appears twice"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			path := save(t, copied(t, dir, 10, 30, true))
@@ -136,7 +136,7 @@ func TestDamageOfCopies(t *testing.T) {
 	}
 	// Parts that do not belong together.
 	s, err := audit.Verify([]string{save(t, copied(t, dir, 0, 10, true)), save(t, copied(t, elsewhere.Dir, 10, 20, true))}, nil)
-	if err != nil || len(s.Conflicts) != 1 || !strings.Contains(s.Conflicts[0].Text, "does not follow from row 10") {
+	if err != nil || len(s.Conflicts) != 1 || !strings.Contains(s.Conflicts[0].Text, "does not follow from entry 10") {
 		t.Errorf("%+v %v", s, err)
 	}
 	// A copy that ends in the middle of a row.

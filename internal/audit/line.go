@@ -63,9 +63,9 @@ func (g Gap) String() string { return span(g.From, g.To) }
 // span names rows in a sentence.
 func span(from, to uint64) string {
 	if from == to {
-		return fmt.Sprintf("row %d", from)
+		return fmt.Sprintf("entry %d", from)
 	}
-	return fmt.Sprintf("rows %d to %d", from, to)
+	return fmt.Sprintf("entries %d to %d", from, to)
 }
 
 // gapLine is a gap as a line.
@@ -128,7 +128,7 @@ func (x line) last() uint64 {
 }
 
 // errNewer says that a line is one of a newer build.
-var errNewer = errors.New("a newer version of licet wrote it; use that one")
+var errNewer = errors.New("it was written by a newer version of licet; use that version")
 
 func appendHeader(b []byte, h header) []byte { return appendJSON(b, h) }
 
@@ -219,7 +219,7 @@ func decode(text []byte) (line, error) {
 		h, err := decodeHeader(text)
 		return line{header: h}, err
 	}
-	return line{}, errors.New("it is neither a row nor a gap")
+	return line{}, errors.New("it is neither an entry nor a gap record")
 }
 
 func decodeHeader(text []byte) (*header, error) {
@@ -231,7 +231,7 @@ func decodeHeader(text []byte) (*header, error) {
 		return nil, errNewer
 	}
 	if h.Version < 1 || h.First == 0 || h.Oldest == 0 || h.Oldest > h.First || !bytes.Equal(appendHeader(nil, *h), ended(text)) {
-		return nil, errors.New("the header is not as it was written")
+		return nil, errors.New("the header is altered or damaged")
 	}
 	return h, nil
 }
@@ -243,7 +243,7 @@ func decodeGap(text []byte) (*Gap, error) {
 	}
 	g := &Gap{From: l.Gap.From, To: l.Gap.To, after: (*Hash)(l.Gap.After)}
 	if g.From == 0 || g.To < g.From || !bytes.Equal(appendGap(nil, *g), ended(text)) {
-		return nil, errors.New("the gap is not as it was written")
+		return nil, errors.New("the gap record is altered or damaged")
 	}
 	return g, nil
 }
@@ -259,7 +259,7 @@ func decodeRow(text []byte) (*fsm.Write, error) {
 		return nil, err
 	}
 	if l.Folded >= max(w.Seq, 1) || (l.Folded > 0) != (l.Before != nil) {
-		return nil, fmt.Errorf("what row %d says of folded rows is not as it was written", l.Seq)
+		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", l.Seq)
 	}
 	if l.Folded > 0 || l.Repeats > 0 {
 		w.Fold = &fsm.Fold{Rows: l.Folded, Before: *cmp.Or(l.Before, new(hexHash)), Repeats: l.Repeats}
@@ -277,7 +277,7 @@ func decodeRow(text []byte) (*fsm.Write, error) {
 	}
 	// Builds that do not know the kind have another name for it.
 	if w.Seq == 0 || w.KindName() != "" && !bytes.Equal(again, ended(text)) {
-		return nil, fmt.Errorf("what is readable of row %d is not what the row holds", l.Seq)
+		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", l.Seq)
 	}
 	return w, nil
 }

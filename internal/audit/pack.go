@@ -25,7 +25,7 @@ const (
 )
 
 // errUnsealed says that the node has no signing key yet.
-var errUnsealed = errors.New("there is no key to seal it with")
+var errUnsealed = errors.New("there is no key to sign it with")
 
 // Seal signs a checkpoint of a row, with the chain after it and the hash of the rows that were
 // kept. Index is that of the row's log entry. The document is empty while the node has no key.
@@ -89,7 +89,7 @@ func (p *Packer) packWhile(closed []file, yield func() error, due func(i int) bo
 				p.unfit = map[uint64]bool{}
 			}
 			p.unfit[f.first] = true
-			return fmt.Errorf("%s is not compressed, as %w; check it with `licet audit verify`", f.path, err)
+			return fmt.Errorf("%s was not compacted, because %w; check it with `licet audit verify`", f.path, err)
 		case err != nil:
 			return err
 		}
@@ -162,7 +162,7 @@ func (j *packing) read(source io.Reader) error {
 		before := j.check.chain
 		x, err := j.decode(l.text)
 		if err = j.check.strict(l, x, err); err != nil {
-			return fmt.Errorf("%w in line %d: %w", errDamaged, l.n, err)
+			return fmt.Errorf("%w on line %d: %w", errDamaged, l.n, err)
 		}
 		if err := cmp.Or(j.release(x.row == nil), j.yield()); err != nil {
 			return err
@@ -210,7 +210,7 @@ func (j *packing) put(x line) error {
 
 func (j *packing) seal(sign Seal) (err error) {
 	if j.check.next <= j.out.First || j.out.First == 0 {
-		return fmt.Errorf("%w: it has no rows", errDamaged)
+		return fmt.Errorf("%w: it has no entries", errDamaged)
 	}
 	j.out.Last, j.out.Chain = j.check.next-1, j.check.chain
 	// A file that holds only a gap has no log entry, but a checkpoint must name one.

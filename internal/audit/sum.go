@@ -92,7 +92,8 @@ func (s *Sum) joint(a, b *Report) error {
 	}
 	rows, err := Rows(b.Dir, a.Last, 1)
 	if err == nil && len(rows) > 0 && rows[0].Seq == b.First && fsm.NextChain(end, rows[0].Proto()) != rows[0].Chain {
-		s.Conflicts = append(s.Conflicts, Fault{Row: b.First, Text: fmt.Sprintf("row %d of %s does not follow from row %d of %s", b.First, b.Dir, a.Last, a.Dir)})
+		s.Conflicts = append(s.Conflicts, Fault{Row: b.First, Text: fmt.Sprintf(
+			"entry %d of %s does not follow from entry %d of %s", b.First, b.Dir, a.Last, a.Dir)})
 	}
 	return err
 }
@@ -172,7 +173,8 @@ func (s *Sum) compare(a, b *Report) error {
 			high = middle
 		}
 	}
-	s.Conflicts = append(s.Conflicts, Fault{Row: high, Text: fmt.Sprintf("%s and %s hold different rows from row %d on", a.Dir, b.Dir, high)})
+	s.Conflicts = append(s.Conflicts, Fault{Row: high, Text: fmt.Sprintf("%s and %s differ from entry %d onwards",
+		a.Dir, b.Dir, high)})
 	return nil
 }
 
@@ -189,7 +191,8 @@ func (s *Sum) compareFolded(a, b *Report, low, high uint64) error {
 	for one != nil && other != nil && min(one.Seq, other.Seq) <= high {
 		row := min(one.Seq, other.Seq)
 		if !agree(one, other) {
-			s.Conflicts = append(s.Conflicts, Fault{Row: row, Text: fmt.Sprintf("%s and %s hold different rows from row %d on", a.Dir, b.Dir, row)})
+			s.Conflicts = append(s.Conflicts, Fault{Row: row, Text: fmt.Sprintf(
+				"%s and %s differ from entry %d onwards", a.Dir, b.Dir, row)})
 			break
 		}
 		if one.Seq == row {

@@ -157,7 +157,7 @@ func (v *verifier) file(f file, newest bool) error {
 	case newest:
 		v.Unfinished = v.next
 	default:
-		v.fault(f.first, "the file is empty; it began with row %d", f.first)
+		v.fault(f.first, "the file is empty; it should start with entry %d", f.first)
 	}
 	return nil
 }
@@ -183,13 +183,13 @@ func (v *verifier) take(l *lines, f file, newest bool) error {
 // entry takes a row or gap of a file that is not packed.
 func (v *verifier) entry(x line, f file) {
 	if v.line == 1 && !f.copied {
-		v.fault(f.first, "the file has no header; it began with row %d", f.first)
+		v.fault(f.first, "the file has no header; it should start with entry %d", f.first)
 	}
 	switch {
 	case x.gap != nil:
 		v.gap(x.gap)
 	case x.row.Fold != nil && !f.copied:
-		v.unreadable(x.row.Seq, errors.New("it claims folded rows, which only a packed file can have"))
+		v.unreadable(x.row.Seq, errors.New("it refers to compacted entries, which only a compacted file can have"))
 	default:
 		v.row(x.row)
 	}
@@ -198,7 +198,7 @@ func (v *verifier) entry(x line, f file) {
 // unreadable notes a line that is no more what was written.
 func (v *verifier) unreadable(row uint64, err error) {
 	if row == v.next {
-		v.fault(row, "row %d is altered: %v", row, err)
+		v.fault(row, "entry %d is altered: %v", row, err)
 		v.next, v.known = v.next+1, false
 		return
 	}
@@ -207,16 +207,18 @@ func (v *verifier) unreadable(row uint64, err error) {
 
 func (v *verifier) header(h *header, f file) {
 	if h.First != f.first || v.line > 1 {
-		v.fault(h.First, "the header is that of the file that begins with row %d", h.First)
+		v.fault(h.First, "the header belongs to a file that starts with entry %d", h.First)
 		return
 	}
 	v.Node, v.oldest = h.Node, h.Oldest
 	if v.cut.Cut && v.cut.Row+1 == h.First && v.cut.Chain != hex.EncodeToString(h.Before[:]) {
-		v.fault(h.First, "the file does not go on where the signed cut after row %d says", v.cut.Row)
+		v.fault(h.First, "the file does not continue from the signed record of the deletion of entries up to %d",
+			v.cut.Row)
 	}
 	v.expect(h.First)
 	if v.known && v.chain != Hash(h.Before) {
-		v.fault(h.First, "the file does not go on where the one before ends: row %d, or the header, is altered", h.First-1)
+		v.fault(h.First, "the file does not continue where the previous file ends: entry %d or the header is altered",
+			h.First-1)
 	}
 	if !v.known {
 		v.chain, v.known = Hash(h.Before), true
@@ -234,7 +236,7 @@ func (v *verifier) expect(n uint64) {
 func (v *verifier) gap(g *Gap) {
 	v.expect(g.From)
 	if g.From < v.next {
-		v.fault(g.From, "a gap from row %d on stands behind row %d", g.From, v.next-1)
+		v.fault(g.From, "a gap starting at entry %d appears after entry %d", g.From, v.next-1)
 		return
 	}
 	v.Gaps = append(v.Gaps, *g)
@@ -252,7 +254,9 @@ func (v *verifier) row(w *fsm.Write) {
 	v.Rows, v.Folded = v.Rows+1, v.Folded+w.Seq-first
 	if w.Erased() {
 		if v.Erased++; v.keys != nil && !w.SealedBy(v.keys) {
-			v.fault(w.Seq, "row %d is altered: it says that names were erased, and no key of the cluster signed that", w.Seq)
+			v.fault(w.Seq,
+				"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
+				w.Seq)
 		}
 	}
 	if v.First == 0 {
@@ -261,7 +265,7 @@ func (v *verifier) row(w *fsm.Write) {
 	v.Last, v.Chain = w.Seq, fmt.Sprintf("%x", w.Chain)
 	sound := v.known || first < w.Seq
 	if !v.follows(w) {
-		v.fault(w.Seq, "row %d is altered: it does not follow from row %d", w.Seq, w.Seq-1)
+		v.fault(w.Seq, "entry %d is altered: it does not follow from entry %d", w.Seq, w.Seq-1)
 		return
 	}
 	switch end := len(v.runs) - 1; {
@@ -278,11 +282,11 @@ func (v *verifier) late(row uint64) {
 	for i, m := range v.missing {
 		if m.From <= row && row <= m.To {
 			v.missing = slices.Replace(v.missing, i, i+1, without(m, Gap{From: row, To: row})...)
-			v.fault(row, "row %d is out of order: it stands behind row %d", row, v.next-1)
+			v.fault(row, "entry %d is out of order: it appears after entry %d", row, v.next-1)
 			return
 		}
 	}
-	v.fault(row, "row %d appears twice", row)
+	v.fault(row, "entry %d appears twice", row)
 }
 
 // without is what is left of a range when another one is taken out.

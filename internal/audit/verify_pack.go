@@ -20,14 +20,14 @@ func (v *verifier) pack(source *os.File, f file) error {
 	v.line = 0
 	p, err := readPack(source, nil)
 	if errors.Is(err, errDamaged) {
-		v.fault(f.first, "the file can't be read; it began with row %d", f.first)
+		v.fault(f.first, "the file can't be read; it should start with entry %d", f.first)
 		return nil
 	} else if err != nil {
 		return err
 	}
 	v.header(&p.header, f)
 	if n := len(v.packs) - 1; n >= 0 && v.packs[n].last+1 == p.First && p.KeptBefore != (hexHash{}) && p.KeptBefore != v.packs[n].kept {
-		v.fault(p.First, "the file does not go on from the rows that the one before has kept")
+		v.fault(p.First, "the file does not continue from the entries in the previous compacted file")
 	}
 	kept, whole, err := v.blocks(p)
 	if err != nil {
@@ -70,9 +70,9 @@ func (v *verifier) blocks(p *pack) (kept hexHash, whole bool, err error) {
 func (v *verifier) seal(p *pack, kept hexHash) {
 	switch c, err := readCheckpoint(p.Seal, v.keys); {
 	case err != nil:
-		v.fault(p.First, "the file's seal is not genuine: %v", err)
+		v.fault(p.First, "the file's signature is invalid: %v", err)
 	case c.Row != v.next-1 || c.Chain != hex.EncodeToString(v.chain[:]) || c.Kept != hex.EncodeToString(kept[:]):
-		v.fault(p.First, "the file's rows are not those that its seal certifies: one was altered, added or removed")
+		v.fault(p.First, "the file's entries don't match its signature: an entry was altered, added or removed")
 	}
 }
 

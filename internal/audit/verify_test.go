@@ -53,15 +53,15 @@ func TestDamageIsNamed(t *testing.T) {
 		{"readable part altered", 0, func(l []string) []string {
 			l[3] = strings.Replace(l[3], `"outcome":"`, `"outcome":"no_`, 1)
 			return l
-		}, []string{"row 3 is altered: what is readable"}},
-		{"row of another history", 0, swapRow(t, other.Dir), []string{"row 5 is altered: it does not follow from row 4", "row 6 is altered: it does not follow from row 5"}},
-		{"not even JSON", 0, func(l []string) []string { l[3] = `{"seq":3,"time":` + "\n"; return l }, []string{"row 3 is altered: "}},
-		{"row of noise", 0, func(l []string) []string { l[3] = "noise\n"; return l }, []string{"the line can't be read", "row 3 is missing"}},
-		{"row missing", 0, func(l []string) []string { return slices.Delete(l, 3, 4) }, []string{"row 3 is missing"}},
-		{"rows missing", 0, func(l []string) []string { return slices.Delete(l, 3, 5) }, []string{"rows 3 to 4 are missing"}},
-		{"rows reordered", 0, func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, []string{"row 3 is out of order: it stands behind row 4"}},
-		{"row twice", 0, func(l []string) []string { return slices.Insert(l, 4, l[3]) }, []string{"row 3 appears twice"}},
-		{"row truncated", 0, func(l []string) []string { l[3] = l[3][:40] + "\n"; return l }, []string{"row 3 is altered: "}},
+		}, []string{"entry 3 is altered: the readable fields"}},
+		{"row of another history", 0, swapRow(t, other.Dir), []string{"entry 5 is altered: it does not follow from entry 4", "entry 6 is altered: it does not follow from entry 5"}},
+		{"not even JSON", 0, func(l []string) []string { l[3] = `{"seq":3,"time":` + "\n"; return l }, []string{"entry 3 is altered: "}},
+		{"row of noise", 0, func(l []string) []string { l[3] = "noise\n"; return l }, []string{"the line can't be read", "entry 3 is missing"}},
+		{"row missing", 0, func(l []string) []string { return slices.Delete(l, 3, 4) }, []string{"entry 3 is missing"}},
+		{"rows missing", 0, func(l []string) []string { return slices.Delete(l, 3, 5) }, []string{"entries 3 to 4 are missing"}},
+		{"rows reordered", 0, func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, []string{"entry 3 is out of order: it appears after entry 4"}},
+		{"row twice", 0, func(l []string) []string { return slices.Insert(l, 4, l[3]) }, []string{"entry 3 appears twice"}},
+		{"row truncated", 0, func(l []string) []string { l[3] = l[3][:40] + "\n"; return l }, []string{"entry 3 is altered: "}},
 		{"file truncated", 0, func(l []string) []string { return l[:4] }, []string{" are missing"}},
 		{"file emptied", 1, func([]string) []string { return nil }, []string{"the file is empty", "are missing"}},
 		{"header altered", 1, func(l []string) []string { l[0] = strings.Replace(l[0], "lyon", "l", 1) + l[0]; return l }, []string{"header"}},
@@ -69,7 +69,7 @@ func TestDamageIsNamed(t *testing.T) {
 			at := strings.Index(l[0], `"before":"`) + 10
 			l[0] = l[0][:at] + strings.Repeat("ab", 32) + l[0][at+64:]
 			return l
-		}, []string{"does not go on where the one before ends"}},
+		}, []string{"does not continue where the previous file ends"}},
 		{"header gone", 1, func(l []string) []string { return l[1:] }, []string{"the file has no header"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -91,7 +91,7 @@ func TestDamageIsNamed(t *testing.T) {
 }
 
 func TestFilesTakenAway(t *testing.T) {
-	for file, want := range map[int]string{0: "rows 1 to ", 1: "are missing"} {
+	for file, want := range map[int]string{0: "entries 1 to ", 1: "are missing"} {
 		o := options(t.TempDir())
 		write(t, o, newHistory(t).writes(30))
 		if err := os.Remove(filepath.Join(o.Dir, names(t, o.Dir)[file])); err != nil {

@@ -216,8 +216,9 @@ func (w *Writer) Append(v *fsm.View) (gap *Gap, err error) {
 func (w *Writer) row(row *fsm.Write) error {
 	// The state computed the chain between rows itself; only where files meet it may it not hold.
 	if !w.follows && fsm.NextChain(w.chain, row.Proto()) != row.Chain {
-		return fmt.Errorf("the audit trail in %s ends with row %d, from which row %d of the state does not follow: the files are of another cluster, or were altered; "+
-			"keep them elsewhere and start the node without them", w.Dir, w.last, row.Seq)
+		return fmt.Errorf("the audit trail in %s ends with entry %d, and entry %d of the node's state does not "+
+			"follow from it: the files belong to another cluster or were altered; "+
+			"move them elsewhere and start the node without them", w.Dir, w.last, row.Seq)
 	}
 	w.follows = true
 	if row.Restored() != nil {

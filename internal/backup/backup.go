@@ -48,9 +48,9 @@ var (
 	// ErrDamaged says that the backup is truncated, altered or no backup.
 	ErrDamaged = errors.New("the backup is damaged")
 	// ErrNewer says that a newer build wrote the backup.
-	ErrNewer = errors.New("a newer version of licet wrote the backup; use that version")
-	// ErrSeal says that the seal is not by one of the keys that were to be looked for.
-	ErrSeal = errors.New("the backup's seal is not the cluster's")
+	ErrNewer = errors.New("the backup was written by a newer version of licet; use that version")
+	// ErrSeal says that none of the given keys signed the backup.
+	ErrSeal = errors.New("the backup is not signed by this cluster")
 )
 
 // Write writes a backup of a view, sealed with key, and with that key in it if withKey is set. Of the header the caller says who
@@ -182,7 +182,7 @@ func Read(r io.Reader) (*Backup, error) {
 	}
 	b.seal, b.Bytes = string(document), in.bytes
 	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 || !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: it goes on after its seal", ErrDamaged)
+		return nil, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}
 	if err := b.fits(sealed); err != nil {
 		return nil, err
@@ -194,18 +194,18 @@ func Read(r io.Reader) (*Backup, error) {
 func (b *Backup) fits(sealed uint64) error {
 	v := b.State.View()
 	if v.ClusterID() != b.Cluster || v.Index() != b.Index || v.Term() != b.Term || v.Digest().String() != b.Digest {
-		return fmt.Errorf("%w: its header is that of another state", ErrDamaged)
+		return fmt.Errorf("%w: its header does not match its contents", ErrDamaged)
 	}
 	// The state's own keys are good enough to see that all belongs together; they prove nothing else.
 	seal, err := signed.VerifyBackupSeal(b.seal, v.SigningKeys())
 	if err != nil {
-		return fmt.Errorf("%w: the seal: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: the signature: %w", ErrDamaged, err)
 	}
 	if key := b.SigningKey; key != nil && !v.SigningKeys()[0].Equal(key.Public()) {
-		return fmt.Errorf("%w: its private key is not the state's signing key", ErrDamaged)
+		return fmt.Errorf("%w: its private key does not match the signing key in its contents", ErrDamaged)
 	}
 	if seal.BackupHeader != b.BackupHeader || seal.Bytes != sealed || seal.SHA256 != b.SHA256 {
-		return fmt.Errorf("%w: its checksum or header is not the one that was sealed", ErrDamaged)
+		return fmt.Errorf("%w: its checksum or header does not match its signature", ErrDamaged)
 	}
 	return nil
 }
@@ -250,7 +250,8 @@ func (in *reader) header(into *signed.BackupHeader) (version uint32, err error) 
 		return 0, fmt.Errorf("%w: it does not start with %s", ErrDamaged, magic)
 	}
 	if version = binary.BigEndian.Uint32(head[len(magic):]); version == 0 || version > Version {
-		return 0, fmt.Errorf("version %d, this build reads 1 to %d: %w", version, Version, ErrNewer)
+		return 0, fmt.Errorf("the format is version %d, and this build reads versions 1 to %d: %w",
+			version, Version, ErrNewer)
 	}
 	text, err := in.frame()
 	if err != nil {
@@ -261,7 +262,7 @@ func (in *reader) header(into *signed.BackupHeader) (version uint32, err error) 
 	}
 	again, err := json.Marshal(into)
 	if err == nil && !bytes.Equal(text, again) {
-		err = errors.New("it is not as it was written")
+		err = errors.New("it is altered")
 	}
 	if err := errors.Join(err, into.Validate()); err != nil {
 		return 0, fmt.Errorf("%w: the header: %w", ErrDamaged, err)
@@ -289,7 +290,7 @@ func (in *reader) frame() ([]byte, error) {
 	}
 	size := binary.BigEndian.Uint32(head)
 	if size > maxFrame {
-		return nil, fmt.Errorf("%w: a frame of %d bytes is longer than %d", ErrDamaged, size, maxFrame)
+		return nil, fmt.Errorf("%w: a frame of %d bytes exceeds the limit of %d", ErrDamaged, size, maxFrame)
 	}
 	payload := make([]byte, size)
 	return payload, in.full(payload)
@@ -299,7 +300,7 @@ func (in *reader) full(b []byte) error {
 	_, err := io.ReadFull(in.r, b)
 	switch {
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("%w: it ends too early", ErrDamaged)
+		return fmt.Errorf("%w: it is truncated", ErrDamaged)
 	case err != nil:
 		return fmt.Errorf("read backup: %w", err)
 	}

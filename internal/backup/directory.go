@@ -143,7 +143,7 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrSeal, err)
 	case seal.SHA256 != sum:
-		return fmt.Errorf("%w: its checksum is not the one that was sealed", ErrDamaged)
+		return fmt.Errorf("%w: its checksum does not match its signature", ErrDamaged)
 	}
 	return nil
 }

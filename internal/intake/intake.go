@@ -20,7 +20,7 @@ const (
 
 // ErrFull is what reading a body returns beyond a limit. The body does not wait: bodies that each
 // hold a part of the budget would wait for one another.
-var ErrFull = errors.New("too many long requests are arriving")
+var ErrFull = errors.New("too many large requests are arriving at once")
 
 // Budget is safe for concurrent use. The zero Budget is ready.
 type Budget struct {
