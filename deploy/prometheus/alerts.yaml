@@ -1,5 +1,6 @@
-# Alerts for licet. One job for each cluster: see scrape.yaml. `next` says what to do; docs/monitoring.md and docs/recovery.md have more.
-# severity: page (somebody has to act now), ticket (today), info (look when there is time).
+# Prometheus alerting rules for licet. Use one job for each cluster, as in scrape.yaml.
+# Each alert's `next` annotation says what to do. See also docs/monitoring.md and docs/recovery.md.
+# Severities: page (act now), ticket (act today), info (look when you have time).
 groups:
   - name: licet-cluster
     rules:
@@ -8,25 +9,25 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Prometheus could not read {{ $labels.instance }} for a minute. The others go on while a majority of the voters is up."
-          next: "Run `licet status --all`. If the node runs, look at the link and at the token for metrics; if not, at its log's last lines, and start it. If it is gone for good, replace it."
+          summary: "licet node {{ $labels.instance }} is unreachable"
+          description: "Prometheus has not been able to scrape {{ $labels.instance }} for a minute. The cluster keeps working as long as a quorum (a majority of the voting nodes) is up."
+          next: "Run `licet status --all`. If the node is running, check the network and Prometheus' metrics token. If it has stopped, find the reason in the last lines of its log (`journalctl -u licet`), and start it. If it is permanently lost, replace it (docs/recovery.md)."
       - alert: LicetNoTargets
         expr: absent(up{job=~"licet.*"}) or (count by (job) (max_over_time(up{job=~"licet.*"}[1h])) unless count by (job) (up))
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "Prometheus knows no node of a licet cluster"
-          description: "All its targets have disappeared, as pods do that are deleted. No other alert can fire for them."
-          next: "See whether the nodes run. If they do, correct the service discovery, or the job's name."
+          summary: "Prometheus has no scrape targets for a licet cluster"
+          description: "All of the cluster's targets have disappeared, for example because its pods were deleted. No other alert can fire for that cluster."
+          next: "Check whether the nodes are running. If they are, fix the service discovery or the job name, which must start with licet."
       - alert: LicetNoLeader
         expr: sum by (job) (licet_leader) == 0
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }} has no leader: nothing can be checked out or returned"
-          description: "No node that answers leads. Leases stand still meanwhile, so that no holder loses a seat by it."
-          next: "Run `licet status --all` and `licet doctor`. A majority of the voters has to reach each other: start nodes, or repair the links between them. If a majority is lost for good, see docs/recovery.md."
+          summary: "{{ $labels.job }} has no leader: users can't check out or release license seats"
+          description: "None of the reachable nodes is the leader, so the cluster accepts no writes. Leases don't expire in the meantime, so users who have a seat don't lose it."
+          next: "Run `licet status --all` and `licet doctor`. A quorum (a majority of the voting nodes) must be able to reach each other, so start any stopped nodes or fix the network between them. If the quorum is permanently lost, see docs/recovery.md."
       - alert: LicetQuorumAtRisk
         expr: |
           licet_voters_reachable <= on (job, instance) floor(licet_members{suffrage="voter"} / 2) + 1
@@ -34,64 +35,64 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }}: one more node that fails stops all writes"
-          description: "The leader reaches {{ $value }} voters, itself included: just a majority."
-          next: "Run `licet cluster members` to see who is missing, and bring it back, or replace it, before anything else is done to the cluster."
+          summary: "{{ $labels.job }} will stop accepting writes if one more node fails"
+          description: "The leader can reach {{ $value }} voting nodes, including itself. That is the minimum for a quorum."
+          next: "Run `licet cluster members` to see which node is unreachable. Bring it back or replace it before you restart, upgrade or change any other node."
       - alert: LicetMemberUnreachable
         expr: licet_peer_reachable == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "The leader does not reach {{ $labels.peer }}"
-          description: "{{ $labels.peer }} has not answered {{ $labels.instance }} for two minutes."
-          next: "Run `licet doctor` on both: it checks the port and the certificates. If the member is gone for good, remove it with `licet cluster remove {{ $labels.peer }}`."
+          summary: "The licet leader can't reach node {{ $labels.peer }}"
+          description: "{{ $labels.peer }} has not responded to the leader, {{ $labels.instance }}, for two minutes."
+          next: "Run `licet doctor` on both machines to check their ports and certificates. If the node is permanently lost, remove it with `licet cluster remove {{ $labels.peer }}`."
       - alert: LicetNodeNotReady
         expr: licet_ready == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} runs and can't serve"
-          description: "/readyz of {{ $labels.instance }} has said no for two minutes."
-          next: "Run `licet status`: it says why. A node that is cut off becomes ready by itself when it reaches the leader again."
+          summary: "licet node {{ $labels.instance }} is running but can't serve requests"
+          description: "The readiness check (/readyz) of {{ $labels.instance }} has been failing for two minutes."
+          next: "Run `licet status` to see the reason. A node that is isolated by a network partition recovers by itself when it can reach the leader again."
       - alert: LicetLeaderChanges
         expr: max by (job) (increase(licet_leader_changes_total[15m])) > 4
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.job }} changes its leader again and again"
-          description: "{{ $value | printf \"%.0f\" }} changes in 15 minutes. Each one holds writes up for about a second."
-          next: "Look at round trips (licet_raft_replication_seconds) and disks (licet_boltdb_store_seconds): a heartbeat that is late costs the office. For far sites raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
+          summary: "The leader of {{ $labels.job }} keeps changing"
+          description: "The leader changed {{ $value | printf \"%.0f\" }} times in 15 minutes. Each change delays writes for about a second."
+          next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are far apart, raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
       - alert: LicetApplyLag
         expr: licet_apply_lag_entries > 1000
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not keep up with applying"
-          description: "{{ $value }} committed entries are not in its state: stale reads there are old, linearizable ones wait."
-          next: "Look at its processor and its disk: licet_apply_seconds, licet_trail_lag_rows. After a restart it replays its log; then wait."
+          summary: "licet node {{ $labels.instance }} is falling behind in applying writes"
+          description: "The node has not yet applied {{ $value }} committed log entries. Stale reads on it return old data, and all other reads have to wait."
+          next: "If the node has just restarted, it is replaying its log, so wait. Otherwise check its CPU (licet_apply_seconds) and its disk (licet_trail_lag_rows)."
       - alert: LicetMemberLags
         expr: licet_peer_lag_entries > 5000
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.peer }} is far behind the leader"
-          description: "Its log lacks {{ $value }} entries. Beyond raft.trailing_logs (10,240) it has to take a whole snapshot."
-          next: "Look at the link to it and at its disk. If it takes one snapshot after the other (licet_raft_replication_seconds of install_snapshot), stop it, wipe its data directory, start it, and run `licet cluster replace` with its id."
+          summary: "licet node {{ $labels.peer }} is far behind the leader"
+          description: "Its log is {{ $value }} entries behind. Beyond raft.trailing_logs (10,240 by default), it has to catch up from a full snapshot."
+          next: "Check the node's network connection and disk. If it receives one snapshot after another (licet_raft_replication_seconds with rpc=install_snapshot), stop it, wipe its data directory, start it and run `licet cluster replace {{ $labels.peer }}`."
       - alert: LicetVersionsDiffer
         expr: count by (job) (count by (job, version) (licet_build_info)) > 1
         for: 2h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.job }} runs {{ $value }} versions"
-          description: "An upgrade was begun two hours ago and not finished."
-          next: "Run `licet cluster members` to see which node runs what, and finish the upgrade."
+          summary: "{{ $labels.job }} is running {{ $value }} different versions of licet"
+          description: "An upgrade was started at least two hours ago and has not been finished."
+          next: "Run `licet cluster members` to see each node's version, and upgrade the remaining nodes."
       - alert: LicetGossipDegraded
         expr: licet_gossip_health_score > 3
         for: 10m
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} answers gossip late"
-          description: "Its health score is {{ $value }}. Gossip only finds nodes; writes and reads go on."
-          next: "Look at its processor, and whether the gossip port is open for UDP and TCP in both directions: `licet doctor`."
+          summary: "licet node {{ $labels.instance }} is slow to respond to gossip"
+          description: "Its gossip health score is {{ $value }} (0 is healthy). Nodes only use gossip to discover each other, so reads and writes are not affected."
+          next: "Check the node's CPU load. Run `licet doctor` to check that the gossip port is open for UDP and TCP in both directions."
 
   - name: licet-clock
     rules:
@@ -100,33 +101,33 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not trust its clock"
-          description: "The others' clocks contradict its own. It stamps nothing, and refuses writes while it leads."
-          next: "Set the clock of the node that `licet cluster members` shows apart from the others, and see to its time service (`chronyc tracking`)."
+          summary: "The clock of licet node {{ $labels.instance }} disagrees with the other nodes"
+          description: "The difference is more than limits.max_clock_skew. While this node is the leader, it rejects all writes."
+          next: "Run `licet cluster members` to see which node's clock differs from the rest. Correct that clock, and check its time synchronisation (`chronyc tracking`)."
       - alert: LicetTimeAhead
         expr: max by (job) (licet_time_ahead_seconds) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "The time of {{ $labels.job }} is {{ $value | humanizeDuration }} ahead of its nodes' clocks"
-          description: "Contracts end early, and new borrows may not verify."
-          next: "Check the date on the nodes. If it is right, run `licet cluster set-clock`."
+          summary: "The cluster time of {{ $labels.job }} is {{ $value | humanizeDuration }} ahead of its nodes' clocks"
+          description: "This happens when the clocks were set too far ahead and then corrected. Contracts expire early, and newly borrowed seats may fail verification."
+          next: "Check the date on all nodes. If it is correct, run `licet cluster set-clock` to set the cluster time back."
       - alert: LicetClocksJumped
         expr: -min by (job) (licet_time_ahead_seconds) > 0
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "The clocks of {{ $labels.job }} have jumped {{ $value | humanizeDuration }} ahead"
-          description: "That would end a contract, so the cluster keeps its own time. After a day it believes the clocks."
-          next: "Check the date on the nodes, and correct it if it is wrong. If it is right, run `licet cluster set-clock --forward`."
+          description: "The jump would make a contract expire, so the cluster is ignoring it for now. After a day, the cluster accepts the new time."
+          next: "Check the date on all nodes, and correct it if it is wrong. If it is correct, run `licet cluster set-clock --forward`."
       - alert: LicetClockOffset
         expr: abs(licet_clock_offset_seconds) > on (job, instance) group_left () (licet_clock_limit_seconds / 5)
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "The clock of {{ $labels.peer }} is {{ $value | printf \"%.1f\" }} s from the leader's"
-          description: "Beyond limits.max_clock_skew the node would not be let lead."
-          next: "See to the time service of {{ $labels.peer }}, and of {{ $labels.instance }}, with which it is compared: `chronyc tracking`."
+          summary: "The clock of licet node {{ $labels.peer }} differs from the leader's by {{ $value | printf \"%.1f\" }} s"
+          description: "If the difference exceeds limits.max_clock_skew, the node can't act as the leader."
+          next: "Check the time synchronisation (`chronyc tracking`) on {{ $labels.peer }} and on the leader, {{ $labels.instance }}."
 
   - name: licet-storage
     rules:
@@ -135,102 +136,102 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full"
-          description: "A node whose disk is full stops. The log, two snapshots and the audit trail need room."
-          next: "Make room on the file system of node.data_dir: copy old files of the audit trail away and lower audit.total_bytes, or enlarge it. Never delete anything else in the data directory."
+          summary: "The disk of licet node {{ $labels.instance }} is almost full"
+          description: "A node stops when its disk is full. It needs space for its Raft log, two snapshots and the audit trail."
+          next: "Free up space on the file system of node.data_dir, or enlarge it. You can archive the oldest files in audit/ elsewhere and lower audit.total_bytes. Never delete anything else in the data directory."
       - alert: LicetDiskFills
         expr: predict_linear(licet_disk_free_bytes[6h], 86400) < 0 and licet_disk_free_bytes / licet_disk_size_bytes < 0.5
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within a day"
-          description: "As it went for six hours."
-          next: "Find out what grows: `du -s` in the data directory. audit/ is bounded by audit.total_bytes, raft.db grows where snapshots fail."
+          summary: "The disk of licet node {{ $labels.instance }} will be full within a day"
+          description: "This forecast is based on the last six hours. A node stops when its disk is full."
+          next: "Run `du -s *` in the data directory to see what is growing. audit/ is limited by audit.total_bytes; raft.db grows if snapshots fail."
       - alert: LicetDiskSlow
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(licet_boltdb_store_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is slow"
-          description: "One write of the log in a hundred takes more than {{ $value | printf \"%.2f\" }} s; some milliseconds are usual. Every write to the cluster waits for a majority of the disks."
-          next: "Run `licet doctor --config FILE` there: it measures. Put node.data_dir on a disk of its own, without neighbours that write much."
+          summary: "The disk of licet node {{ $labels.instance }} is slow"
+          description: "The p99 latency of writes to the Raft log is {{ $value | printf \"%.2f\" }} s; a few milliseconds is normal. Every write to the cluster waits for the disks of a majority of the nodes."
+          next: "Run `licet doctor --config FILE` on that machine to measure the disk. Move node.data_dir to a dedicated disk, away from other write-heavy workloads."
       - alert: LicetMiscounted
         expr: increase(licet_miscounts_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} found that its counts differ from its data"
-          description: "The cluster counts anew by itself, once no node runs an older version. Until then, requests may be granted or refused wrongly."
-          next: "Run `licet doctor`. If an upgrade is under way, finish it. Otherwise this is a bug: please report it with the node's log."
+          summary: "licet node {{ $labels.instance }} found that its running counts don't match its data"
+          description: "The cluster recounts automatically as soon as no node runs an older version. Until then, checkouts may be wrongly granted or denied."
+          next: "Run `licet doctor`. If an upgrade is in progress, finish it. Otherwise this is a bug: please report it with the node's log."
       - alert: LicetSnapshotFails
         expr: increase(licet_snapshot_faults_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} could not write a snapshot"
-          description: "The log grows until one succeeds."
-          next: "Look for `snapshot` in its log, and at the space of its disk."
+          summary: "licet node {{ $labels.instance }} failed to write a snapshot"
+          description: "The node's Raft log keeps growing until a snapshot succeeds."
+          next: "Search the node's log for `snapshot`, and check its free disk space."
       - alert: LicetSnapshotOld
         expr: licet_raft_last_index - licet_raft_snapshot_index > 200000
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "The log of {{ $labels.instance }} is long"
-          description: "{{ $value }} entries since the last snapshot: a restart has to replay them all."
-          next: "Look for `snapshot` in its log; raft.snapshot_threshold says after how many entries one is due."
+          summary: "licet node {{ $labels.instance }} is overdue for a snapshot"
+          description: "Its Raft log has {{ $value }} entries since the last snapshot. A restart has to replay all of them."
+          next: "Search the node's log for `snapshot`. Check raft.snapshot_threshold, the number of entries after which a snapshot is due."
       - alert: LicetTrailLags
         expr: licet_trail_lag_rows > 10000
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} writes its audit trail late"
-          description: "{{ $value }} rows are not in its files yet. Before the state forgets them, the node waits."
-          next: "Look at the disk of node.data_dir: `licet doctor --config FILE` measures it."
+          summary: "licet node {{ $labels.instance }} is falling behind in writing its audit trail"
+          description: "{{ $value }} audit entries are not in its files yet. If the backlog keeps growing, the node delays new writes rather than lose entries."
+          next: "Check the disk that holds node.data_dir. `licet doctor --config FILE` on that machine measures its speed."
       - alert: LicetHistoryShort
         expr: licet_trail_reach_seconds < licet_trail_wanted_seconds
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has too little room for its history"
-          description: "At the rate of the last week, its audit trail will reach back only {{ $value | humanizeDuration }}."
-          next: "Raise audit.total_bytes and restart the node, or set retention_days to what you need."
+          summary: "licet node {{ $labels.instance }} has too little space to keep its audit trail for long enough"
+          description: "At last week's rate of writes, its audit trail will only reach back {{ $value | humanizeDuration }}. That is less than retention_days, or than a year if there is no age limit."
+          next: "Raise audit.total_bytes and restart the node, or lower retention_days to what you need."
       - alert: LicetAuditCopyFails
         expr: licet_audit_copy_failing > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} can't copy its audit trail ({{ $labels.target }})"
-          description: "Rows wait in its files. Beyond audit.total_bytes the oldest give way and are missing in the copy."
-          next: "Its log says why. Look at what audit.copy_file or audit.copy_syslog names; licet_audit_copy_lag_rows says how many rows wait."
+          summary: "licet node {{ $labels.instance }} can't copy its audit trail to the {{ $labels.target }} target"
+          description: "The entries are waiting in the node's own files. If those exceed audit.total_bytes, the oldest entries are deleted and will be missing from the copy."
+          next: "The node's log gives the reason. Check the destination in audit.copy_file or audit.copy_syslog. licet_audit_copy_lag_rows shows how many entries are waiting."
       - alert: LicetAuditCopyLost
         expr: increase(licet_audit_copy_lost_rows_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} had no more rows to copy ({{ $labels.target }})"
-          description: "{{ $value | humanize }} rows are not in its copy of the audit trail."
-          next: "Its log says which. Other nodes may have them: `licet audit export --after N` asks for them, `licet audit verify --file` with both files shows whether the gap is filled."
+          summary: "licet node {{ $labels.instance }} deleted audit entries before copying them to the {{ $labels.target }} target"
+          description: "{{ $value | humanize }} entries are missing from its copy of the audit trail."
+          next: "The node's log says which entries are missing. Other nodes may still have them: export them with `licet audit export --after N`, then run `licet audit verify --file` with both files to check that the gap is filled."
       - alert: LicetBackupOld
         expr: time() - max by (job) (licet_backup_timestamp_seconds) > 2 * max by (job) (licet_backup_every_seconds > 0)
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }} has no recent backup"
-          description: "No node has written one for twice backup.every."
-          next: "`licet doctor` says why. Meanwhile write one with `licet cluster backup FILE`."
+          description: "No node has written a backup for more than twice the backup interval (backup.every)."
+          next: "Run `licet doctor` to see why. In the meantime, write a backup by hand with `licet cluster backup FILE`."
       - alert: LicetBackupCopyOld
         expr: time() - max by (job) (licet_backup_copy_timestamp_seconds > 0) > 2 * max by (job) (licet_backup_every_seconds > 0)
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "The backups of {{ $labels.job }} no longer leave its machines"
-          description: "No node has copied one for twice backup.every."
-          next: "`licet doctor` says why."
+          summary: "Backups of {{ $labels.job }} are no longer being copied off its machines"
+          description: "No node has copied a backup for more than twice the backup interval (backup.every)."
+          next: "Run `licet doctor` to see why, and check backup.copy_dir or backup.copy_command."
       - alert: LicetFileDescriptors
         expr: process_open_fds{job=~"licet.*"} / process_max_fds > 0.8
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} runs out of file descriptors"
-          description: "{{ $value | humanizePercentage }} of them are open, most of them connections."
-          next: "Raise LimitNOFILE of the service; find out which clients hold connections open: `ss -tnp`."
+          summary: "licet node {{ $labels.instance }} is running out of file descriptors"
+          description: "{{ $value | humanizePercentage }} of its file descriptors are in use, usually by connections."
+          next: "Raise LimitNOFILE in the systemd unit. Run `ss -tnp` to see which clients are holding connections open."
 
   - name: licet-expiry
     rules:
@@ -239,30 +240,30 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: "From then on the others refuse the node (certificate node), or clients the API (certificate http)."
-          next: "Issue a new certificate, put it in place of the old one, and send the node SIGHUP. Connections in use go on."
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
+          next: "Issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
       - alert: LicetCertificateExpiresNow
         expr: licet_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: {severity: page}
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends within two days"
-          description: "{{ $value | humanizeDuration }} are left."
-          next: "Renew it now, as LicetCertificateExpires says."
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two days"
+          description: "Time left: {{ $value | humanizeDuration }}. When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
+          next: "Issue a new certificate now, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
       - alert: LicetContractEnds
         expr: max by (job, contract) (licet_contract_end_timestamp_seconds) - time() < 30 * 86400 and max by (job, contract) (licet_contract_end_timestamp_seconds) - time() > 0
         labels: {severity: info}
         annotations:
-          summary: "Contract {{ $labels.contract }} ends in {{ $value | humanizeDuration }}, grace included"
-          description: "All its instances stop then, and its pools serve nothing any more."
-          next: "Get the vendor's next revision and import it: `licet contract apply FILE`."
+          summary: "License contract {{ $labels.contract }} expires in {{ $value | humanizeDuration }}, including its grace period"
+          description: "When it expires, all of its instances stop working, and its seats can no longer be checked out."
+          next: "Get a renewed contract from the vendor, and import it with `licet contract apply FILE`."
       - alert: LicetTokenEnds
         expr: max by (job) (licet_token_end_timestamp_seconds) - time() < 30 * 86400 > 0
         labels: {severity: info}
         annotations:
-          summary: "An API token expires in {{ $value | humanizeDuration }}"
-          description: "Whatever uses it stops working then."
-          next: "`licet doctor` names it. Make a new one, hand it out, and revoke the old one."
+          summary: "A licet API token expires in {{ $value | humanizeDuration }}"
+          description: "Any program that uses the token will then stop working."
+          next: "Run `licet doctor` to see which token it is. Create a new one with `licet token create`, deploy it, and revoke the old one."
 
   - name: licet-service
     rules:
@@ -273,32 +274,32 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail"
-          description: "They are answered with a status of 500 or above."
-          next: "licet_http_request_seconds_count by route and licet_command_faults_total by code show which and why; `licet status --all` shows who is wrong."
+          summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} are failing"
+          description: "These requests get an HTTP status of 500 or above."
+          next: "Run `licet status --all` to find unhealthy nodes. licet_http_request_seconds_count by route shows which requests are failing, and licet_command_faults_total by code shows why."
       - alert: LicetWritesSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(licet_propose_seconds_bucket[5m]))) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Writes to {{ $labels.job }} are slow"
-          description: "One in a hundred takes more than {{ $value | printf \"%.1f\" }} s."
-          next: "Compare where the time goes: licet_queue_wait_seconds (too many writes), licet_forward_seconds (the link), licet_raft_commit_seconds (followers), licet_boltdb_store_seconds (disks), licet_apply_seconds (processor)."
+          description: "The p99 latency of writes, such as checkouts, is {{ $value | printf \"%.1f\" }} s."
+          next: "Find the slow step: licet_queue_wait_seconds (too many writes), licet_forward_seconds (network to the leader), licet_raft_commit_seconds (replication to followers), licet_boltdb_store_seconds (disks) or licet_apply_seconds (CPU)."
       - alert: LicetOverloaded
         expr: sum by (job, instance) (increase(licet_command_faults_total{code="overloaded"}[5m])) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} turned writes away"
-          description: "{{ $value | printf \"%.0f\" }} in five minutes found limits.queue writes waiting, and were answered 503 with Retry-After."
-          next: "Find out who sends so many (licet_http_request_seconds_count by route), and whether writes are slow: see LicetWritesSlow."
+          summary: "licet node {{ $labels.instance }} is overloaded and is rejecting writes"
+          description: "In the last five minutes, {{ $value | printf \"%.0f\" }} writes got 503 with Retry-After because the write queue (limits.queue) was full."
+          next: "Find the source of the load (licet_http_request_seconds_count by route). Also check whether writes are slow (licet_propose_seconds); the alert LicetWritesSlow says how to find the cause."
       - alert: LicetOutcomesUnknown
         expr: sum by (job) (increase(licet_command_faults_total{code="outcome_unknown"}[15m])) > 20
         labels: {severity: info}
         annotations:
-          summary: "{{ $value | printf \"%.0f\" }} writes to {{ $labels.job }} ended without an outcome"
-          description: "Their clients have to send them again with the same Idempotency-Key; licet's own do."
-          next: "A few go with each change of leader. With many, look at LicetLeaderChanges and LicetWritesSlow."
+          summary: "{{ $value | printf \"%.0f\" }} writes to {{ $labels.job }} ended with an unknown outcome"
+          description: "These writes may or may not have been applied. Clients must retry them with the same Idempotency-Key; licet's own clients do that automatically."
+          next: "A few are normal whenever the leader changes. If there are many, check for frequent elections (LicetLeaderChanges) and slow writes (LicetWritesSlow)."
 
   - name: licet-seats
     rules:
@@ -307,43 +308,43 @@ groups:
         for: 30m
         labels: {severity: info}
         annotations:
-          summary: "Somebody has waited for {{ $labels.product }} in pool {{ $labels.pool }} for half an hour"
-          description: "{{ $value }} tickets wait."
-          next: "`licet queue list {{ $labels.pool }}` and `licet lease list --pool {{ $labels.pool }}` show who waits and who has the seats; `licet lease revoke` frees one, a larger pool all."
+          summary: "Requests for {{ $labels.product }} in pool {{ $labels.pool }} have been queueing for 30 minutes"
+          description: "{{ $value }} requests are waiting for a seat."
+          next: "`licet queue list {{ $labels.pool }}` shows who is waiting, and `licet lease list --pool {{ $labels.pool }}` shows who has the seats. Free a seat with `licet lease revoke`, or enlarge the pool."
       - alert: LicetDenials
         expr: sum by (job, outcome) (increase(licet_commands_total{kind="checkout", outcome!~"ok|queued"}[15m])) > 100
         labels: {severity: info}
         annotations:
-          summary: "Many checkouts are denied: {{ $labels.outcome }}"
-          description: "{{ $value | printf \"%.0f\" }} in 15 minutes."
-          next: "`licet audit list --kind checkout --outcome {{ $labels.outcome }}` shows whose, and `licet audit show` why."
+          summary: "Many license checkouts are being denied with {{ $labels.outcome }}"
+          description: "{{ $value | printf \"%.0f\" }} checkouts were denied with this code in the last 15 minutes."
+          next: "`licet audit list --kind checkout --outcome {{ $labels.outcome }}` shows who was denied, and `licet audit show` explains why."
       - alert: LicetNoticesDead
         expr: max by (job) (delta(licet_notice_deliveries{state="dead"}[1h])) > 0
         labels: {severity: info}
         annotations:
-          summary: "Somebody was not told by {{ $labels.job }}"
-          description: "Notices by mail or to a webhook were given up within the last hour."
-          next: "`licet settings notification deliveries --state dead` says to whom and why; `licet settings notification resend dead` sends them again once that is mended."
+          summary: "{{ $labels.job }} failed to deliver notifications"
+          description: "In the last hour, licet gave up on delivering some e-mail or webhook notifications."
+          next: "`licet settings notification deliveries --state dead` shows the recipients and the errors. Fix the cause, then run `licet settings notification resend dead`."
       - alert: LicetNoticesWait
         expr: min by (job) (min_over_time(licet_notice_deliveries{state="waiting"}[1h])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Notices of {{ $labels.job }} have not reached a receiver for an hour"
-          description: "They are tried again for a day, and are given up then."
-          next: "`licet settings notification deliveries --state waiting` says why the last attempt failed: as a rule the mail server or the webhook is down, or the leader can't reach it."
+          summary: "Notifications from {{ $labels.job }} have been waiting for delivery for an hour"
+          description: "licet retries each delivery for a day, and then gives up."
+          next: "`licet settings notification deliveries --state waiting` shows why the last attempt failed. Usually the mail server or the webhook is down, or the leader can't reach it."
       - alert: LicetPoolsStale
         expr: count by (job, server) (min by (job, server, pool) (licet_pool_stale) == 1 and on (job, pool) licet_pool_active == 1)
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} pools of the watched server {{ $labels.server }} are stale"
-          description: "licet doesn't know what is free there, so jobs wait and reports leave the time out."
-          next: "Check that server, and the job that runs `licet observe`. `licet doctor` names the pools; delete those whose feature is gone for good."
+          summary: "licet has no recent data for {{ $value }} pools of the monitored license server {{ $labels.server }}"
+          description: "licet doesn't know how many seats are free there, so jobs are waiting and reports leave this period out."
+          next: "Check that license server, and the job that runs `licet observe`. `licet doctor` lists the pools. Delete any pool whose feature no longer exists on the server."
       - alert: LicetSeriesOmitted
         expr: max by (job) (licet_pool_series_omitted) > 0
         labels: {severity: info}
         annotations:
-          summary: "Not every pool of {{ $labels.job }} has figures of its own"
-          description: "{{ $value }} products of pools beyond the first 1,000 are told together as _other."
-          next: "For those pools ask `licet pool show`, or export what you need from GET /v1/pools."
+          summary: "Some pools of {{ $labels.job }} have no metrics of their own"
+          description: "{{ $value }} pool and product pairs exceed the limit of 10,000 (500 for each hosted customer), and are added up under _other."
+          next: "For those pools, use `licet pool show`, or export what you need from GET /v1/pools."

@@ -1,5 +1,5 @@
-# Each alert is quiet at first and fires later; some with the texts that come of their values. `make prometheus` runs
-# them with promtool. Time begins at 0 here.
+# Each test checks that an alert is quiet at first and fires later. Some also check the rendered annotations.
+# `make prometheus` runs them with promtool. Time starts at 0.
 rule_files:
   - alerts.yaml
 evaluation_interval: 1m
@@ -77,9 +77,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: licet}
             exp_annotations:
-              summary: "licet changes its leader again and again"
-              description: "15 changes in 15 minutes. Each one holds writes up for about a second."
-              next: "Look at round trips (licet_raft_replication_seconds) and disks (licet_boltdb_store_seconds): a heartbeat that is late costs the office. For far sites raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
+              summary: "The leader of licet keeps changing"
+              description: "The leader changed 15 times in 15 minutes. Each change delays writes for about a second."
+              next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are far apart, raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
   - name: LicetApplyLag
     interval: 1m
     input_series:
@@ -299,9 +299,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: licet, instance: "a:1", certificate: node}
             exp_annotations:
-              summary: "The node certificate of a:1 ends in 29d 22h 0m 0s"
-              description: "From then on the others refuse the node (certificate node), or clients the API (certificate http)."
-              next: "Issue a new certificate, put it in place of the old one, and send the node SIGHUP. Connections in use go on."
+              summary: "The node certificate of a:1 expires in 29d 22h 0m 0s"
+              description: "When a node certificate expires, the other nodes reject the node. When an http certificate expires, clients can't connect to its API."
+              next: "Issue a new certificate, replace the old file, and send the node SIGHUP (`systemctl reload licet`). Open connections are not interrupted."
   - name: LicetCertificateExpiresNow
     interval: 1m
     input_series:
@@ -341,9 +341,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: licet}
             exp_annotations:
-              summary: "16.67% of the requests to licet fail"
-              description: "They are answered with a status of 500 or above."
-              next: "licet_http_request_seconds_count by route and licet_command_faults_total by code show which and why; `licet status --all` shows who is wrong."
+              summary: "16.67% of the requests to licet are failing"
+              description: "These requests get an HTTP status of 500 or above."
+              next: "Run `licet status --all` to find unhealthy nodes. licet_http_request_seconds_count by route shows which requests are failing, and licet_command_faults_total by code shows why."
   - name: LicetWritesSlow
     interval: 1m
     input_series:
