@@ -1,5 +1,5 @@
-# Three machines at three sites. `make vagrant-up` makes the package and the secrets on this machine first, then starts
-# them; each machine is provisioned by deploy/provision, as "Installing" in docs/operations.md does it by hand.
+# Three virtual machines, one for each site. `make vagrant-up` builds the package and generates the secrets on the host,
+# then starts the machines. deploy/provision installs a node on each; docs/operations.md describes the manual steps.
 SITES = {
   "bordeaux" => "192.168.56.11",
   "lyon" => "192.168.56.12",
@@ -7,7 +7,7 @@ SITES = {
 }.freeze
 
 unless Dir.exist?(File.join(__dir__, "licet-vagrant", "secrets")) && Dir.glob(File.join(__dir__, "dist", "licet_*.deb")).any?
-  abort "There is no package or there are no secrets yet: run `make vagrant-up`."
+  abort "The package or the secrets are missing. Run `make vagrant-up`."
 end
 
 Vagrant.configure("2") do |config|

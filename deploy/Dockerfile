@@ -1,14 +1,14 @@
-# `make image` hands over the program, the authorities of the building machine and an empty directory; no image is pulled.
+# `make image` supplies the binary, the build machine's CA certificates and an empty directory. No base image is pulled.
 FROM scratch
 ARG VERSION=unknown
 LABEL org.opencontainers.image.title="licet" \
-      org.opencontainers.image.description="A license server that is a cluster" \
+      org.opencontainers.image.description="A clustered floating-license server" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}"
 COPY licet /licet
-# For company logins, mail servers and webhooks.
+# To verify identity providers, mail servers and webhooks.
 COPY ca-certificates.crt /etc/ssl/certs/
-# A new named volume gets its directory's owner.
+# A new named volume inherits the owner of the directory that it is mounted on.
 COPY --chown=65532:65532 empty /etc/licet
 COPY --chown=65532:65532 empty /var/lib/licet
 USER 65532:65532

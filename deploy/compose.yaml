@@ -1,16 +1,16 @@
-# Three sites, each with a network of its own for its clients, joined by one that leads nowhere else, for the nodes.
-# Applications in other containers reach all three by name on the network `applications`.
-# `make docker-up` makes the image, the secrets and the directories that this needs, and starts it; deploy/containers
-# has the variables.
+# A cluster with three sites. Each site has its own network for clients, and the nodes talk to each other on the
+# internal network `sites`. Applications in other containers reach all three nodes by name on the network `applications`.
+# `make docker-up` builds the image, creates the secrets and directories, and starts the cluster. deploy/containers
+# sets the variables.
 version: "3.8"
 
 x-node: &node
   image: licet:dev
   user: ${LICET_USER:?run make docker-up}
   restart: unless-stopped
-  # Docker ignores exit codes, so a node that must not be restarted waits instead of ending.
+  # Docker ignores exit codes, so a node that must not be restarted waits instead of exiting.
   command: [server, --config, /etc/licet/licet.yaml, --stay-down]
-  # A stop drains, hands leadership over, and is done within fifteen seconds.
+  # A graceful stop drains requests and transfers leadership. It takes at most 15 seconds.
   stop_grace_period: 20s
   read_only: true
   cap_drop: [ALL]

@@ -7,10 +7,10 @@ section: admin
 priority: optional
 maintainer: The licet authors <licet@licet.example>
 description: |
-  license server that is a cluster
-  Nodes at several sites replicate one licensing state machine with Raft, so
-  that no seat is issued twice and none is lost, whichever site asks and
-  whichever node dies. One program is server, operator's tool and client.
+  clustered floating-license server
+  Nodes at several sites replicate the license data with Raft, so no seat is
+  granted twice or lost, even when a node fails. A single program is the
+  server, the administration tool and the client.
 license: Apache-2.0
 depends: [adduser]
 recommends: [systemd]

@@ -1,4 +1,5 @@
-# The volume keeps generations of backups for each cluster. Have your usual backup of volumes copy it.
+# Writes an hourly backup to the volume licet-backup, which keeps several generations for each cluster.
+# Include that volume in your usual volume backups.
 apiVersion: batch/v1
 kind: CronJob
 metadata: {name: licet-backup}

@@ -1,4 +1,4 @@
-# `kubectl apply -k` starts three nodes in the current namespace. docs/containers.md says how to make secrets/.
+# `kubectl apply -k` starts three nodes in the current namespace. docs/containers.md explains how to create secrets/.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [services.yaml, nodes.yaml, backup.yaml]
@@ -7,7 +7,7 @@ images:
 configMapGenerator:
   - {name: licet, files: [licet.yaml]}
 secretGenerator:
-  # The authority's key and the vendor's private keys stay outside.
+  # Keep the CA's key and the vendor's private keys out of Kubernetes.
   - name: licet
     options: {disableNameSuffixHash: true}       # renewed certificates need no restart
     files:

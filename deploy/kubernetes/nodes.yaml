@@ -4,15 +4,16 @@ metadata: {name: licet, labels: {app: licet}}
 spec:
   serviceName: licet-nodes
   replicas: 3
-  podManagementPolicy: Parallel   # the first pod is not ready before the others run
-  # With Parallel, a rolling update deletes a pod while another is down, whatever the budget says. ./restart does not.
+  podManagementPolicy: Parallel   # the first pod can't become ready until the others are running
+  # With Parallel, a rolling update ignores the disruption budget and can delete a pod while another is down.
+  # Use ./restart to roll out changes instead.
   updateStrategy: {type: OnDelete}
   minReadySeconds: 10
   selector: {matchLabels: {app: licet}}
   template:
     metadata: {labels: {app: licet}}
     spec:
-      enableServiceLinks: false   # a node refuses LICET_PORT and the like, which are no settings
+      enableServiceLinks: false   # a node rejects variables such as LICET_PORT as unknown settings
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -45,7 +46,7 @@ spec:
           startupProbe: {httpGet: {scheme: HTTPS, path: /healthz, port: api}, periodSeconds: 5, failureThreshold: 60}
           livenessProbe: {httpGet: {scheme: HTTPS, path: /healthz, port: api}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {scheme: HTTPS, path: /readyz, port: api}, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2}
-          lifecycle: {preStop: {sleep: {seconds: 5}}}   # the Service forgets the pod before it stops answering
+          lifecycle: {preStop: {sleep: {seconds: 5}}}   # lets the Service remove the pod before it stops
           resources: {requests: {cpu: 250m, memory: 256Mi}, limits: {memory: 1Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

@@ -1,5 +1,6 @@
-# Restores the newest backup on the volume licet-backup, for the cluster of the recovery file.
-# Name your image below; on OpenShift, also delete fsGroup. `/licet cluster keys` in a pod shows the CLUSTER-ID to overwrite.
+# Restores the newest backup on the volume licet-backup that belongs to the same cluster as the recovery file.
+# Set your image below. On OpenShift, also delete fsGroup.
+# CLUSTER-ID is the id of the cluster to overwrite. Run `/licet cluster keys` in one of its pods to see it.
 #
 #   kubectl create secret generic licet-recovery --from-file=file=RECOVERY-FILE --from-literal=password=PASSWORD --from-literal=into=CLUSTER-ID
 #   kubectl create -f deploy/kubernetes/restore.yaml

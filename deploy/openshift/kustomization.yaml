@@ -1,4 +1,4 @@
-# `oc apply -k` starts the nodes of ../kubernetes on OpenShift, which chooses their user and group itself.
+# `oc apply -k` starts the nodes of ../kubernetes on OpenShift, which assigns their user and group ids itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../kubernetes]
