@@ -28,7 +28,7 @@ func (a *Account) Exempt(nowMs int64) (exempt bool, untilMs int64) {
 // exemptAccount begins or ends an exemption. A dormant account gets its seat back with it, if one is free.
 func (s *State) exemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	if cmd.UntilMs != 0 && (!cmd.Exempt || cmd.UntilMs <= s.clock.WallMs || cmd.UntilMs > maxDateMs) {
-		return nil, invalid(errors.New("exempt_until: an exemption must end between now and the year 9900"))
+		return nil, invalid(errors.New("exempt_until: an exemption must expire between now and the year 9900"))
 	}
 	i, a, refusal := s.namedAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {

@@ -14,19 +14,19 @@ import (
 func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
 	a := AccountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {
-		return damaged(fmt.Errorf("account of instance %d: %w", a.Serial, err))
+		return damaged(fmt.Errorf("user of instance %d: %w", a.Serial, err))
 	}
 	if s.idFixed(a) {
-		return damaged(fmt.Errorf("account %s of instance %d has the id of another", a.Name, a.Serial))
+		return damaged(fmt.Errorf("user %s of instance %d has the same id as another user", a.Name, a.Serial))
 	}
 	if a.Blocked < notBlocked || a.Blocked > blockedAsDormant || a.Active() != (a.BlockedSeq == 0) {
-		return damaged(fmt.Errorf("account %s of instance %d: blocked %d, %d", a.Name, a.Serial, a.Blocked, a.BlockedSeq))
+		return damaged(fmt.Errorf("user %s of instance %d: blocked %d, %d", a.Name, a.Serial, a.Blocked, a.BlockedSeq))
 	}
 	switch i, refusal := s.instance(a.Serial); {
 	case refusal != nil && Code(refusal.Code) == InstanceRemoved:
 		s.orphans.Set(a.Serial, true)
 	case refusal != nil || i.Reports || !i.Allocation.has(a.Area):
-		return damaged(fmt.Errorf("account %s of instance %d, which can't have it", a.Name, a.Serial))
+		return damaged(fmt.Errorf("user %s is not valid for instance %d", a.Name, a.Serial))
 	default:
 		s.addCounts(i, countsOf(a))
 	}
@@ -54,7 +54,7 @@ func (s *State) loadRequest(p *fsmpb.LicenseRequestRecord) error {
 
 func (s *State) loadResponsible(p *fsmpb.ResponsibleRecord) error {
 	if _, ok := s.contracts.get(p.Contract); !ok {
-		return damaged(fmt.Errorf("responsible address of an unknown contract %q", p.Contract))
+		return damaged(fmt.Errorf("contact address of an unknown contract %q", p.Contract))
 	}
 	s.responsibles.set(&s.digest, p.Contract, &Responsible{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs})
 	return nil
@@ -62,7 +62,7 @@ func (s *State) loadResponsible(p *fsmpb.ResponsibleRecord) error {
 
 func (s *State) loadEpisode(p *fsmpb.EpisodeRecord) error {
 	if i, refusal := s.instance(p.Serial); refusal != nil || !i.Allocation.has(p.Area) {
-		return damaged(fmt.Errorf("episode in area %q of instance %d, which can't have it", p.Area, p.Serial))
+		return damaged(fmt.Errorf("limit episode in area %q is not valid for instance %d", p.Area, p.Serial))
 	}
 	s.episodes.set(&s.digest, instanceKey(p.Serial, p.Area), &Episode{Serial: p.Serial, Area: p.Area, SinceMs: p.SinceMs, Notice: p.Notice})
 	return nil

@@ -66,7 +66,7 @@ func checkPart(part uint32) error { return between("part", uint64(part), 1, MaxP
 // checkListed validates a list of accounts. An error for an entry includes its line number.
 func checkListed(list []*fsmpb.ListedAccount) error {
 	if len(list) == 0 || len(list) > MaxInline {
-		return fmt.Errorf("accounts: %d are not between 1 and %d", len(list), MaxInline)
+		return fmt.Errorf("accounts: the list has %d entries, but must have 1 to %d", len(list), MaxInline)
 	}
 	for n, a := range list {
 		if err := errors.Join(CheckAccountName("name", a.Name), signed.CheckName("area", a.Area), CheckExternalID("external id", a.ExternalId)); err != nil {
@@ -211,7 +211,7 @@ func (s *State) listed(serial uint64, inline []*fsmpb.ListedAccount, staged *fsm
 	}
 	err := errors.Join(
 		signed.CheckName("staging", staged.Staging),
-		faultIf(len(inline) > 0, "accounts: they are staged"),
+		faultIf(len(inline) > 0, "accounts: leave this out when you use a staged list"),
 		between("parts", uint64(staged.Parts), 1, MaxParts),
 		faultIf(len(staged.Sha256) != sha256.Size, "sha256: it has %d bytes instead of %d", len(staged.Sha256), sha256.Size),
 	)

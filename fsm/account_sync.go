@@ -79,7 +79,7 @@ func (t *tables) checkSync(i *Instance, list []*fsmpb.ListedAccount) *fsmpb.Refu
 	seen := t.newIdentities(len(list))
 	for n, a := range list {
 		if a.Blocked {
-			return invalid(fmt.Errorf("line %d: a sync lists accounts that should be active", lineOf(n, a)))
+			return invalid(fmt.Errorf("line %d: a sync can't list a blocked user; list only active users", lineOf(n, a)))
 		}
 		if refusal := areaOf(i, a.Area); refusal != nil {
 			return refusal

@@ -90,7 +90,7 @@ func TestLargestSync(t *testing.T) {
 		r.must(stageBody(1, "more", part, manyListed("primary", fmt.Sprint("p", part, "-"), 5000)))
 	}
 	refusal := r.refused(StagingLimitReached, stageBody(1, "more", 51, manyListed("primary", "x", 1)))
-	if got, want := Detail(refusal), "250001 staged accounts would be more than 250000."; got != want {
+	if got, want := Detail(refusal), "This upload would result in 250001 staged users, but the limit is 250000."; got != want {
 		t.Errorf("%q instead of %q", got, want)
 	}
 	// A part that replaces another counts only once.

@@ -93,12 +93,13 @@ func (w *Write) record(into *fsmpb.WriteRecord) *fsmpb.WriteRecord {
 // WriteFromProto is the reverse of Proto. It does not verify the chain; use NextChain for that.
 func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 	if len(p.Fingerprint) != sha256.Size || len(p.Chain) != sha256.Size {
-		return nil, fmt.Errorf("write %d: a fingerprint of %d bytes, a chain of %d", p.Seq, len(p.Fingerprint), len(p.Chain))
+		return nil, fmt.Errorf("audit entry %d: invalid lengths of fingerprint (%d bytes) or chain (%d bytes)",
+			p.Seq, len(p.Fingerprint), len(p.Chain))
 	}
 	var erased *erasedRow
 	if len(p.Original)+len(p.Seal) > 0 {
 		if len(p.Original) != sha256.Size {
-			return nil, fmt.Errorf("write %d: the hash of its original has %d bytes", p.Seq, len(p.Original))
+			return nil, fmt.Errorf("audit entry %d: the hash of its original has %d bytes", p.Seq, len(p.Original))
 		}
 		erased = &erasedRow{p.Original, p.Seal}
 	}
@@ -172,7 +173,7 @@ func CommandName(c *fsmpb.Command) string {
 func (w *Write) Decided() (*fsmpb.Outcome, error) {
 	o := new(fsmpb.Outcome)
 	if err := o.UnmarshalVT(w.Outcome()); err != nil {
-		return nil, fmt.Errorf("write %d: the recorded outcome: %w", w.Seq, err)
+		return nil, fmt.Errorf("audit entry %d: the recorded outcome: %w", w.Seq, err)
 	}
 	return o, nil
 }
@@ -217,7 +218,7 @@ func CheckRequestID(id string) error {
 	for i := range len(id) {
 		c := id[i]
 		if !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '.' || c == '_' || c == ':' || c == '-') {
-			return fmt.Errorf("request id: %q holds more than letters, digits and . _ : -", id)
+			return fmt.Errorf("request id: %q may only contain letters, digits and . _ : -", id)
 		}
 	}
 	return nil
@@ -364,11 +365,11 @@ func (s *State) loadWrite(p *fsmpb.WriteRecord) error {
 	before := s.counters.chainBase
 	if _, last, ok := s.writes.rows.Max(); ok {
 		if before = last.Chain; w.Seq != last.Seq+1 {
-			return damaged(fmt.Errorf("write %d follows write %d", w.Seq, last.Seq))
+			return damaged(fmt.Errorf("audit entry %d follows entry %d", w.Seq, last.Seq))
 		}
 	}
 	if chainOver(before, w.hash(s.digest.encoder())) != w.Chain {
-		return damaged(fmt.Errorf("write %d does not match the hash chain", w.Seq))
+		return damaged(fmt.Errorf("audit entry %d does not match the hash chain", w.Seq))
 	}
 	s.addWrite(w)
 	return nil
@@ -381,7 +382,8 @@ func (s *State) checkTrail() error {
 		seq, head = last.Seq, last.Chain
 	}
 	if seq != s.counters.lastWrite || head != s.counters.chain {
-		return damaged(fmt.Errorf("the audit trail ends with write %d instead of %d, or elsewhere", seq, s.counters.lastWrite))
+		return damaged(fmt.Errorf("the audit trail ends with entry %d (expected: %d), or its hash chain differs",
+			seq, s.counters.lastWrite))
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ const (
 
 // ErrUnknown means that an entry uses a format, command kind or field that this build does not
 // know. The replica must then stop, because it can't compute the same state as the others.
-var ErrUnknown = errors.New("the log holds a command that this build does not know; install the cluster's version on this node")
+var ErrUnknown = errors.New("the log has a command that this version of licet does not know; " +
+	"install the cluster's version on this node")
 
 // Known returns the numbers of the command kinds that this build can apply, in the order of their
 // declaration.
@@ -75,7 +76,8 @@ func DecodeEntry(data []byte) (*fsmpb.Entry, error) {
 		return nil, fmt.Errorf("entry: %w", err)
 	}
 	if e.Format == 0 || e.Format > EntryFormat {
-		return nil, fmt.Errorf("entry of format %d, this build reads 1 to %d: %w", e.Format, EntryFormat, ErrUnknown)
+		return nil, fmt.Errorf("the entry has format %d, but this version reads 1 to %d: %w",
+			e.Format, EntryFormat, ErrUnknown)
 	}
 	return &e.Entry, nil
 }
@@ -90,7 +92,7 @@ func DecodeBody(data []byte) (*fsmpb.Body, error) {
 		return nil, fmt.Errorf("command without a kind: %w", ErrUnknown)
 	}
 	if rules := RulesFor(b); rules > Rules {
-		return nil, fmt.Errorf("rules %d: %w", rules, ErrUnknown)
+		return nil, fmt.Errorf("rules revision %d: %w", rules, ErrUnknown)
 	}
 	return b, nil
 }

@@ -130,7 +130,7 @@ func TestMalformedRequests(t *testing.T) {
 		"resize to nothing":    {resizeBody(1, nil), "allocation: the value is missing"},
 		"resize twice":         {resizeBody(1, twice), "twice"},
 		"report twice":         {activateBody("", true, twice), "twice"},
-		"counts, no report":    {activateBody("", false, primary(1)), "does not report"},
+		"counts, no report":    {activateBody("", false, primary(1)), "only an instance that reports"},
 		"settings out of line": {settingsBody(1, 0), "request_ttl_seconds: 1"},
 		"limit out of line":    {settingsBody(0, 10_000_001), "request_limit: 10000001"},
 		"blank after a name":   {accountBody(1, "x ", "primary"), "name: "},

@@ -116,7 +116,8 @@ func (s *State) placeRevision(present, next *Contract) (dropped []uint64, refusa
 		return dropped, nil
 	}
 	if len(earlier)+len(later) >= MaxWaiting {
-		return nil, invalid(fmt.Errorf("contract %s already has %d revisions that wait, which is the limit; load this one when the first has started", next.Key(), MaxWaiting))
+		return nil, invalid(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
+			"apply this one after the first of them has started", next.Key(), MaxWaiting))
 	}
 	s.setNext(present, linked(slices.Concat(earlier, []*Contract{next}, later)))
 	return dropped, nil

@@ -8,12 +8,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// judgeOwn keeps a customer's administrator to her own groups and tokens (rules M3, M4).
+// judgeOwn keeps a customer's administrator to their own groups and tokens (rules M3, M4).
 func (v *View) judgeOwn(p Principal, t target) (Verdict, string) {
-	const foreign = "it is not there, or not of its customer"
+	const foreign = "the object does not exist, or belongs to a different customer"
 	switch {
 	case !v.follows(CustomersAreApart):
-		return Unseen, "the cluster has not adopted this version's rules yet"
+		return Unseen, "the upgrade to this version is not finalised yet"
 	case t.token > v.counters.lastToken:
 		return Unseen, foreign
 	case t.customer != p.Scope.Customer:
@@ -22,16 +22,16 @@ func (v *View) judgeOwn(p Principal, t target) (Verdict, string) {
 		return Granted, ""
 	case t.made.Person != "":
 		// That would replace the role that the person has, perhaps with another customer.
-		return Denied, "only operators give a role to a person's account"
+		return Denied, "only operators can give a role to a sign-in account"
 	case t.made.Scope.Site != "":
-		// With only such tokens left, she would no longer count as hosted, and have no shares.
-		return Denied, "a site is given and taken by operators"
+		// With only such tokens left, the customer would no longer count as hosted, and would have no quotas.
+		return Denied, "only operators can assign or remove a site"
 	case t.made.Scope.Names && !p.Scope.Names:
-		return Denied, "it sees no names in reports itself"
+		return Denied, "the caller can't see names in reports, so it can't grant that right"
 	}
 	if stray, exists := v.strayOf(t.made.Scope); stray != "" {
 		verdict, _ := sited(exists, false, false)
-		return verdict, stray + " is not there, or not of its customer"
+		return verdict, stray + " does not exist, or belongs to a different customer"
 	}
 	// The state machine refuses the roles that can't be limited to a customer.
 	return Granted, ""

@@ -62,16 +62,17 @@ func (a ownEnding) less(b ownEnding) bool {
 
 const accountsShared, sessionsShared = "accounts", "sessions on one seat"
 
-// ofShare changes the words of a refusal for the shares that no operator can raise.
+// ofShare replaces the texts for the quotas that no operator can raise.
 func (m meaning) ofShare(r *fsmpb.Refusal) meaning {
 	switch code, what := Code(r.Code), fact(r, "what").GetText(); {
 	case code == CustomerLimitReached && what == accountsShared:
-		m.next = "Delete blocked accounts that you no longer need, list fewer people, or ask the vendor for more users."
+		m.next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
 	case code == CustomerLimitReached && what == sessionsShared:
 		m.next = "Close some of the programs that share this seat."
 	case code == QueueFull && fact(r, "of") != nil:
-		m.detail = "Pool {pool} has no seat of {product} for you now. {ahead} tickets wait in your company's pools, and a customer's share is {limit}."
-		m.next = "Try again when fewer wait."
+		m.detail = "No seat is free for product {product} in pool {pool}, and your company's queues are full " +
+			"({ahead} requests waiting, and the quota per customer is {limit})."
+		m.next = "Try again when fewer requests are waiting."
 	}
 	return m
 }

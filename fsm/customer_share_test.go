@@ -78,7 +78,8 @@ func TestShareOfStagedLists(t *testing.T) {
 	r.must(createBody("a", "second", primary(0)))
 	r.must(stageBody(1, "one", 1, ann))
 	r.must(stageBody(4, "two", 1, ann))
-	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "three", 1, ann))), "3 staged lists of one customer would be more than 2.")
+	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "three", 1, ann))),
+		"This upload would result in 3 staged lists of one customer, but the limit is 2.")
 	r.must(removeBody(4))
 	equal(t, "lists after an instance has gone", r.s.stagings.Len(), 1)
 	for n := range CustomerStagings + 1 {
@@ -123,7 +124,7 @@ func TestShareOfSessions(t *testing.T) {
 		}
 	}
 	equal(t, "refusal", Detail(r.refused(CustomerLimitReached, seatOrTicket("a", "ann"))),
-		"With this, you would have 251 sessions on one seat, and a customer's share is 250.")
+		"This would bring you to 251 sessions on one seat, but the quota per customer is 250.")
 	r.must(seatOrTicket("generous", "ann"))
 	r.must(seatOrTicket("plain", "ann"))
 	r.revokeWith(1, "")
@@ -138,7 +139,8 @@ func TestShareOfTickets(t *testing.T) {
 		r.must(seatOrTicket([]string{"a", "a2"}[n%2], fmt.Sprint("u", n)))
 	}
 	equal(t, "refusal", Detail(r.refused(QueueFull, seatOrTicket("a", "ann"))),
-		"Pool a has no seat of f for you now. 10000 tickets wait in your company's pools, and a customer's share is 10000.")
+		"No seat is free for product f in pool a, and your company's queues are full "+
+			"(10000 requests waiting, and the quota per customer is 10000).")
 	r.must(seatOrTicket("b", "ann"))
 	equal(t, "another customer waits", r.must(seatOrTicket("b", "bob")).GetTicket() != nil, true)
 }
@@ -253,7 +255,8 @@ func TestSharesOfStagedListsLeaveRoom(t *testing.T) {
 		r.must(stageBody(3, fmt.Sprint("s", n), 1, ann))
 	}
 	r.must(stageBody(1, "one", 1, ann))
-	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "two", 1, ann))), "2 staged lists of one customer would be more than 1.")
+	equal(t, "refusal", Detail(r.refused(StagingLimitReached, stageBody(1, "two", 1, ann))),
+		"This upload would result in 2 staged lists of one customer, but the limit is 1.")
 	r.must(stageBody(2, "one", 1, ann))
 }
 

@@ -17,7 +17,7 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 		return invalid(err)
 	}
 	if n := len(cmd.VendorKeys); n == 0 && !s.follows(VendorsAreMany) || n > maxKeys {
-		return invalid(fmt.Errorf("vendor_keys: %d keys are not between 1 and %d", n, maxKeys))
+		return invalid(fmt.Errorf("vendor_keys: the list has %d keys, but must have 1 to %d", n, maxKeys))
 	}
 	vendors, err := foundingKeys(cmd.VendorKeys)
 	if err != nil {

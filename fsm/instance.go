@@ -230,7 +230,9 @@ func (t *tables) instance(serial uint64) (*Instance, *fsmpb.Refusal) {
 // activateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
 func (s *State) activateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	active, err := checkAreas("active", cmd.Active)
-	if err = cmp.Or(err, faultIf(!cmd.Reports && len(active) > 0, "active: the instance does not report")); err != nil {
+	err = cmp.Or(err, faultIf(!cmd.Reports && len(active) > 0,
+		"active: only an instance that reports its own users can send this"))
+	if err != nil {
 		return nil, invalid(err)
 	}
 	key, err := signed.VerifyLicenseKey(cmd.Key, s.meta.SigningKeys)

@@ -20,7 +20,8 @@ func (s *State) takeReport(next *Instance, active Quantities) *fsmpb.Refusal {
 		// Drop empty areas without an allocation: callers could invent any number of them.
 		next.Active = slices.DeleteFunc(next.Active, func(x Quantity) bool { return x.N == 0 && !next.Allocation.has(x.Name) })
 		if n := len(next.Active); n > signed.MaxAreas {
-			return invalid(fmt.Errorf("active: with those reported before, %d areas exceed the limit of %d; report 0 for those that are gone", n, signed.MaxAreas))
+			return invalid(fmt.Errorf("active: including earlier reports, %d areas exceed the limit of %d; "+
+				"report 0 for areas that no longer exist", n, signed.MaxAreas))
 		}
 	}
 	next.promised = slices.DeleteFunc(slices.Clone(s.promisedTo(next)), func(x Quantity) bool { return active.Get(x.Name) >= x.N })

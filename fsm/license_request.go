@@ -75,13 +75,13 @@ func checkOpening(cmd *fsmpb.OpenLicenseRequest) error {
 	case cmd.Product == "":
 		subject = signed.CheckName("area", cmd.Area)
 	case cmd.Area != "" || cmd.From != "":
-		subject = errors.New("product: a request is for seats of a product, or of an area")
+		subject = errors.New("product: a request can name a product or an area, but not both")
 	default:
 		subject = signed.CheckName("product", cmd.Product)
 	}
 	return errors.Join(
 		checkBought(cmd.Contract), CheckNote("note", cmd.Note), subject, ifGiven(signed.CheckName, "from", cmd.From),
-		faultIf(cmd.From == cmd.Area && cmd.Product == "", "from: it is the same area, %s", cmd.Area),
+		faultIf(cmd.From == cmd.Area && cmd.Product == "", "from: seats can't be moved from area %s to itself", cmd.Area),
 		between("seats", cmd.Seats, 1, signed.MaxQuantity),
 	)
 }

@@ -437,7 +437,7 @@ var bounds = []bound{
 	{"MaxShares", one(func(_ *boundsRun, n int) *fsmpb.Body {
 		share := &fsmpb.ShareRecord{Contract: "claro", Site: fmt.Sprint("s", n), Areas: primary(1)}
 		return &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: &fsmpb.PutShare{Share: share}}}
-	}), refusedFor("put_share", "maximum")},
+	}), refusedFor("put_share", "sites with a quota")},
 	{"MaxTokens", (*boundsRun).tokens, refusedFor("create_token", string(TokenLimitReached))},
 	{"MaxTokens, revoked", (*boundsRun).tokens, func(x crossing) bool { return replaced(x.did("revoke_token"), x.was.revoked.len(), MaxTokens) }},
 	{"MaxTokenPools", one(func(m *boundsRun, n int) *fsmpb.Body {
@@ -459,7 +459,7 @@ var bounds = []bound{
 		return x.did("change_vendor_keys") && len(keys) > 2 && len(keys[2].Endorsements) >= maxEndorsements &&
 			!slices.Equal(keys[2].Endorsements, x.now.keysOf("v9")[2].Endorsements)
 	}},
-	{"MaxWaiting", (*boundsRun).renewals, refusedFor("put_contract", "revisions that wait")},
+	{"MaxWaiting", (*boundsRun).renewals, refusedFor("put_contract", "pending revisions")},
 	{"MaxVendors", one(func(_ *boundsRun, n int) *fsmpb.Body {
 		return admitBody(fmt.Sprint("v", n), testKey(byte(200+n)))
 	}), refusedFor("admit_vendor", string(VendorLimitReached))},
@@ -499,11 +499,11 @@ var bounds = []bound{
 			return len(x.out.GetImported().GetRejected()) == maxRejected && len(x.body.GetImportAccounts().Accounts) > maxRejected
 		},
 	},
-	{"MaxInline", (*boundsRun).stage, refusedFor("stage_accounts", fmt.Sprint("are not between 1 and ", MaxInline))},
+	{"MaxInline", (*boundsRun).stage, refusedFor("stage_accounts", fmt.Sprint("must have 1 to ", MaxInline))},
 	{"MaxParts", (*boundsRun).stage, refusedFor("stage_accounts", "part:")},
 	{"MaxStagings", (*boundsRun).stage, refusedFor("stage_accounts", "lists")},
 	{"MaxStagedBytes", (*boundsRun).stage, refusedFor("stage_accounts", "bytes")},
-	{"MaxListed", (*boundsRun).stage, refusedFor("stage_accounts", "staged accounts")},
+	{"MaxListed", (*boundsRun).stage, refusedFor("stage_accounts", "staged users")},
 	{"MaxRestorationPart", one(func(_ *boundsRun, n int) *fsmpb.Body {
 		return partBody(1, make([]byte, MaxRestorationPart+n))
 	}), refusedFor("stage_restoration", "bytes")},

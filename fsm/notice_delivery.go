@@ -134,7 +134,7 @@ func (s *State) dropDelivery(d *Delivery) {
 func checkReceiver(address, webhook string) error {
 	switch {
 	case (address == "") == (webhook == ""):
-		return errors.New("address, webhook: one of them must be given, and not both")
+		return errors.New("address, webhook: exactly one of them is required")
 	case webhook != "":
 		return signed.CheckName("webhook", webhook)
 	}
@@ -251,7 +251,7 @@ func (s *State) loadDelivery(r *fsmpb.DeliveryRecord) error {
 	d := DeliveryFromProto(r)
 	_, known := s.notices.get(d.Notice)
 	if err := checkReceiver(d.Address, d.Webhook); err != nil || !known || d.ID > s.counters.lastDelivery {
-		return damaged(fmt.Errorf("delivery %d: its notice %d is there: %t, %w", d.ID, d.Notice, known, err))
+		return damaged(fmt.Errorf("delivery %d (notification %d exists: %t): %w", d.ID, d.Notice, known, err))
 	}
 	s.setDelivery(d)
 	return nil

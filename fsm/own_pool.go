@@ -39,20 +39,22 @@ func checkBought(key string) error {
 	if err := signed.CheckContractName("contract", key); err != nil || !IsOwn(key) {
 		return err
 	}
-	return fmt.Errorf("contract: %s stands for the company's own seats, which have only their pool", key)
+	return fmt.Errorf("contract: %s belongs to a resource pool, and can't be used anywhere else", key)
 }
 
 // checkOwnPool checks the definition of a pool without a vendor. watched is the pool so far if it is watched, or nil.
 func checkOwnPool(p *fsmpb.Pool, watched *Pool) error {
 	switch {
 	case p.Contract != OwnContract(p.Name) || len(p.MoreContracts) > 0:
-		return fmt.Errorf("contract: pool %s can have only its own seats, which are called %s", p.Name, OwnContract(p.Name))
+		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
+			p.Name, OwnContract(p.Name))
 	case len(p.Products) != 1:
-		return errors.New("products: a pool of own seats has one product; make another pool for each other")
+		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
 	case watched != nil:
 		return checkWatchedChange(watched, p)
 	case p.Products[0].Seat != "" || p.IdleAfter+p.Products[0].IdleAfter != 0:
-		return errors.New("seat, idle_after: a program keeps an own seat and its number to itself until it ends")
+		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
+			"to itself until it finishes")
 	}
 	return between("size", p.Size, 1, MaxOwnSeats)
 }
@@ -63,7 +65,8 @@ func (s *State) putAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case s.follows(VendorsAreMany) && IsOwn(cmd.Pool.GetContract()):
 		s.putOwnPool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
-		o.Refusal = invalid(errors.New("seats: only the company's own seats can be listed, and this pool has a vendor's"))
+		o.Refusal = invalid(errors.New("seats: only a resource pool can list its seats, " +
+			"and this pool has a vendor's contract"))
 	default:
 		s.putPool(o, cmd)
 	}

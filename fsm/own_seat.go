@@ -108,7 +108,8 @@ func normalSeats(p *fsmpb.Pool, old *Pool) error {
 	}
 	if described && len(p.Seats) != size {
 		// Jobs would get a seat that doesn't exist.
-		return fmt.Errorf("size: it is %d, but the pool's list of seats has %d; `licet pool add-seat` and `licet pool remove-seat` change both", size, len(p.Seats))
+		return fmt.Errorf("size: it is %d, but the pool's list of seats has %d; "+
+			"`licet pool seat create` and `licet pool seat delete` change both", size, len(p.Seats))
 	}
 	for len(p.Seats) < size {
 		p.Seats = append(p.Seats, new(fsmpb.OwnSeat))
@@ -163,7 +164,7 @@ func normalSeat(x *fsmpb.OwnSeat) error {
 	case signed.CheckName("seats", x.Name) != nil:
 		return signed.CheckName("seats", x.Name)
 	case strings.Trim(x.Name, digits) == "":
-		return fmt.Errorf("seats: the name %s would be taken for a number; add a letter", x.Name)
+		return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", x.Name)
 	}
 	field := "seats." + seatTitle(x)
 	err := cmp.Or(between(field+".number", uint64(x.Number), 0, MaxOwnSeats), CheckNote(field+".out_of_service", x.GetOutOfService()),
@@ -178,7 +179,7 @@ func normalSeat(x *fsmpb.OwnSeat) error {
 		case strings.Trim(name, letters+digits+"_") != "" || !strings.Contains(letters, name[:1]):
 			return fmt.Errorf("%s.values: %s must begin with a letter, and have only letters, digits and underscores", field, v.Name)
 		case name == "name":
-			return fmt.Errorf("%s.values: a value can't be called name, because the seat has one of its own", field)
+			return fmt.Errorf("%s.values: a value can't be called name, which is reserved for the seat's name", field)
 		case i > 0 && name == lower(x.Values[i-1].Name):
 			return fmt.Errorf("%s.values: %s appears twice", field, name)
 		case v.Value == "":

@@ -50,7 +50,7 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 	}
 	for want, list := range map[string][]*fsmpb.OwnSeat{
 		"each needs a name or a number":   {{}},
-		"would be taken for a number":     {{Name: "07"}},
+		"would be mistaken for a number":  {{Name: "07"}},
 		"seats: ":                         {{Name: "a b"}},
 		"a appears twice":                 {{Name: "a"}, {Name: "a"}},
 		"2 appears twice":                 {{Name: "a", Number: 2}, {Number: 2}},

@@ -104,11 +104,12 @@ func (t *tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.
 	switch from, refusal = t.poolAt(m.From, m.FromRevision); {
 	case refusal != nil:
 	case from == to:
-		refusal = invalid(errors.New("to: it is the pool that the seats come from"))
+		refusal = invalid(errors.New("to: seats can't be moved from a pool to itself"))
 	case from.Shared:
-		refusal = invalid(fmt.Errorf("from: pool %s is shared, and has no seats of its own to give", from.Name))
+		refusal = invalid(fmt.Errorf("from: pool %s is shared, so it has no allocated seats to move", from.Name))
 	case !slices.ContainsFunc(from.Contracts(), func(key string) bool { return slices.Contains(to.Contracts(), key) }):
-		refusal = invalid(fmt.Errorf("to: seats stay in their contract, and pools %s and %s have none in common", from.Name, to.Name))
+		refusal = invalid(fmt.Errorf("to: seats can only move within a contract, "+
+			"and pools %s and %s have no contract in common", from.Name, to.Name))
 	}
 	return from, to, refusal
 }
@@ -130,12 +131,13 @@ func (x *poolShift) definition(product string) (*fsmpb.Pool, *fsmpb.Refusal) {
 	case line == nil:
 		return nil, refuse(ProductNotInPool, "pool", x.Name, "product", product)
 	case units != "":
-		return nil, invalid(fmt.Errorf("product: pool %s counts units of %s, so move those", x.Name, units))
+		return nil, invalid(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
 	default:
 		has = min(has, cmp.Or(line.Cap, has))
 	}
 	if has+x.gains <= x.loses {
-		return nil, invalid(fmt.Errorf("seats: pool %s has %d of %s and must keep one, so it can't give %d", x.Name, has, product, x.loses-x.gains))
+		return nil, invalid(fmt.Errorf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
+			x.Name, has, product, x.loses-x.gains))
 	}
 	return Resized(x.Pool.Pool, product, has, has+x.gains-x.loses, units != ""), nil
 }

@@ -20,17 +20,17 @@ func (a *asker) barredBy(r *fsmpb.Restriction, code Code, facts ...any) *fsmpb.R
 	return refusal
 }
 
-// whyBarred says what keeps the asker out, unless that is simply the user's name.
+// whyBarred says why the user is excluded, unless the reason is simply their name or domain.
 func (a *asker) whyBarred(r *fsmpb.Restriction, rule string) string {
 	switch {
 	case rule == "exclude_machines":
-		return "it excludes the machine " + a.machine
+		return "machine " + a.machine + " is excluded"
 	case rule == "exclude_networks" && a.ip == "":
-		return "it excludes some networks, and the address of this machine is unknown"
+		return "some networks are excluded, and this machine's address is unknown"
 	case rule == "exclude_networks":
-		return "it excludes the network of the address " + a.ip
+		return "the address " + a.ip + " is in an excluded network"
 	case rule == "exclude_groups":
-		return "it excludes the group " + r.ExcludeGroups[slices.IndexFunc(r.ExcludeGroups, a.inGroup)]
+		return "group " + r.ExcludeGroups[slices.IndexFunc(r.ExcludeGroups, a.inGroup)] + " is excluded"
 	case rule == "not_included":
 		return a.whyNotIncluded(r)
 	}
@@ -53,8 +53,8 @@ func (a *asker) whyNotIncluded(r *fsmpb.Restriction) string {
 		{len(in.users) + len(r.IncludeEmails), "users", ""},
 		{len(in.domains), "domains", ""},
 		{len(in.groups), "groups", ""},
-		{len(in.machines), "machines", "the machine is " + a.machine},
-		{len(in.networks), "networks", "the machine's address is " + cmp.Or(a.ip, "unknown")},
+		{len(in.machines), "machines", "this machine is " + a.machine},
+		{len(in.networks), "networks", "this machine's address is " + cmp.Or(a.ip, "unknown")},
 	} {
 		if list.entries == 0 {
 			continue
@@ -66,5 +66,5 @@ func (a *asker) whyNotIncluded(r *fsmpb.Restriction) string {
 	if needsAddress {
 		facts = append(facts, a.user+" is not an e-mail address")
 	}
-	return strings.Join(slices.Insert(facts, 0, "it admits only certain "+strings.Join(kinds, " or ")), ", and ")
+	return strings.Join(slices.Insert(facts, 0, "access is limited to certain "+strings.Join(kinds, " or ")), ", and ")
 }

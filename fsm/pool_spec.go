@@ -35,7 +35,8 @@ func normalPool(cmd *fsmpb.Pool) (*fsmpb.Pool, error) {
 		between("number of products", uint64(len(p.Products)), 1, MaxPoolProducts),
 		CheckNote("note", p.Note), checkMoreContracts(p), checkSeatTerms(p),
 		faultIf(p.MailOffers && p.OfferTtl < MinMailedOffer,
-			"mail_offers: an offer that is held for %d s ends before a mail is read; offer_ttl must be %d at least", p.OfferTtl, MinMailedOffer),
+			"mail_offers: an offer that lasts %d seconds would expire before the e-mail is read; "+
+				"set offer_ttl to at least %d", p.OfferTtl, MinMailedOffer),
 		checkSite(p.Site),
 		faultIf(p.ValidUntilMs < 0 || p.ValidUntilMs > maxDateMs, "valid_until: it is not between 1970 and 9900"),
 	); err != nil {
@@ -69,10 +70,10 @@ func normalProducts(p *fsmpb.Pool) error {
 		}
 		reserved += seats
 		if x.Cap != 0 && seats > x.Cap {
-			return fmt.Errorf("products.%s.reservations: %d seats are more than the cap of %d", x.Name, seats, x.Cap)
+			return fmt.Errorf("products.%s.reservations: %d reserved seats exceed the cap of %d", x.Name, seats, x.Cap)
 		}
 	}
-	return faultIf(reserved > p.Size, "reservations: %d seats are more than the pool's %d", reserved, p.Size)
+	return faultIf(reserved > p.Size, "reservations: %d reserved seats exceed the pool's size of %d", reserved, p.Size)
 }
 
 func normalProduct(field string, x *fsmpb.PoolProduct) (reserved uint64, err error) {
@@ -107,7 +108,7 @@ func normalReservation(field string, r *fsmpb.Reservation) error {
 	w, bad := whoOf(r).normal(field + ".")
 	r.Users, r.Domains, r.Groups, r.Machines, r.Networks = w.users, w.domains, w.groups, w.machines, w.networks
 	return cmp.Or(signed.CheckName(field+".name", r.Name), between(field+".seats", r.Seats, 1, signed.MaxQuantity), bad,
-		faultIf(w.len() == 0, "%s: it names no user, domain or group, and no machine or network", field))
+		faultIf(w.len() == 0, "%s: it must name at least one user, domain, group, machine or network", field))
 }
 
 func normalLoginDomain(p *fsmpb.Pool) error {

@@ -13,7 +13,7 @@ import (
 // checkMoreContracts validates the list of a pool's further contracts.
 func checkMoreContracts(p *fsmpb.Pool) error {
 	if err := between("number of more_contracts", uint64(len(p.MoreContracts)), 0, MaxMoreContracts); err != nil {
-		return fmt.Errorf("%w; take out the contracts that have ended", err)
+		return fmt.Errorf("%w; remove the expired contracts", err)
 	}
 	for i, key := range p.MoreContracts {
 		switch err := signed.CheckContractName("more_contracts", key); {
@@ -22,7 +22,8 @@ func checkMoreContracts(p *fsmpb.Pool) error {
 		case key == p.Contract || slices.Contains(p.MoreContracts[:i], key):
 			return fmt.Errorf("more_contracts: the pool has contract %s twice", key)
 		case VendorOf(key) != VendorOf(p.Contract):
-			return fmt.Errorf("more_contracts: %s and %s are of different vendors; give each vendor its own pool", p.Contract, key)
+			return fmt.Errorf("more_contracts: %s and %s belong to different vendors; give each vendor its own pool",
+				p.Contract, key)
 		}
 	}
 	return nil
@@ -87,7 +88,8 @@ func (s *State) productsRefusal(old, next *Pool) *fsmpb.Refusal {
 		}
 		for _, c := range s.contractsIn(next) {
 			if s.unlike(next, c, x.Name) != nil && (!known || !old.drawsOn(c.Key()) || !old.drawsOn(lead.Key())) {
-				return invalid(fmt.Errorf("more_contracts: a seat of %s differs between %s and %s in model, seat, sessions or units; give each contract its own pool", x.Name, lead.Key(), c.Key()))
+				return invalid(fmt.Errorf("more_contracts: product %s has a different model, seat, sessions or units "+
+					"in %s and %s; give each contract its own pool", x.Name, lead.Key(), c.Key()))
 			}
 		}
 		units, gains = append(units, lead.Doc.Terms[x.Name].Uses), gains || !known
@@ -174,7 +176,8 @@ func mixedUnits(next *Pool, units []string) *fsmpb.Refusal {
 	i := slices.IndexFunc(units, func(name string) bool { return name != "" })
 	for j, x := range next.Products {
 		if i >= 0 && units[j] != units[i] && x.Name != units[i] {
-			return invalid(fmt.Errorf("products: %s takes units of %s and %s does not, so no size suits both; give each its own pool", next.Products[i].Name, units[i], x.Name))
+			return invalid(fmt.Errorf("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
+				"give each its own pool", next.Products[i].Name, units[i], x.Name))
 		}
 	}
 	return nil

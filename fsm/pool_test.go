@@ -95,7 +95,7 @@ func TestRefusedPools(t *testing.T) {
 		"restriction: a.org is both": func(p *fsmpb.Pool) {
 			p.Restriction = &fsmpb.Restriction{IncludeDomains: []string{"a.org"}, ExcludeDomains: []string{"a.org"}}
 		},
-		"products.a.reservations.lab: it names no user": func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1}) },
+		"products.a.reservations.lab: it must name at least one user": func(p *fsmpb.Pool) { reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1}) },
 		"products.a.reservations.lab.seats: 0 is not between 1": func(p *fsmpb.Pool) {
 			reserve(p, &fsmpb.Reservation{Name: "lab", Users: []string{"u"}})
 		},
@@ -105,11 +105,11 @@ func TestRefusedPools(t *testing.T) {
 		"products.a.reservations: lab appears twice": func(p *fsmpb.Pool) {
 			reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 1, Users: []string{"u"}}, &fsmpb.Reservation{Name: "lab", Seats: 1, Users: []string{"v"}})
 		},
-		"products.a.reservations: 3 seats are more than the cap of 2": func(p *fsmpb.Pool) {
+		"products.a.reservations: 3 reserved seats exceed the cap of 2": func(p *fsmpb.Pool) {
 			p.Products[0].Cap = 2
 			reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 3, Users: []string{"u"}})
 		},
-		"reservations: 11 seats are more than the pool's 10": func(p *fsmpb.Pool) {
+		"reservations: 11 reserved seats exceed the pool's size of 10": func(p *fsmpb.Pool) {
 			reserve(p, &fsmpb.Reservation{Name: "lab", Seats: 11, Users: []string{"u"}})
 		},
 	} {

@@ -64,15 +64,15 @@ func (p Principal) Lacks(r Right) string {
 	switch {
 	case r == MaySeeNames && p.Scope.Names:
 	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
-		return "it is for " + p.Scope.Only + " only"
+		return "the caller is limited to " + p.Scope.Only
 	case r == MayReadPeople && p.administers(r) && !p.Scope.Names:
 		// A person's whole history would give their pseudonyms away (rule R5).
-		return "it sees no names in reports; that takes a token made with --names"
+		return "seeing people's names requires a token created with --names"
 	case p.administers(r):
 	case !p.Role.Has(r):
 		return lacks(r)
 	case p.Scope.ReadOnly && !slices.Contains(readOnly, r):
-		return "its token is read-only"
+		return "the token is read-only"
 	}
 	return ""
 }
@@ -121,7 +121,7 @@ const (
 // has no fragment, so the id is unambiguous.
 func IssuedID(issuer, subject string) (string, error) {
 	if len(issuer) > MaxIssuer || strings.Contains(issuer, "#") {
-		return "", fmt.Errorf("issuer: %d bytes exceed the limit of %d, or it has a #", len(issuer), MaxIssuer)
+		return "", fmt.Errorf("issuer: it has %d bytes; it must have at most %d, and no #", len(issuer), MaxIssuer)
 	}
 	if len(subject) > maxSubject {
 		return "", fmt.Errorf("subject: %d bytes exceed the limit of %d", len(subject), maxSubject)
@@ -219,7 +219,7 @@ func (v *View) Judge(p Principal, body *fsmpb.Body) (Verdict, string) {
 		return v.judgeMoves(p, moves)
 	}
 	if outlives(p, body) {
-		return Denied, "its token expires, and this would outlive it"
+		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
 	return v.judge(p, targetOf(body, v))
 }
@@ -265,7 +265,7 @@ func (v *View) judge(p Principal, t target) (Verdict, string) {
 		return Granted, ""
 	}
 	if t.choice != nil && !p.mayChoose(t.choice) {
-		return Denied, "it asks for a choice beyond its scope"
+		return Denied, "the request could select a pool outside the caller's scope"
 	}
 	switch p.Role {
 	case OfInstance, Licensee:
@@ -284,10 +284,10 @@ func (v *View) judge(p Principal, t target) (Verdict, string) {
 func (v *View) judgeInstance(p Principal, t target) (Verdict, string) {
 	if t.contract != "" {
 		if i, ok := v.instances.get(p.Scope.Instance); !ok || i.Contract != t.contract {
-			return Denied, "it is not the contract of its instance"
+			return Denied, "the caller's instance belongs to a different contract"
 		}
 	} else if t.serial != p.Scope.Instance {
-		return Denied, "it is not its instance"
+		return Denied, "the caller is limited to a different instance"
 	}
 	return Granted, ""
 }
@@ -298,11 +298,11 @@ func (v *View) judgeClient(p Principal, t target) (Verdict, string) {
 	case !seen && t.held:
 		return Granted, ""
 	case t.choice == nil && (!seen || !v.Opens(p.Scope, pool)):
-		return Denied, "it is not one of its pools"
+		return Denied, "the caller has no access to this pool"
 	case p.Scope.User != "" && user != "" && lower(user) != lower(p.Scope.User) && !slices.Contains(p.Users, lower(user)):
-		return Denied, "it is for another user"
+		return Denied, "the caller is limited to a different user"
 	case t.right == MayEndSeats && p.Scope.User == "":
-		return Denied, "only a token for one user ends that user's seats without their handle"
+		return Denied, "releasing a seat without its handle requires a token for that user"
 	}
 	return Granted, ""
 }
@@ -327,15 +327,15 @@ func (v *View) CoversPool(p Principal, name string) bool {
 func (v *View) judgeSite(p Principal, t target) (Verdict, string) {
 	switch {
 	case t.relabels, t.fresh && p.Scope.Site == "" && v.hasOtherSite(t.pool, t.site):
-		return Denied, "a site is given and taken by operators"
+		return Denied, "only operators can assign or remove a site"
 	case t.choice != nil:
 		return Granted, ""
 	case t.rejects:
-		return Denied, "it may withdraw a request, but not reject it"
+		return Denied, "the caller can withdraw a license request, but not reject it"
 	case slices.Contains(ofCustomer, t.right), t.right == MayReadShares:
 		return sited(t.contract != "", false, v.Covers(p, p.Scope.Site, t.contract))
 	case t.fresh && slices.ContainsFunc(append([]string{t.contract}, t.more...), func(key string) bool { return !v.Covers(p, t.site, key) }):
-		return Denied, "it is not for its site or customer"
+		return Denied, "the request is for a different site or customer"
 	case t.serial != 0:
 		i, ok := v.instances.get(t.serial)
 		return sited(ok, t.held, ok && v.Covers(p, i.Site, i.Contract))
@@ -358,9 +358,9 @@ func sited(seen, held, own bool) (Verdict, string) {
 	case own, !seen && held:
 		return Granted, ""
 	case !seen:
-		return Unseen, "it is not there, or not of its site or customer"
+		return Unseen, "the object does not exist, or belongs to a different site or customer"
 	}
-	return Denied, "it is not of its site or customer"
+	return Denied, "the object belongs to a different site or customer"
 }
 
 // poolOfTarget returns the pool and user that a target refers to.

@@ -38,7 +38,7 @@ func (t *tables) Eraser(after uint64) *Eraser {
 func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refusal) {
 	most, malformed := s.MostMarks(), func(m []byte) bool { return len(m) != len(mark{}) }
 	if len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words)) > most || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words), malformed) {
-		return nil, invalid(fmt.Errorf("marks: 1 to %d of %d bytes each are needed", most, len(mark{})))
+		return nil, invalid(fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", most, len(mark{})))
 	}
 	person := &forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{Row: s.counters.lastWrite + 1, Marks: cmd.Marks, Words: cmd.Words, Within: cmd.Within}}
 	if s.command.GetCustomer() != "" {

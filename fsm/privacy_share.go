@@ -41,7 +41,7 @@ func (s *State) forgetRefusal(next *forgotten) *fsmpb.Refusal {
 	}
 	customer, has := next.Within.Customer, 0
 	if customer == "" || len(s.customerContracts(customer)) == 0 {
-		return invalid(fmt.Errorf("customer: no contract is for %.80q", customer))
+		return invalid(fmt.Errorf("customer: no contract has the customer %.80q", customer))
 	}
 	for row, x := range s.forgotten.rows.Scan {
 		if x.asker() == customer && s.clock.WallMs-s.meta.ClockSetbacks.Date(row, x.AskedMs) < forgetsWithinMs {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -71,64 +70,74 @@ func newDenial(code Code, status int, class Class, detail, next string) Code {
 	return code
 }
 
-// Codes returns every refusal code with its message template. In a template, {name} stands for a
-// fact.
+// Codes returns every error code with its message, as Texts gives it.
 func Codes() map[Code]string {
 	all := make(map[Code]string, len(meanings))
 	for _, code := range slices.Sorted(maps.Keys(meanings)) {
-		all[code] = meanings[code].detail
+		all[code], _ = Texts(code)
 	}
 	return all
+}
+
+// Texts returns the message and the next step of an error code, for a reference. They are plain text
+// in which {name} stands for a fact, without the clauses that appear only in some cases. Both are
+// empty if this build does not know the code.
+func Texts(code Code) (message, next string) {
+	m, noFacts := meanings[code], new(fsmpb.Refusal)
+	return fill(m.detail, noFacts), fill(m.next, noFacts)
 }
 
 // Status returns the HTTP status for a refusal code, or 0 if this build does not know the code.
 func Status(code Code) int { return meanings[code].status }
 
-// Detail returns the refusal as a sentence, with its facts filled in.
+// addedSentences holds the sentences that can follow the message of any code.
+const addedSentences = "[only? Of the pool's contracts, only {only} can grant this request.]" +
+	"[out_of_service? {out_of_service} more [out_of_service>1?seats are|seat is] out of service.]" +
+	"[own_lease? You have already borrowed a seat on another machine (lease {own_lease}, until {own_until}).]"
+
+// Detail returns the message of a refusal, with its facts filled in.
 func Detail(r *fsmpb.Refusal) string {
-	detail := fill(cmp.Or(endedDetail(r), meaningOf(r).detail), r)
-	// In these two, the fact counts other pools than those that were tried.
-	if code := Code(r.Code); fact(r, "pools") != nil && code != GroupInUse && code != TooManyWatched {
-		detail += " No other pool can serve you either."
-	}
-	if fact(r, "own_lease") != nil {
-		detail += fill(" You already have a borrow on another machine (lease {own_lease}, until {own_until}).", r)
-	}
+	// A code without a message comes from a newer node. Show the code itself.
+	template := cmp.Or(endedDetail(r), meaningOf(r).detail, r.Code)
+	detail := fill(template, r)
 	if r.Hint != "" {
-		detail = strings.TrimSuffix(detail, ".") + ": " + signed.Explain(r.Hint)
+		// A hint is more specific than the reason that a message gives after its colon.
+		summary, _, _ := strings.Cut(strings.TrimSuffix(template, "."), ": ")
+		detail = fill(summary, r) + ": " + signed.Explain(r.Hint)
 	}
-	return strings.TrimSuffix(detail, ".") + "." + onlyDetail(r) + unitsDetail(r)
+	detail = strings.TrimSuffix(detail, ".") + "." + fill(addedSentences, r)
+	// In these two, the fact "pools" does not count the pools that were tried.
+	if code := Code(r.Code); fact(r, "pools") != nil && code != GroupInUse && code != TooManyWatched {
+		detail += " No other pool can grant the request either."
+	}
+	return detail
 }
 
-// Next returns advice on what to do about the refusal.
-func Next(r *fsmpb.Refusal) string {
-	if Code(r.Code) == ContractExhausted && fact(r, "of").GetText() == "product" {
-		// The operator never typed the number in the message, so explain where it comes from (rule
-		// P1).
-		return "A pool asks for its size of each product, or for the product's cap: cap it, make the pool smaller or shared, or ask the vendor for more."
-	}
-	return fill(meaningOf(r).next, r)
-}
+// Next returns the next step for whoever got the refusal.
+func Next(r *fsmpb.Refusal) string { return fill(cmp.Or(meaningOf(r).next, r.Code), r) }
 
-// meaningOf returns the texts of a refusal. Some facts call for other words than the code's own.
+// meaningOf returns the templates for a refusal. Some facts call for other texts than the code's own.
 func meaningOf(r *fsmpb.Refusal) meaning {
 	m := meanings[Code(r.Code)].ofShare(r).ofBorrow(r)
 	switch code, none := Code(r.Code), fact(r, "max") != nil && fact(r, "max").GetNumber() == 0; {
 	case code == CountAboveLimit && none:
-		return neverMeanings[NoneFree(fact(r, "why").GetText())]
+		m = cmp.Or(neverMeanings[NoneFree(fact(r, "why").GetText())], neverMeanings[""])
+		m.detail += seatCost
+	case code == ContractExhausted && fact(r, "of").GetText() == "product":
+		// The operator never typed the number in the message, so explain where it comes from (rule P1).
+		m.next = "A pool is allocated its full size of each product, unless the product has a lower cap. " +
+			"Set a cap, make the pool smaller or shared, or ask the vendor for more."
 	case code == QueueFull && fact(r, "limit") != nil && fact(r, "limit").GetNumber() == 0:
-		m.detail = "Pool {pool} has no seat of {product} for you now, and no queue to wait in."
-		m.next = "Try again later. An operator can give it a queue: `licet pool update {pool} --queue-limit N`."
+		m.detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
+		m.next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
 	case fact(r, "server") != nil:
 		m.next = cmp.Or(watchedAdvice[code], m.next)
 	case endedWithLicense(r):
-		m.next = "Ask the vendor to renew the contract, or prolong the pool if it has an end of its own."
+		m.next = "Ask the vendor to renew the contract, or extend the pool if it has its own expiry."
 	case code == RequestTooLarge && none:
-		m.next = "Move seats from an area that has some, or ask for more."
-	case code == NoPool && fact(r, "vendor") != nil:
-		m.detail = "No pool that you may use has a product {product} of vendor {vendor}."
-	case code == NoPool && fact(r, "vendor_keys") != nil:
-		m.detail = "No pool that you may use has a product {product} of the vendor with the key {vendor_keys}."
+		m.next = "Move seats from an area that has some, or request additional seats."
+	case code == VendorKeyLimited && fact(r, "what").GetText() == "the document":
+		m.detail = "Vendor key {key} ({name}) is limited to signing contracts, so it can't sign a key rotation record."
 	}
 	return m
 }
@@ -139,29 +148,6 @@ func fact(r *fsmpb.Refusal, name string) *fsmpb.Fact {
 		return r.Facts[i]
 	}
 	return nil
-}
-
-func fill(template string, r *fsmpb.Refusal) string {
-	if template == "" {
-		// The code comes from a newer node. Show the code itself.
-		template = r.Code
-	}
-	for _, f := range r.Facts {
-		plural := "s"
-		if f.GetNumber() == 1 {
-			plural = ""
-		}
-		template = strings.ReplaceAll(template, "{"+f.Name+":s}", plural)
-		template = strings.ReplaceAll(template, "{"+f.Name+"}", factText(f))
-	}
-	return template
-}
-
-func factText(f *fsmpb.Fact) string {
-	if n, ok := f.Value.(*fsmpb.Fact_Number); ok {
-		return strconv.FormatInt(n.Number, 10)
-	}
-	return f.GetText()
 }
 
 // refuse builds a refusal. pairs alternates fact names and values. Each value is a string or an

@@ -43,22 +43,23 @@ func TestClassesThatDecide(t *testing.T) {
 
 func TestRefusalText(t *testing.T) {
 	r := refuse(ContractExhausted, "contract", "themis", "of", "area", "line", "primary", "asked", uint64(6), "free", uint64(5), "allocated", uint64(25), "max", uint64(30))
-	if got, want := Detail(r), "Contract themis, area primary: 6 asked, 5 free (25 of 30 allocated)."; got != want {
+	if got, want := Detail(r), "Contract themis does not have enough left for area primary: "+
+		"you asked for 6, but it has 5 available (25 of 30 allocated)."; got != want {
 		t.Errorf("Detail is %q instead of %q", got, want)
 	}
-	if got, want := Next(r), "Ask for no more than is free, reduce what has been given out, or ask the vendor for more."; got != want {
+	if got, want := Next(r), "Ask for no more than is available, reduce other allocations, or ask the vendor for more."; got != want {
 		t.Errorf("Next is %q instead of %q", got, want)
 	}
 	r = refuse(ContractExhausted, "contract", "themis", "of", "product", "line", "editor", "asked", uint64(6), "free", uint64(5), "allocated", uint64(25), "max", uint64(30))
-	if got, want := Next(r), "A pool asks for its size of each product, or for the product's cap: "; !strings.HasPrefix(got, want) {
+	if got, want := Next(r), "A pool is allocated its full size of each product, unless "; !strings.HasPrefix(got, want) {
 		t.Errorf("Next is %q instead of %q…", got, want)
 	}
 	r = refuse(PersonHasSeats, "leases", uint64(1), "tickets", uint64(0))
-	if got, want := Detail(r), "This person still has 1 lease and 0 tickets; nothing was erased."; got != want {
+	if got, want := Detail(r), "This person still has 1 lease and 0 queued requests. Nothing was erased."; got != want {
 		t.Errorf("Detail is %q instead of %q", got, want)
 	}
 	r = refuse(QueueFull, "pool", "design", "product", "cad", "ahead", uint64(0), "limit", uint64(0))
-	if got, want := Detail(r), "Pool design has no seat of cad for you now, and no queue to wait in."; got != want {
+	if got, want := Detail(r), "No seat is free for product cad in pool design, and the pool has no queue."; got != want {
 		t.Errorf("Detail is %q instead of %q", got, want)
 	}
 	if got, want := Detail(&fsmpb.Refusal{Code: "from_the_future"}), "from_the_future."; got != want {

@@ -84,7 +84,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		return s.refused(refuse(NotInitialised))
 	case s.position > 0:
 		// The audit rows of earlier commands in this entry would be lost before any view held them.
-		return s.refused(invalid(errors.New("a restoration is the first command of its entry")))
+		return s.refused(invalid(errors.New("a restore must be the first command of its log entry")))
 	}
 	next, refusal, err := s.staged(cmd)
 	if next == nil {
@@ -209,7 +209,7 @@ func (m *meta) joinSigningKeys(from *meta, first ed25519.PublicKey) error {
 		}
 	}
 	if n := len(m.SigningKeys); n > maxKeys {
-		return fmt.Errorf("cluster and backup have %d signing keys together; %d are possible", n, maxKeys)
+		return fmt.Errorf("the cluster and the backup have %d signing keys in total, but the limit is %d", n, maxKeys)
 	}
 	m.joinSuccessors(from)
 	if i := indexOfKey(m.SigningKeys, signed.KeyID(first)); first != nil && i > 0 {
@@ -255,7 +255,8 @@ func (s *State) takeContract(old *Contract, present *View) error {
 		// Only the backup knows of the revocation, so the contract went on after it. Refusing would
 		// let one vendor's lost key keep all others from a new cluster.
 	case lacks && err == nil:
-		return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: have the vendor sign it with a key that is in force, and import that first", old.Key(), old.Signer)
+		return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+
+			"ask the vendor to sign it with an active key, and apply that contract first", old.Key(), old.Signer)
 	case lacks:
 		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", old.Key(), err)
 	case now.Document != old.Document:

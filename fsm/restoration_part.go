@@ -37,7 +37,7 @@ func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
 // discards any earlier parts.
 func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 	if n := len(cmd.Data); n == 0 || n > MaxRestorationPart {
-		return invalid(fmt.Errorf("data: %d bytes are not between 1 and %d", n, MaxRestorationPart))
+		return invalid(fmt.Errorf("data: it has %d bytes, but must have 1 to %d", n, MaxRestorationPart))
 	}
 	if cmd.Part == 0 || cmd.Part > MaxRestorationParts {
 		return invalid(fmt.Errorf("part: %d is not between 1 and %d", cmd.Part, MaxRestorationParts))
@@ -97,7 +97,7 @@ func (s *State) staged(cmd *fsmpb.CompleteRestoration) (*State, *fsmpb.Refusal, 
 		parts = append(parts, bytes.NewReader(x.Data))
 	}
 	if !bytes.Equal(sum.Sum(nil), cmd.Sha256) {
-		return nil, invalid(errors.New("sha256: it is not that of the parts")), nil
+		return nil, invalid(errors.New("sha256: it does not match the uploaded parts")), nil
 	}
 	next, err := Restore(flate.NewReader(io.MultiReader(parts...)))
 	switch {

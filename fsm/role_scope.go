@@ -65,7 +65,7 @@ func CheckRole(r Role, x Scope) error {
 	needs := func(field string, has, allowed, needed bool) {
 		switch {
 		case has && !allowed:
-			errs = append(errs, fmt.Errorf("%s: the role %s does not take it", field, r))
+			errs = append(errs, fmt.Errorf("%s: the role %s does not support it", field, r))
 		case !has && needed:
 			errs = append(errs, fmt.Errorf("%s: the role %s needs one", field, r))
 		}
@@ -81,8 +81,9 @@ func CheckRole(r Role, x Scope) error {
 	needs("user", x.User != "", r == OfClient, false)
 	return errors.Join(
 		errors.Join(errs...),
-		faultIf(x.ReadOnly && r != OfInstance, "read_only: it is for the role instance alone"),
-		faultIf(x.Only != "" && tasks[x.Only].role != r, "only: it is reports for the role auditor, help-desk for the role site-operator, or observe for the role operator"),
+		faultIf(x.ReadOnly && r != OfInstance, "read_only: only the role instance supports it"),
+		faultIf(x.Only != "" && tasks[x.Only].role != r, "only: it must be reports for the role auditor, "+
+			"help-desk for the role site-operator, or observe for the role operator"),
 		x.checkTexts(),
 	)
 }

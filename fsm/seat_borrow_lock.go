@@ -13,8 +13,8 @@ import (
 func checkLocking(ask *fsmpb.Checkout) error {
 	return cmp.Or(
 		ifGiven(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
-		faultIf(ask.Fingerprint != "" && ask.BorrowDays == 0, "fingerprint: only a borrow has one"),
-		faultIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable need one"))
+		faultIf(ask.Fingerprint != "" && ask.BorrowDays == 0, "fingerprint: it is only allowed when borrowing"),
+		faultIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"))
 }
 
 // lockedTo returns the fingerprint to which a borrow is locked, or "".

@@ -77,25 +77,25 @@ func (t *tables) endRefusal(l *Lease, withPool bool) *fsmpb.Refusal {
 	return nil
 }
 
-// ofBorrow gives a refusal about a borrow the words that its facts call for.
+// ofBorrow replaces the texts for errors about borrowed seats, depending on their facts.
 func (m meaning) ofBorrow(r *fsmpb.Refusal) meaning {
 	switch code := Code(r.Code); {
 	case fact(r, "moves") != nil && fact(r, "used") != nil:
-		m.detail = "Lease {lease} is a borrow of {seats} seat{seats:s} until {until}. " +
+		m.detail = "Lease {lease} has {seats} seat{seats:s} borrowed until {until}. " +
 			"Contract {contract} allows {moves} move{moves:s} or early return{moves:s} of {product} in 12 months, " +
-			"and has counted {used}."
-		m.next = "Wait until the borrow ends, or ask the vendor for more moves."
+			"with {used} already used."
+		m.next = "Wait until the borrowed seat expires, or ask the vendor for more moves."
 	case fact(r, "moves") != nil:
-		m.detail = "Lease {lease} is a borrow until {until}, " +
-			"and contract {contract} counts each early return of {product}."
-		m.next = "Revoke the pool's borrows first (`licet lease revoke {lease}`), or wait until they end."
+		m.detail = "Lease {lease} is borrowed until {until}, " +
+			"and contract {contract} limits the number of early returns of {product}."
+		m.next = "Revoke the pool's borrowed seats first (`licet lease revoke {lease}`), or wait until they expire."
 	case code == BorrowNotMovable && fact(r, "user") != nil:
-		m.detail = "Lease {lease} can't be moved with a shared token, because its contract has no term `moves`."
-		m.next = "Return it on the other machine, ask an operator to revoke it, or use a token of your own."
+		m.detail = "Lease {lease} can't be moved with a shared API token, because its contract does not set `moves`."
+		m.next = "Return it on the other machine, ask an operator to revoke it, or use a personal token."
 	case fact(r, "movable") != nil:
 		m.next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."
 	case fact(r, "own_lease") != nil:
-		m.next = "If the contract allows, return it there or have it revoked. Otherwise wait until it ends."
+		m.next = "If the contract allows, return it there or have it revoked. Otherwise, wait until it expires."
 	}
 	return m
 }

@@ -113,7 +113,7 @@ func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 // beyond returns by how much n exceeds a limit.
 func beyond(n, limit uint64) uint64 { return n - min(n, limit) }
 
-// weigh restates a refusal for want of seats in units, if the request takes some (rule U2).
+// weigh restates a denial for lack of seats in units, if the request takes some (rule U2).
 func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	if refusal == nil || r.pool == nil || r.pool.Stock == nil {
 		return refusal
@@ -130,30 +130,6 @@ func (r *request) weigh(refusal *fsmpb.Refusal) *fsmpb.Refusal {
 	}
 	refusal.Facts = append(refusal.Facts, refuse("", "cost", cost).Facts...)
 	return refusal
-}
-
-// onlyDetail returns the sentence that some refusals add, such as which contracts they have counted, or "".
-func onlyDetail(r *fsmpb.Refusal) string {
-	switch {
-	case fact(r, "only") != nil:
-		return fill(" Of the pool's contracts, only {only} would grant this request.", r)
-	case fact(r, "out_of_service") != nil:
-		return fill(" It has {out_of_service} more seat{out_of_service:s} out of service.", r)
-	case fact(r, "stopping") != nil:
-		return fill(" It was deleted, and goes when the jobs on its {stopping} seat{stopping:s} have stopped: `licet lease list --pool {pool}` shows them.", r)
-	}
-	return ""
-}
-
-// unitsDetail returns the sentence that a weighed refusal adds to its detail, or "".
-func unitsDetail(r *fsmpb.Refusal) string {
-	switch {
-	case fact(r, "cost") == nil:
-		return ""
-	case Code(r.Code) == CountAboveLimit:
-		return fill(" A seat takes {cost} unit{cost:s}.", r)
-	}
-	return fill(" These are units: a seat of {product} takes {cost}.", r)
 }
 
 // unitsOf returns the units that a ticket waits for or is offered, or 0 if it takes none.

@@ -28,7 +28,7 @@ func normalAsk(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		between("count", x.Count, 1, signed.MaxQuantity),
 		between("number of groups", uint64(len(x.Groups)), 0, MaxGroupsAsked), checkHolder(x.Holder),
 		ifGiven(CheckLine, "project", x.Project), ifGiven(CheckLine, "machine", x.Machine), ifGiven(signed.CheckName, "seat", x.Seat),
-		faultIf(x.Seat != "" && x.Count > 1, "count: a request that names a seat gets that one, and not %d", x.Count),
+		faultIf(x.Seat != "" && x.Count > 1, "count: it must be 1 if the request names a seat, not %d", x.Count),
 		ifGiven(CheckLine, "job", x.Job), ifGiven(CheckCostCentre, "cost_centre", x.CostCentre),
 		checkEach("groups", x.Groups, signed.CheckName), checkLocking(x),
 		faultIf(x.ReleasedMs < 0 || x.ReleasedMs > maxDateMs, "released: it is not between 1970 and 9900"))
@@ -46,7 +46,7 @@ func CheckCostCentre(field, text string) error { return signed.CheckText(field, 
 
 func checkHolder(holder []byte) error {
 	if len(holder) != HolderSize {
-		return fmt.Errorf("holder: %d bytes are not %d", len(holder), HolderSize)
+		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HolderSize)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func checkPlace(ask *fsmpb.Checkout) error {
 	case c == nil:
 		return signed.CheckName("pool", ask.Pool)
 	case ask.Pool != "":
-		return errors.New("pool: the request names one, and also asks licet to choose")
+		return errors.New("pool: a request can't both name a pool and ask licet to choose one")
 	case len(c.VendorKeys) > MaxVendorKeys:
 		return fmt.Errorf("vendor_keys: %d exceed the limit of %d", len(c.VendorKeys), MaxVendorKeys)
 	}

@@ -98,9 +98,9 @@ func endedDetail(r *fsmpb.Refusal) string {
 	case Code(r.Code) != LeaseEnded || fact(r, "cause") == nil:
 		return ""
 	case endedWithLicense(r):
-		return "The license has ended, and lease {lease} with it"
+		return "Lease {lease} has ended because the license has expired"
 	case fact(r, "idle") != nil:
-		return "Lease {lease} was taken back because nobody had used the program for " + roughly(fact(r, "idle").GetNumber())
+		return "Lease {lease} was reclaimed because the program had been idle for " + roughly(fact(r, "idle").GetNumber())
 	case fact(r, "note") != nil:
 		return "Lease {lease} was revoked: {note}"
 	}

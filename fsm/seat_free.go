@@ -150,27 +150,28 @@ func (t *tables) whyLacking(p *Pool, product string, x *lack) NoneFree {
 // by the fact "why". Earlier rules did not record it.
 var neverMeanings = map[NoneFree]meaning{
 	nonePromised: {
-		detail: "Pool {pool} is shared, and other pools are promised all of the contract's {product}.",
-		next:   "Use one of those pools, or ask the operator to make one smaller or shared.",
+		detail: "Pool {pool} is shared, and all of the contract's seats of {product} are allocated to other pools.",
+		next:   "Use one of those pools, or ask an operator to make one of them smaller or shared.",
 	},
 	noneShare: {
-		detail: "Pool {pool}, product {product}: its site's share of the contract leaves it no seat.",
-		next:   "Ask the operator for a larger share.",
+		detail: "Pool {pool} has no seats of {product}, because its site's quota leaves none for it.",
+		next:   "Ask an operator to raise the site's quota.",
 	},
 	noneTooSmall: {
-		detail: "Pool {pool}, product {product}: its size or cap is less than one seat takes.",
-		next:   "Ask the operator for more units in this pool.",
+		detail: "The size or cap of pool {pool} is too small for one seat of {product}.",
+		next:   "Ask an operator to add units to this pool.",
 	},
 	noneReserved: {
-		detail: "Pool {pool}, product {product}: all that it could give you is reserved for others.",
-		next:   "Ask the operator for a reservation, or for a larger pool.",
+		detail: "All seats of {product} in pool {pool} are reserved for others.",
+		next:   "Ask an operator for a reservation, or for a larger pool.",
 	},
 	noneNotGranted: {
-		detail: "Pool {pool}, product {product}: the contract grants too little for one seat.",
+		detail: "The contract of pool {pool} does not grant enough for one seat of {product}.",
 		next:   "Ask the vendor for more.",
 	},
 	"": {
-		detail: "Pool {pool}, product {product}: its seats are reserved for others, promised to other pools, or not granted.",
-		next:   "Ask the operator for seats: `licet pool show {pool}` says why there are none.",
+		detail: "Pool {pool} has no seats of {product} for you: " +
+			"they are reserved for others, allocated to other pools, or not granted by the contract.",
+		next: "Ask an operator for seats. `licet pool show {pool}` shows why there are none.",
 	},
 }

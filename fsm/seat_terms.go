@@ -134,5 +134,6 @@ func checkSeatTerms(p *fsmpb.Pool) error {
 			err = cmp.Or(err, fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, x.Seat))
 		}
 	}
-	return cmp.Or(err, faultIf(p.IdleAlways && !some, "idle_always: set idle_after, too; it says how long a seat may be idle"))
+	return cmp.Or(err, faultIf(p.IdleAlways && !some,
+		"idle_always: it requires idle_after, the time that a seat may be idle"))
 }

@@ -90,7 +90,7 @@ func (x Settings) Validate() error {
 		}
 	}
 	if n := len(x.Currency); n == 0 || n > maxCurrency {
-		return fmt.Errorf("currency: it needs 1 to %d bytes, such as EUR", maxCurrency)
+		return fmt.Errorf("currency: it must have 1 to %d bytes, such as EUR", maxCurrency)
 	}
 	return plain.CheckNote("currency", x.Currency)
 }

@@ -24,7 +24,7 @@ func (t *tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 	for _, x := range changes {
 		prices = slices.DeleteFunc(prices.with(Quantities{{x.GetName(), x.GetN()}}), func(q Quantity) bool { return q.N == 0 })
 		if len(prices) > MaxPrices {
-			return nil, fmt.Errorf("prices: %d products have one, which is the limit", MaxPrices)
+			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", MaxPrices)
 		}
 		if err := cmp.Or(signed.CheckContractName("product", x.GetName()), between("cents", x.GetN(), 0, MaxPrice)); err != nil {
 			return nil, err

@@ -38,7 +38,7 @@ func (m *meta) succeed(cmd *fsmpb.AddSigningKey) *fsmpb.Refusal {
 		return invalid(fmt.Errorf("successor: %w", err))
 	}
 	if !next.key.Equal(ed25519.PublicKey(cmd.Key)) {
-		return invalid(fmt.Errorf("successor: it names another key than %s", signed.KeyID(cmd.Key)))
+		return invalid(fmt.Errorf("successor: it names a key other than %s", signed.KeyID(cmd.Key)))
 	}
 	m.addSuccessor(next)
 	return nil

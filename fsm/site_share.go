@@ -70,7 +70,7 @@ func (s *State) checkShare(c *Contract, x *Share) error {
 		}
 	}
 	if _, known := s.shares.get(nameKey(x.Contract, x.Site)); !known && len(s.Shares(x.Contract)) >= MaxShares {
-		return fmt.Errorf("site: %d sites have a share of this contract, which is the maximum", MaxShares)
+		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", MaxShares)
 	}
 	return nil
 }

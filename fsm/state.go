@@ -187,7 +187,7 @@ const MaxBulk = 1000
 // bulk applies its items in order. Each succeeds or fails on its own.
 func (s *State) bulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
 	if n := len(cmd.Items); n == 0 || n > MaxBulk {
-		return nil, invalid(fmt.Errorf("items: %d are not between 1 and %d", n, MaxBulk))
+		return nil, invalid(fmt.Errorf("items: the list has %d entries, but must have 1 to %d", n, MaxBulk))
 	}
 	for i, item := range cmd.Items {
 		if !kindFor(item).inBulk {
@@ -249,7 +249,7 @@ func (m *meta) message(*encoder) (recordKind, message) {
 
 func metaFromRecord(r *fsmpb.MetaRecord) (*meta, error) {
 	if r.Rules > Rules {
-		return nil, fmt.Errorf("rules %d: %w", r.Rules, ErrUnknown)
+		return nil, fmt.Errorf("rules revision %d: %w", r.Rules, ErrUnknown)
 	}
 	m := &meta{ClusterID: r.ClusterId, Settings: SettingsFromProto(r.Settings), Rules: r.Rules, Setback: r.Setback, MeteredMs: r.MeteredMs, Erasure: r.Erasure}
 	m.ClockSetbacks, m.DetailedMs, m.Prices = r.ClockSetbacks, r.DetailedMs, QuantitiesFromProto(r.Settings.GetPrices())

@@ -33,7 +33,7 @@ const (
 // The errors of Restore. They are returned wrapped, with details.
 var (
 	// ErrSnapshotVersion means that a newer build wrote the snapshot.
-	ErrSnapshotVersion = errors.New("the snapshot was written by a newer build; install that build on this node")
+	ErrSnapshotVersion = errors.New("the snapshot was written by a newer version of licet; upgrade this node")
 	// ErrSnapshotDamaged means that the input is truncated, corrupt or not a snapshot.
 	ErrSnapshotDamaged = errors.New("the snapshot is damaged")
 )
@@ -103,7 +103,7 @@ func Restore(r io.Reader) (*State, error) {
 	}
 	s.digest.loading = nil
 	if _, err := in.r.ReadByte(); err != io.EOF {
-		return nil, fmt.Errorf("%w: it goes on after %d records", ErrSnapshotDamaged, header.Records)
+		return nil, fmt.Errorf("%w: it has extra data after its %d records", ErrSnapshotDamaged, header.Records)
 	}
 	if header.Records > s.records() {
 		return nil, fmt.Errorf("%w: a record appears twice among its %d", ErrSnapshotDamaged, header.Records)
@@ -127,7 +127,7 @@ func (s *State) finishLoading(want []byte) error {
 		return err
 	}
 	if digest := s.Digest(); !bytes.Equal(digest[:], want) {
-		return fmt.Errorf("%w: its records have digest %s, its header says %x", ErrSnapshotDamaged, digest, want)
+		return fmt.Errorf("%w: its records have digest %s, but its header says %x", ErrSnapshotDamaged, digest, want)
 	}
 	return nil
 }
@@ -276,7 +276,7 @@ func (s *State) loadPool(r *fsmpb.PoolRecord) error {
 		return damaged(fmt.Errorf("pool %s appears twice", p.Name))
 	}
 	if s.use(p) != nil || p.ID == 0 || p.ID > s.counters.lastPool {
-		return damaged(fmt.Errorf("pool %s has the number %d of another, or none", p.Name, p.ID))
+		return damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
 	s.setPool(p)
 	s.indexPool(p)
@@ -370,7 +370,8 @@ func (f *frameReader) magic() error {
 		return fmt.Errorf("%w: it does not start with %s", ErrSnapshotDamaged, snapshotMagic)
 	}
 	if v := binary.BigEndian.Uint32(head[len(snapshotMagic):]); v == 0 || v > SnapshotVersion {
-		return fmt.Errorf("version %d, this build reads 1 to %d: %w", v, SnapshotVersion, ErrSnapshotVersion)
+		return fmt.Errorf("the snapshot has format %d, but this version reads 1 to %d: %w",
+			v, SnapshotVersion, ErrSnapshotVersion)
 	}
 	return nil
 }
@@ -410,7 +411,7 @@ func (f *frameReader) frame(into decoded, s *shape) error {
 
 func truncated(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: it ends too early", ErrSnapshotDamaged)
+		return fmt.Errorf("%w: it is truncated", ErrSnapshotDamaged)
 	}
 	return fmt.Errorf("read snapshot: %w", err)
 }

@@ -104,7 +104,8 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	err := errors.Join(
 		signed.CheckName("name", cmd.Name), CheckRole(role, scope), checkTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart), checkProof(cmd),
 		faultIf(cmd.ExpiryMs < 0 || cmd.ExpiryMs > maxDateMs, "expires: it is not between 1970 and 9900"),
-		faultIf(cmd.Bootstrap && (role != Operator || cmd.ExpiryMs != 0), "bootstrap: it makes an operator's token without an expiry"),
+		faultIf(cmd.Bootstrap && (role != Operator || cmd.ExpiryMs != 0),
+			"bootstrap: the token must have the role operator, and no expiry"),
 	)
 	if err != nil {
 		return nil, invalid(err)
@@ -234,7 +235,7 @@ func (t *tables) FindToken(id uint64) (*Token, *fsmpb.Refusal) {
 // that no longer exist.
 func (s *State) noteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 	if n := len(cmd.Tokens); n == 0 || n > tokenUsesAtOnce {
-		o.Refusal = invalid(fmt.Errorf("tokens: %d are not between 1 and %d", n, tokenUsesAtOnce))
+		o.Refusal = invalid(fmt.Errorf("tokens: the list has %d entries, but must have 1 to %d", n, tokenUsesAtOnce))
 		return
 	}
 	for _, id := range cmd.Tokens {
@@ -249,7 +250,7 @@ func (s *State) noteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 func (s *State) loadToken(r *fsmpb.TokenRecord) error {
 	x := TokenFromProto(r)
 	if x.ID == 0 || x.ID > s.counters.lastToken || len(r.Hash) != sha256.Size {
-		return damaged(fmt.Errorf("token %d was never given out, or has a hash of %d bytes", x.ID, len(r.Hash)))
+		return damaged(fmt.Errorf("token %d was never issued, or has a hash of %d bytes", x.ID, len(r.Hash)))
 	}
 	if err := errors.Join(signed.CheckName("name", x.Name), CheckRole(x.Role, x.Scope), checkTokenLimits(x.Role, x.MaxLeases, x.MaxTickets, x.MaxHeadStart)); err != nil {
 		return damaged(fmt.Errorf("token %d: %w", x.ID, err))

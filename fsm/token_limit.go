@@ -46,7 +46,7 @@ func (x *Token) number() uint64 {
 func checkTokenLimits(role Role, leases, tickets uint64, headStart uint32) error {
 	check := func(field string, n, most uint64) error {
 		if n != 0 && role != OfClient {
-			return fmt.Errorf("%s: the role %s does not take it", field, role)
+			return fmt.Errorf("%s: the role %s does not support it", field, role)
 		}
 		return faultIf(n > most, "%s: %d is more than %d", field, n, most)
 	}

@@ -12,7 +12,7 @@ import (
 // CheckPersonRole checks that a person's company account can be given the role.
 func CheckPersonRole(r Role) error {
 	if r != Operator && r != SiteOperator && r != Auditor {
-		return errors.New("person: a company account can be an operator, a site-operator or an auditor")
+		return errors.New("person: a sign-in account can only have the role operator, site-operator or auditor")
 	}
 	return nil
 }

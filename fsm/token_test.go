@@ -167,24 +167,24 @@ func checkDigest(t tb, s *State) {
 func TestTokensThatAreNone(t *testing.T) {
 	r := newTokenRun(t)
 	for name, change := range map[string]func(*fsmpb.CreateToken){
-		"name: the value is missing":                   func(c *fsmpb.CreateToken) { c.Name = "" },
-		`role: "boss" is not one of`:                   func(c *fsmpb.CreateToken) { c.Role = "boss" },
-		`role: "root" is not one of`:                   func(c *fsmpb.CreateToken) { c.Role = string(Root) },
-		"site: the role operator does not take it":     func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Site: "lyon"} },
-		"instance: the role operator does not take it": func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Instance: 1} },
-		"pools: the role operator does not take it":    func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Pools: []string{"a"}} },
-		"user: the role auditor does not take it":      func(c *fsmpb.CreateToken) { c.Role, c.Scope = "auditor", &fsmpb.TokenScope{User: "a"} },
-		"site: the role site-operator needs one":       func(c *fsmpb.CreateToken) { c.Role = string(SiteOperator) },
-		"instance: the role instance needs one":        func(c *fsmpb.CreateToken) { c.Role = string(OfInstance) },
-		"pools: the role client needs one":             func(c *fsmpb.CreateToken) { c.Role = string(OfClient) },
-		`site: "a b" is not a valid name`:              func(c *fsmpb.CreateToken) { c.Role, c.Scope = "site-operator", &fsmpb.TokenScope{Site: "a b"} },
+		"name: the value is missing":                      func(c *fsmpb.CreateToken) { c.Name = "" },
+		`role: "boss" is not one of`:                      func(c *fsmpb.CreateToken) { c.Role = "boss" },
+		`role: "root" is not one of`:                      func(c *fsmpb.CreateToken) { c.Role = string(Root) },
+		"site: the role operator does not support it":     func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Site: "lyon"} },
+		"instance: the role operator does not support it": func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Instance: 1} },
+		"pools: the role operator does not support it":    func(c *fsmpb.CreateToken) { c.Scope = &fsmpb.TokenScope{Pools: []string{"a"}} },
+		"user: the role auditor does not support it":      func(c *fsmpb.CreateToken) { c.Role, c.Scope = "auditor", &fsmpb.TokenScope{User: "a"} },
+		"site: the role site-operator needs one":          func(c *fsmpb.CreateToken) { c.Role = string(SiteOperator) },
+		"instance: the role instance needs one":           func(c *fsmpb.CreateToken) { c.Role = string(OfInstance) },
+		"pools: the role client needs one":                func(c *fsmpb.CreateToken) { c.Role = string(OfClient) },
+		`site: "a b" is not a valid name`:                 func(c *fsmpb.CreateToken) { c.Role, c.Scope = "site-operator", &fsmpb.TokenScope{Site: "a b"} },
 		`pools: "a" appears twice`: func(c *fsmpb.CreateToken) {
 			c.Role, c.Scope = "client", &fsmpb.TokenScope{Pools: []string{"a", "b", "a"}}
 		},
 		"pools: 65 exceed the limit of 64":          func(c *fsmpb.CreateToken) { c.Role, c.Scope = "client", &fsmpb.TokenScope{Pools: make([]string, 65)} },
 		"hash: it has 31 bytes instead of 32":       func(c *fsmpb.CreateToken) { c.Hash = c.Hash[1:] },
 		"expires: it is not between 1970 and 9900":  func(c *fsmpb.CreateToken) { c.ExpiryMs = -1 },
-		"bootstrap: it makes an operator's token w": func(c *fsmpb.CreateToken) { c.Role, c.Bootstrap = "auditor", true },
+		"bootstrap: the token must have the role o": func(c *fsmpb.CreateToken) { c.Role, c.Bootstrap = "auditor", true },
 	} {
 		body := tokenBody("n", Operator, nil)
 		change(body.GetCreateToken())

@@ -161,14 +161,14 @@ func (t *tables) takenName(name string, except *vendorRow) *fsmpb.Refusal {
 
 func checkNewVendorName(field, name string) error {
 	if strings.EqualFold(name, FirstVendor) || strings.EqualFold(name, OwnVendor) {
-		return fmt.Errorf("%s: licet keeps the name %s for itself; choose another", field, name)
+		return fmt.Errorf("%s: the name %s is reserved; choose another", field, name)
 	}
 	return signed.CheckName(field, name)
 }
 
 func admittedKeys(raw [][]byte) (vendorKeys, error) {
 	if n := len(raw); n == 0 || n > maxKeys {
-		return nil, fmt.Errorf("keys: %d keys are not between 1 and %d", n, maxKeys)
+		return nil, fmt.Errorf("keys: the list has %d keys, but must have 1 to %d", n, maxKeys)
 	}
 	keys, err := foundingKeys(raw)
 	if err != nil {

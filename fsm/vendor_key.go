@@ -226,7 +226,7 @@ func (l vendorKeys) added(statement *signed.Statement, signer string) (int, *fsm
 	case i < 0:
 		return 1, nil
 	case !l[i].Key.Equal(key):
-		return 0, invalid(fmt.Errorf("adds: its id %s is that of another key", l[i].ID()))
+		return 0, invalid(fmt.Errorf("adds: another key already has the id %s", l[i].ID()))
 	case l[i].Revoked():
 		return 0, refuse(VendorKeyRevoked, "key", l[i].ID())
 	case l[i].supersededBy(statement) && i < l.place(signer):
@@ -268,7 +268,7 @@ func vendorKeysFromRecord(r *fsmpb.MetaRecord) (vendorKeys, error) {
 		return foundingKeys(r.VendorKeys)
 	}
 	if len(r.VendorKeys) > 0 {
-		return nil, errors.New("they appear in two forms")
+		return nil, errors.New("they are stored in two formats at once")
 	}
 	_, err := publicKeys(mapped(r.ChangedVendorKeys, (*fsmpb.VendorKeyRecord).GetKey))
 	return mapped(r.ChangedVendorKeys, VendorKeyFromProto), err

@@ -22,7 +22,8 @@ func (s *State) keptKeys(present, backup vendorKeys) (vendorKeys, error) {
 		}
 	}
 	if len(keys.inForce()) == 0 {
-		return nil, errors.New("the backup lists every vendor key of this cluster as revoked; set up the cluster with a key that is still in force")
+		return nil, errors.New("the backup lists every vendor key of this cluster as revoked; " +
+			"set up the cluster with a key that is still active")
 	}
 	return keys, nil
 }
@@ -58,15 +59,17 @@ func (s *State) reindexVendors() error {
 	s.keyOwners = newOrdered[string, string]()
 	all := s.allVendors()
 	if len(all) > MaxVendors+1 {
-		return fmt.Errorf("cluster and backup have %d vendors together; %d can be admitted", len(all), MaxVendors)
+		return fmt.Errorf("the cluster and the backup have %d vendors in total, but the limit is %d", len(all), MaxVendors)
 	}
 	for _, x := range all {
 		if s.takenName(x.name, x) != nil {
-			return fmt.Errorf("cluster and backup give the name %s to different vendors; restore it into a cluster without vendors", x.name)
+			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
+				"restore the backup into a cluster without vendors", x.name)
 		}
 		for _, k := range x.keys {
 			if s.takenKey(x.id, k.ID()) != nil {
-				return fmt.Errorf("cluster and backup give the key %s to different vendors; restore it into a cluster without vendors", k.ID())
+				return fmt.Errorf("the key %s belongs to different vendors in the cluster and in the backup; "+
+					"restore the backup into a cluster without vendors", k.ID())
 			}
 			s.keyOwners.Set(k.ID(), x.id)
 		}
@@ -97,7 +100,7 @@ func (s *State) takeShelf(present *View) {
 func (s *State) verifyAgain(c *Contract) error {
 	fresh, err := s.newContract(c.Document, c.Binding)
 	if err == nil && fresh.Vendor != c.Vendor {
-		return fmt.Errorf("its key %s belongs to another vendor here", c.Signer)
+		return fmt.Errorf("its key %s belongs to another vendor in this cluster", c.Signer)
 	}
 	return err
 }

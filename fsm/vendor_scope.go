@@ -46,16 +46,16 @@ func (t *tables) vendorOfRole(p Principal) (id string, ok bool) {
 func (v *View) judgeVendor(p Principal, t target) (Verdict, string) {
 	own, ok := v.vendorOfRole(p)
 	if !ok {
-		return Unseen, "its vendor is not admitted"
+		return Unseen, "the caller's vendor has not been added, or has been removed"
 	}
 	if t.right == MayCloseRequests && t.contract == "" && v.KnowsVendorNames() {
 		// The request may be another vendor's, and still on its way through the log.
-		return Unseen, "it is not there, or not of its vendor"
+		return Unseen, "the object does not exist, or belongs to a different vendor"
 	}
 	// The state machine refuses a document with an unknown key.
 	signer, known := v.vendorOfDocument(t.document)
 	if known && signer != own || t.contract != "" && VendorOf(t.contract) != own {
-		return Denied, "it is not of its vendor"
+		return Denied, "the object belongs to a different vendor"
 	}
 	return Granted, ""
 }
@@ -147,7 +147,8 @@ func nameRefusal(c *Contract) *fsmpb.Refusal {
 	if c.Vendor == "" || len(c.Doc.ID) <= most {
 		return nil
 	}
-	return invalid(fmt.Errorf("id: it has %d bytes, and those of vendor %s can have %d; ask the vendor for a shorter one", len(c.Doc.ID), c.Vendor, most))
+	return invalid(fmt.Errorf("id: it has %d bytes, but a contract id of vendor %s can have at most %d; "+
+		"ask the vendor for a shorter one", len(c.Doc.ID), c.Vendor, most))
 }
 
 // TokenVendor returns the id of the vendor that a new token of the role Vendor is for. name may be

@@ -61,7 +61,7 @@ func (s *State) setSighting(p *Pool, next *fsmpb.SightingRecord) {
 func (s *State) loadSighting(r *fsmpb.SightingRecord) error {
 	u, ok := s.uses.Get(r.Pool)
 	if !ok || u.pool.Watch == nil {
-		return damaged(fmt.Errorf("an observation of pool %d, which is not watched", r.Pool))
+		return damaged(fmt.Errorf("an observation of pool %d, which is not monitored", r.Pool))
 	}
 	s.setSighting(u.pool, r)
 	return nil
@@ -232,18 +232,20 @@ func (s *State) expireSightings(ms int64) {
 	}
 }
 
-// checkWatchedChange refuses a definition that says what only the other server can decide.
+// checkWatchedChange rejects settings that only the monitored server can decide.
 func checkWatchedChange(old *Pool, next *fsmpb.Pool) error {
 	switch x := next.Products[0]; {
 	case old.product(x.Name) == nil || len(next.Seats) > 0:
-		return fmt.Errorf("products, seats: the pool has what server %s has, and its seats have no names", old.Watch.Server)
+		return fmt.Errorf("products, seats: the pool mirrors server %s, so you can't change its product "+
+			"or name its seats", old.Watch.Server)
 	case next.Size != old.Size:
-		return fmt.Errorf("size: server %s has issued %d seats, and the pool follows it; a cap keeps jobs below that",
+		return fmt.Errorf("size: the pool mirrors server %s, which has %d seats; set a cap to use fewer",
 			old.Watch.Server, old.Size)
 	case x.MaxCheckoutDays != 0:
-		return errors.New("the seats of a watched pool can be borrowed only from their own server")
+		return errors.New("the seats of a monitored pool can only be borrowed from the monitored server")
 	case x.Seat != "" || next.IdleAfter+x.IdleAfter != 0:
-		return errors.New("the server of a watched pool decides which sessions share a seat, and when an idle one goes back")
+		return errors.New("in a monitored pool, the monitored server decides which sessions share a seat, " +
+			"and when an idle seat is reclaimed")
 	}
 	return nil
 }

@@ -150,7 +150,7 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next who) *fsmp
 		return nil
 	}
 	if cmd.Customer != "" && len(s.customerContracts(cmd.Customer)) == 0 {
-		return invalid(fmt.Errorf("customer: no contract is for %.80q", cmd.Customer))
+		return invalid(fmt.Errorf("customer: no contract has the customer %.80q", cmd.Customer))
 	}
 	more := groupCount{1, next.len()}
 	more.add(goes, old)

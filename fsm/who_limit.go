@@ -55,9 +55,9 @@ func normalLimit(field string, x *fsmpb.Limit, p *Pool) error {
 	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, x.Each):
 		return fmt.Errorf("%s.each: %.80q is not person, machine or group", field, x.Each)
 	case x.Each == EachGroup && (len(w.groups) == 0 || len(w.groups) < w.len()):
-		return fmt.Errorf("%s: a limit for each group names groups, and nothing else", field)
+		return fmt.Errorf("%s: a limit with each: group must name groups, and nothing else", field)
 	case x.Each == "" && w.len() == 0:
-		return fmt.Errorf("%s: it names nobody; name those who share the seats, or add each: person", field)
+		return fmt.Errorf("%s: it applies to nobody; name the users who share the limit, or add each: person", field)
 	}
 	return between(field+".seats", x.Seats, 1, signed.MaxQuantity)
 }

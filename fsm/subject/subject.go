@@ -51,7 +51,7 @@ func Asked(w *fsm.Write) (json.RawMessage, error) {
 	}
 	body, err := fsm.DecodeBody(w.Body())
 	if err != nil {
-		return nil, fmt.Errorf("row %d: %w", w.Seq, err)
+		return nil, fmt.Errorf("audit entry %d: %w", w.Seq, err)
 	}
 	return within(w, body.ProtoReflect())
 }
@@ -72,7 +72,7 @@ func within(w *fsm.Write, m protoreflect.Message) (json.RawMessage, error) {
 	kind := m.WhichOneof(m.Descriptor().Oneofs().Get(0))
 	text, err := Record(m.Get(kind).Message().Interface())
 	if err != nil {
-		return nil, fmt.Errorf("row %d: %w", w.Seq, err)
+		return nil, fmt.Errorf("audit entry %d: %w", w.Seq, err)
 	}
 	return text, nil
 }
