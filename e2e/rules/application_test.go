@@ -197,7 +197,7 @@ func (y *year) outage(open installer, app installed) installed {
 	y.shows(app, "POST /login/ann", "Welcome")
 	y.shows(app, "GET /admin", "Logins work until "+began.Add(7*day).Format(time.DateOnly))
 	y.clock.set(began.Add(7 * day))
-	y.shows(app, "POST /login/ann", "not confirmed the license for too long")
+	y.shows(app, "POST /login/ann", "out of contact with the license server for too long")
 	y.cut.Store(false)
 	y.renew(app)
 	y.shows(app, "POST /login/ann", "Welcome")
@@ -211,8 +211,8 @@ func (y *year) end(app installed, seats uint64) {
 		mail, admin, login string
 	}{
 		{340, "expires in 25 days", "expires on 2027-01-01", "Welcome"},
-		{365, "grace until 2027-01-15", "grace until 2027-01-15", "Welcome"},
-		{379, "has ended", "ended on 2027-01-15", "The license has ended"},
+		{365, "grace until 2027-01-15", "grace period ends on 2027-01-15", "Welcome"},
+		{379, "has ended", "expired on 2027-01-15", "The license has expired"},
 	} {
 		y.clock.set(rules.Epoch.AddDate(0, 0, step.days))
 		y.renew(app)
@@ -250,7 +250,7 @@ func (y *year) removal(open installer, app installed) {
 	if err := app.Renew(y.t.Context()); client.CodeOf(err) != apiv1.CodeInstanceRemoved {
 		y.t.Fatalf("the renewal of a removed instance: %v", err)
 	}
-	y.shows(app, "POST /login/ann", "was withdrawn")
+	y.shows(app, "POST /login/ann", "has been revoked")
 	if _, err := open(y.options); err == nil {
 		y.t.Fatal("a removed instance starts again")
 	}
@@ -287,8 +287,8 @@ func yearOfTheIntranet(t *testing.T) {
 
 	y.resize(2)
 	y.renew(app)
-	y.shows(app, "GET /admin", "2 accounts must be blocked")
-	y.mailed("2 accounts must be blocked")
+	y.shows(app, "GET /admin", "2 users must be blocked")
+	y.mailed("2 users must be blocked")
 	y.must(y.operator.ChangeAccount(t.Context(), 1, "dan", apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
 	y.shows(app, "GET /admin/accounts", "ann last logged in on 2026-01-01\ncid has never logged in\ndan was blocked by an administrator\neve waits for a seat\n")
 
@@ -325,7 +325,7 @@ func yearOfTheDashboard(t *testing.T) {
 	other := make(chan string, 1)
 	go func() { other <- visit(worker, "PUT /admin/accounts/eve") }()
 	both := slices.Sorted(slices.Values([]string{visit(app, "PUT /admin/accounts/dan"), <-other}))
-	if !strings.Contains(both[0], "no seat is free") || !strings.Contains(both[1], "0 of 4 left") {
+	if !strings.Contains(both[0], "No seat is free") || !strings.Contains(both[1], "0 of 4 left") {
 		t.Fatalf("two workers asked for the last seat: %q", both)
 	}
 	worker.Close()
@@ -334,9 +334,9 @@ func yearOfTheDashboard(t *testing.T) {
 
 	y.resize(2)
 	y.renew(app)
-	y.shows(app, "GET /admin", "2 accounts must be blocked")
-	y.mailed("2 accounts must be blocked")
-	y.shows(app, "DELETE /admin/accounts/bob", "1 account must be blocked")
+	y.shows(app, "GET /admin", "2 users must be blocked")
+	y.mailed("2 users must be blocked")
+	y.shows(app, "DELETE /admin/accounts/bob", "1 user must be blocked")
 	y.shows(app, "DELETE /admin/accounts/cid", "0 of 2 left")
 
 	app = y.outage(open, app)

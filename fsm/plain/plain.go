@@ -1,5 +1,5 @@
-// Package plain says which texts and numbers the state machine takes. Programs check their input
-// with it, and so need not contain the state machine.
+// Package plain validates the texts and numbers that the state machine accepts. Programs can use it to
+// check their input without linking the state machine.
 package plain
 
 import (
@@ -15,10 +15,11 @@ const (
 	MaxNote = 500
 )
 
-// MaxOwnSeats is the most seats of a pool that needs no contract.
+// MaxOwnSeats is the maximum size of a resource pool.
 const MaxOwnSeats = 10_000
 
-// MaxListedSeats is the most seats of such a pool if they have names or values, or one is out of service.
+// MaxListedSeats is the maximum size of a resource pool whose seats have names or values, or that has
+// a seat out of service.
 const MaxListedSeats = 1000
 
 // CheckLine validates one line of text with 1 to MaxLine bytes. Any such text fits into a borrow

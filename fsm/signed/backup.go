@@ -12,10 +12,10 @@ import (
 // BackupKind is the prefix of a backup's seal.
 const BackupKind = "licet-backup-v1"
 
-// BackupHeader identifies the state in a backup.
+// BackupHeader identifies the cluster state that a backup contains.
 type BackupHeader struct {
 	Cluster string `json:"cluster"`
-	// Node is the node that wrote the backup, and Version is its program version.
+	// Node is the node that wrote the backup, and Version is the version of licet that it ran.
 	Node    string `json:"node"`
 	Version string `json:"version"`
 	// Created is the time on that node's clock, in UTC and whole seconds.
@@ -27,7 +27,7 @@ type BackupHeader struct {
 	Digest string `json:"digest"`
 }
 
-// BackupSeal is the cluster's signed description of a backup. It comes at the end of the file.
+// BackupSeal is the cluster's signed description of a backup, stored at the end of the backup file.
 type BackupSeal struct {
 	BackupHeader
 	// Bytes is the length of the file before the seal. SHA256 is the checksum of those bytes, in
@@ -39,8 +39,8 @@ type BackupSeal struct {
 // Sign validates the seal and returns it as a signed document.
 func (b *BackupSeal) Sign(key crypto.Signer) (string, error) { return sign(BackupKind, key, b) }
 
-// VerifyBackupSeal verifies a seal and returns its content. The caller must compare it with the
-// file. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
+// VerifyBackupSeal verifies a seal's signature and returns its content. The caller must check that the
+// file matches Bytes and SHA256. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyBackupSeal(document string, keys []ed25519.PublicKey) (*BackupSeal, error) {
 	b, _, err := verifyAs[BackupSeal](BackupKind, document, keys)
 	return b, err
@@ -61,7 +61,7 @@ func (b *BackupHeader) Validate() error {
 
 func checkSum(field, text string) error {
 	if raw, err := hex.DecodeString(text); err != nil || len(raw) != 32 || hex.EncodeToString(raw) != text {
-		return fmt.Errorf("%s: %.80q is not 64 digits of hex in lower case", field, text)
+		return fmt.Errorf("%s: %.80q is not 64 lower-case hex digits", field, text)
 	}
 	return nil
 }

@@ -10,15 +10,15 @@ import (
 // BorrowKind is the prefix of a borrow token.
 const BorrowKind = "licet-borrow-v1"
 
-// Borrow is the content of a borrow token (rule K4). Anybody with the cluster's public key can
-// verify the token offline.
+// Borrow is the content of a borrow token, which lets a user run a product offline until Expiry (rule
+// K4). Anybody with the cluster's public key can verify the token without a network.
 type Borrow struct {
 	Cluster string `json:"cluster"`
-	// Lease is the borrow's id.
+	// Lease is the id of the borrowed seat's lease.
 	Lease   uint64 `json:"lease"`
 	Pool    string `json:"pool"`
 	Product string `json:"product"`
-	// User may use the seats on the host or device named by Client.
+	// User is who may use the seats, and Client is the host or device on which they may be used.
 	User   string `json:"user"`
 	Client string `json:"client"`
 	// Count is the number of borrowed seats.
@@ -26,16 +26,16 @@ type Borrow struct {
 	// Issued and Expiry are in UTC and whole seconds.
 	Issued time.Time `json:"issued"`
 	Expiry time.Time `json:"expiry"`
-	// Grant is not part of the token. A client.Verifier takes it from the token's proof, if that has
-	// one.
+	// Grant is not part of the token. client.Verifier sets it from the token's proof, if the proof
+	// includes a grant.
 	Grant *Grant `json:"-"`
-	// Validity is not part of the token either. It is nil unless its document stood beside the token.
+	// Validity is not part of the token. It is nil unless a validity document came with the token.
 	Validity *Validity `json:"-"`
-	// Lock is another such document. It is nil unless the borrow is locked to a machine.
+	// Lock is not part of the token. It is nil unless the borrowed seat is locked to a machine.
 	Lock *Lock `json:"-"`
 }
 
-// Sign validates the borrow and returns it as a signed token.
+// Sign validates b and returns it as a signed borrow token.
 func (b *Borrow) Sign(key crypto.Signer) (string, error) { return sign(BorrowKind, key, b) }
 
 // VerifyBorrow verifies a borrow token and returns its content. The caller must check Expiry.
@@ -53,6 +53,7 @@ func (b *Borrow) Validate() error {
 		checkTime("issued", b.Issued), checkTime("expiry", b.Expiry),
 		checkMax("count", b.Count, MaxQuantity),
 		faultIf(b.Lease == 0 || b.Count == 0, "lease, count: %d and %d must be at least 1", b.Lease, b.Count),
-		faultIf(b.Expiry.Before(b.Issued), "expiry: %s is before it was issued, %s", b.Expiry.Format(time.RFC3339), b.Issued.Format(time.RFC3339)),
+		faultIf(b.Expiry.Before(b.Issued), "expiry: %s is before issued (%s)",
+			b.Expiry.Format(time.RFC3339), b.Issued.Format(time.RFC3339)),
 	)
 }

@@ -12,23 +12,24 @@ import (
 // CheckpointKind is the prefix of an audit checkpoint.
 const CheckpointKind = "licet-checkpoint-v1"
 
-// Checkpoint certifies the head of the audit trail at one time. A checkpoint that is stored
-// elsewhere can later prove that the rows have not changed.
+// Checkpoint is a signed record of the head of the audit trail at one point in time. Stored outside
+// the cluster, it can later prove that the audit entries have not changed.
 type Checkpoint struct {
 	Cluster string `json:"cluster"`
 	// Node is the node that signed the checkpoint.
 	Node string `json:"node"`
 	// Issued is the time on that node's clock, in UTC and whole seconds.
 	Issued time.Time `json:"issued"`
-	// Index is the last log entry in the state, and Row is the last audit row.
+	// Index is the last log entry in the state, and Row is the number of the last audit entry.
 	Index uint64 `json:"index"`
 	Row   uint64 `json:"row"`
-	// Chain is the chain value after Row, in hex. It covers all rows up to Row.
+	// Chain is the value of the hash chain after Row, in hex. It covers all audit entries up to Row.
 	Chain string `json:"chain"`
-	// Cut is true if the node deleted the rows up to Row because their retention period had ended.
+	// Cut is true if the node deleted the entries up to Row because their retention period had
+	// expired.
 	Cut bool `json:"cut,omitempty"`
-	// Kept is a hash, in hex, of the rows up to Row that the node kept when it folded the others.
-	// Only the checkpoint of a packed file has it.
+	// Kept is a hash, in hex, of the entries up to Row that the node kept when it compacted the
+	// others. It is set only in the checkpoint of a packed file.
 	Kept string `json:"kept,omitempty"`
 }
 
@@ -37,15 +38,15 @@ func (c *Checkpoint) Sign(key crypto.Signer) (string, error) {
 	return sign(CheckpointKind, key, c)
 }
 
-// VerifyCheckpoint verifies a checkpoint and returns its content. The caller must compare it with
-// the rows. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
+// VerifyCheckpoint verifies a checkpoint's signature and returns its content. The caller must check
+// that the audit entries match it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyCheckpoint(document string, keys []ed25519.PublicKey) (*Checkpoint, error) {
 	c, _, err := verifyAs[Checkpoint](CheckpointKind, document, keys)
 	return c, err
 }
 
-// ReadCheckpoint returns a checkpoint's content without verifying the signature. A caller without
-// the keys can still detect rows that don't match it.
+// ReadCheckpoint returns a checkpoint's content without verifying the signature. It lets a caller that
+// has no public keys detect audit entries that don't match the checkpoint.
 func ReadCheckpoint(document string) (*Checkpoint, error) {
 	text, err := encoding.DecodeString(Payload(document))
 	if err != nil || !strings.HasPrefix(document, CheckpointKind+".") {

@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 )
 
-// ContractKind is the prefix of a plain contract. FullContractKind is the prefix of a contract with
-// a trial, extra seats or update dates. TermsContractKind is the prefix of one that also has Terms, and
-// MovesContractKind of one whose terms limit moves.
+// The prefixes of the contract formats. ContractKind is the basic format. FullContractKind adds
+// trials, extra seats and update dates. TermsContractKind adds Terms, and MovesContractKind adds terms
+// that limit how often a borrowed seat can move to another machine.
 const (
 	ContractKind      = "licet-contract-v1"
 	FullContractKind  = "licet-contract-v2"
@@ -23,7 +23,7 @@ const (
 	MovesContractKind = "licet-contract-v4"
 )
 
-// Limits for a contract.
+// Upper limits on the contents of a contract.
 const (
 	MaxAreas     = 64
 	MaxProducts  = 1000
@@ -37,14 +37,14 @@ const (
 // Never is the expiry of a perpetual contract.
 var Never = time.Date(9900, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// Contract lists the users and products that a vendor grants a customer (rule C1).
+// Contract lists the named-user licenses and products that a vendor grants a customer (rule C1).
 type Contract struct {
 	ID string `json:"id"`
 	// Revision numbers the versions of the contract from 1. A higher revision replaces a lower one
 	// (rule C3).
 	Revision uint64 `json:"revision"`
 	Customer string `json:"customer"`
-	// Email is the responsible address, which receives the contract's notices.
+	// Email is the contact address, which receives the contract's notifications.
 	Email string `json:"email"`
 	// Start is when the contract begins, in UTC and whole seconds.
 	Start time.Time `json:"start" yaml:"start,begins"`
@@ -52,26 +52,26 @@ type Contract struct {
 	Expiry time.Time `json:"expiry" yaml:"expiry,never"`
 	// GraceDays is how long everything keeps working after Expiry, in days of 24 hours (rule C5).
 	GraceDays uint32 `json:"grace_days" yaml:"grace_days,omitempty"`
-	// Users maps each area to its maximum number of active accounts.
+	// Users maps each area (a class of users) to its maximum number of active named users.
 	Users map[string]uint64 `json:"users,omitempty"`
-	// Products maps each product's name to its grant.
+	// Products maps each product's name to its license model and number of seats.
 	Products map[string]Product `json:"products,omitempty"`
-	// Answers lists the ids of the license requests that this revision answers, in ascending order
+	// Answers lists the ids of the license requests that this revision fulfils, in ascending order
 	// (rule A7).
 	Answers []uint64 `json:"answers,omitempty"`
 
-	// The remaining fields exist only in a full contract.
+	// The remaining fields need a newer format than ContractKind.
 
-	// TrialDays makes the contract a trial unless it is 0. A trial ends this many days of 24 hours
+	// TrialDays, if not 0, makes the contract a trial. A trial expires this many days of 24 hours
 	// after a cluster imports it, or at Expiry if that is earlier.
 	TrialDays uint32 `json:"-" yaml:"trial_days,omitempty"`
 	// Extra lists additional seats for limited periods, in any order.
 	Extra []Extra `json:"-" yaml:"extra,omitempty"`
-	// Updates maps a product to the date until which its releases are covered (rule C7). For other
-	// products, all releases are covered.
+	// Updates maps a product to the end of its update period: the contract covers the versions
+	// released before that date (rule C7). For a product without an entry, all versions are covered.
 	Updates map[string]time.Time `json:"-" yaml:"updates,omitempty"`
 
-	// Terms maps a product to the conditions of its sale. A product without any has no entry.
+	// Terms maps a product to its license terms. A product without terms has no entry.
 	Terms map[string]Terms `json:"-" yaml:"-"`
 }
 
@@ -124,22 +124,23 @@ func (t *termsContract) Validate() error {
 	case len(t.Terms) == 0:
 		return fmt.Errorf("terms: none is set, so use %s", t.Kind())
 	case t.Kind() != t.kind:
-		return fmt.Errorf("terms: these need %s", t.Kind())
+		return fmt.Errorf("terms: they require the format %s", t.Kind())
 	}
 	return t.Contract.Validate()
 }
 
-// Model says how a product's seats are counted.
+// Model is a product's license model, which determines how its seats are counted.
 type Model string
 
-// The models of rule C1.
+// The license models (rule C1). Floating seats are checked out by users. Mono and Team tokens are
+// checked out by projects: a mono token allows one connection at a time, and a team token any number.
 const (
 	Floating Model = "floating"
 	Mono     Model = "mono"
 	Team     Model = "team"
 )
 
-// Product is a contract's grant of one product.
+// Product is the license model and number of seats that a contract grants for one product.
 type Product struct {
 	Model    Model  `json:"model"`
 	Quantity uint64 `json:"quantity"`
@@ -147,12 +148,14 @@ type Product struct {
 	Overdraft uint64 `json:"overdraft,omitempty"`
 }
 
-// Ends returns the expiry plus grace, when all grants of the contract stop (rule C5).
+// Ends returns the end of the grace period, when everything that the contract grants stops working
+// (rule C5).
 func (c *Contract) Ends() time.Time {
 	return c.Expiry.Add(time.Duration(c.GraceDays) * 24 * time.Hour)
 }
 
-// ExtraAt returns the extra seats in force at a time, by product. It returns nil if there are none.
+// ExtraAt returns the extra seats that are valid at the given time, by product. It returns nil if
+// there are none.
 func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 	var seats map[string]uint64
 	for _, x := range c.Extra {
@@ -167,8 +170,8 @@ func (c *Contract) ExtraAt(at time.Time) map[string]uint64 {
 	return seats
 }
 
-// Kind returns the prefix of the oldest format that can hold the contract, so that as many clusters
-// as possible can read it.
+// Kind returns the prefix of the oldest format that can represent the contract, so that as many
+// versions of licet as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
 	case c.hasMoves():
@@ -222,8 +225,8 @@ func VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, st
 	return c, keyID, nil
 }
 
-// VerifyPlainContract is like VerifyContract, but takes only the first format, as the first builds
-// did.
+// VerifyPlainContract is like VerifyContract, but accepts only the format ContractKind, as the
+// earliest versions of licet did.
 func VerifyPlainContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
 	return verifyAs[Contract](ContractKind, document, vendors)
 }
@@ -242,7 +245,7 @@ func IsFullContract(document string) bool {
 }
 
 // ReadContract returns a document's contract without verifying the signature. Use it to read an
-// archive of signed contracts, and never to grant access.
+// archive of signed contracts, never to grant access.
 func ReadContract(document string) (*Contract, error) {
 	text, err := encoding.DecodeString(Payload(document))
 	if err != nil || !IsContract(document) {
@@ -280,14 +283,16 @@ func (c *Contract) validateFull() error {
 		errs = append(errs, checkTime(field+".start", x.Start), checkTime(field+".expiry", x.Expiry), checkMax(field+".quantity", x.Quantity, MaxQuantity))
 		switch _, granted := c.Products[x.Product]; {
 		case !granted:
-			errs = append(errs, fmt.Errorf("%s.product: products has no %.80q; give it a quantity of 0 there if it has no other seats", field, x.Product))
+			errs = append(errs, fmt.Errorf("%s.product: %.80q is not listed under products; "+
+				"list it there, with a quantity of 0 if it has no other seats", field, x.Product))
 		case !x.Start.Before(x.Expiry):
 			errs = append(errs, fmt.Errorf("%s.expiry: %s is not after start %s", field, x.Expiry.Format(time.RFC3339), x.Start.Format(time.RFC3339)))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Updates)) {
 		_, granted := c.Products[name]
-		errs = append(errs, checkTime("updates."+name, c.Updates[name]), faultIf(!granted, "updates: products has no %.80q", name))
+		errs = append(errs, checkTime("updates."+name, c.Updates[name]),
+			faultIf(!granted, "updates: %.80q is not listed under products", name))
 	}
 	return errors.Join(errs...)
 }
@@ -300,7 +305,7 @@ func (c *Contract) validateAnswers() error {
 	var last uint64
 	for _, id := range c.Answers {
 		if id <= last {
-			return fmt.Errorf("answers: %d after %d: they must rise from 1", id, last)
+			return fmt.Errorf("answers: %d follows %d, but the ids must be positive and in ascending order", id, last)
 		}
 		last = id
 	}
@@ -354,14 +359,14 @@ func CheckEmail(field, address string) error {
 	return nil
 }
 
-// CheckText rejects text that is blank, is invalid UTF-8, contains control characters, or has more
-// than the given number of characters.
+// CheckText returns an error if text is blank, is invalid UTF-8, contains control characters, or is
+// longer than most characters.
 func CheckText(field, text string, most int) error {
 	switch {
 	case strings.TrimSpace(text) == "":
 		return fmt.Errorf("%s: the value is missing", field)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return fmt.Errorf("%s: it has bytes that are not printable text", field)
+		return fmt.Errorf("%s: it contains unprintable characters", field)
 	case utf8.RuneCountInString(text) > most:
 		return fmt.Errorf("%s: %d characters exceed the limit of %d", field, utf8.RuneCountInString(text), most)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// CheckContractName validates the name by which a cluster knows a contract: its id, or VENDOR:ID.
-// Signed documents hold only the id. Errors begin with the field's name.
+// CheckContractName validates a contract's name within a cluster, which is either its id or VENDOR:ID.
+// Signed documents contain only the id. Errors begin with the field's name.
 func CheckContractName(field, name string) error {
 	vendor, id, qualified := strings.Cut(name, ":")
 	if !qualified || vendor == "" || id == "" {
@@ -17,5 +17,5 @@ func CheckContractName(field, name string) error {
 		return err
 	}
 	// Programs for earlier releases have no room for more.
-	return fmt.Errorf("%s: %s has %d bytes, and the most is %d", field, name, len(name), MaxName)
+	return fmt.Errorf("%s: %s has %d bytes, but the limit is %d", field, name, len(name), MaxName)
 }

@@ -1,7 +1,7 @@
 // Package signed encodes, signs and verifies licet's signed documents. A vendor signs contracts,
-// bindings and statements about its keys. A cluster signs license keys, permits, borrow tokens,
-// proofs, usage pages, checkpoints, backup seals and join tokens. Verifying needs only a public
-// key, so an application can do it offline.
+// bindings (which tie a contract to a cluster) and key rotation records. A cluster signs license keys,
+// offline permits, borrow tokens, proofs, usage reports, audit checkpoints, backup seals and join
+// tokens. Verification needs only a public key, so an application can do it offline.
 //
 // A document is one line of ASCII, with four parts joined by dots:
 //
@@ -12,9 +12,9 @@
 // signature (RFC 8032) of the first three parts, also in base64url. KIND fixes the algorithm, so a
 // document can't choose a weaker one.
 //
-// Each type has a Sign method and a Verify function. Verify checks the signature and the form, but
-// never reads a clock: the caller must check the expiry. Received extracts a document from text
-// that has been through e-mail.
+// Each document type has a Sign method and a Verify function. A Verify function checks the signature
+// and the format, but never reads a clock, so the caller must check the expiry. Received extracts a
+// document from text that an e-mail program has wrapped or quoted.
 //
 // All functions are safe for concurrent use.
 package signed
@@ -72,7 +72,7 @@ func Payload(document string) string {
 	return parts[2]
 }
 
-// SignerOf returns the id of the key that a document names as its signer, without verifying anything.
+// SignerOf returns the id of the key that a document claims to be signed with. It verifies nothing.
 func SignerOf(document string) string {
 	_, rest, _ := strings.Cut(document, ".")
 	id, _, _ := strings.Cut(rest, ".")
@@ -188,15 +188,15 @@ func find(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
 // noSignature is the error text for a document whose last part is not a well-formed signature.
 const noSignature = "the last part is not an Ed25519 signature"
 
-// Explain rewords the error text of a malformed document for the person who sent it. Outcomes keep
-// the original text.
+// Explain turns the error text for a truncated document into a message for the person who sent the
+// document. It returns any other text unchanged.
 func Explain(reason string) string {
 	why, malformed := strings.CutPrefix(reason, ErrMalformed.Error()+": ")
 	switch {
 	case malformed && strings.HasSuffix(why, " parts instead of 4"):
-		return "it is incomplete, because its end is missing, or it never was a signed document"
+		return "its end is missing, or it is not a signed document"
 	case malformed && why == noSignature:
-		return "it is incomplete, because its end is missing, or its end was altered"
+		return "its end is missing or has been altered"
 	}
 	return reason
 }

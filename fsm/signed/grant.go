@@ -12,14 +12,16 @@ import (
 // GrantKind is the prefix of a grant.
 const GrantKind = "licet-grant-v1"
 
-// Grant tells a program without a network what the contract says about a borrow (rules C7, C8). It
-// is part of the borrow's proof, because released verifiers refuse a token with new fields.
+// Grant gives an offline program the contract terms that apply to a borrowed seat (rules C7, C8). It
+// travels in the borrow token's proof, because verifiers of earlier releases reject a token with new
+// fields.
 type Grant struct {
 	// SHA256 is the hash of the borrow token, in hex.
 	SHA256 string `json:"sha256"`
-	// UpdatesUntil is the time before which releases are covered. Nil means all releases.
+	// UpdatesUntil is the end of the update period: versions released before it are covered. Nil means
+	// that all versions are covered.
 	UpdatesUntil *time.Time `json:"updates_until,omitempty"`
-	// Values are the vendor's values for the product.
+	// Values are the contract's custom values for the product.
 	Values map[string]string `json:"values,omitempty"`
 }
 
@@ -34,7 +36,7 @@ func VerifyGrant(document string, keys []ed25519.PublicKey, token string) (*Gran
 		return nil, err
 	}
 	if g.SHA256 != Sum([]byte(token)) {
-		return nil, fmt.Errorf("%w: the grant belongs to another borrow", ErrMalformed)
+		return nil, fmt.Errorf("%w: the grant belongs to a different borrow token", ErrMalformed)
 	}
 	return g, nil
 }
@@ -44,7 +46,8 @@ func (g *Grant) Validate() error {
 	return errors.Join(checkSum("sha256", g.SHA256), checkValues("values", g.Values), checkGivenTime("updates_until", g.UpdatesUntil))
 }
 
-// Covers reports whether the grant covers a release of the program.
+// Covers reports whether the grant covers a version of the program that was released at the given
+// time.
 func (g *Grant) Covers(released time.Time) bool {
 	return g.UpdatesUntil == nil || released.Before(*g.UpdatesUntil)
 }
@@ -53,12 +56,12 @@ func (g *Grant) Covers(released time.Time) bool {
 // can change without upsetting released programs.
 const grantMark = ".values"
 
-// RequireGrant marks the token, so that a borrower can't get rid of the vendor's values by deleting
-// the grant.
+// RequireGrant marks the token as invalid without its grant, so that a user can't remove the custom
+// values by deleting the grant.
 func (b *Borrow) RequireGrant() { b.Cluster += grantMark }
 
-// Attach gives a verified token the grant from its proof, which is nil if there was none. It
-// reports false if the token requires one.
+// Attach sets the Grant of a verified token. g comes from the token's proof, and is nil if the proof
+// has no grant. Attach returns false if the token requires a grant and g is nil.
 func (b *Borrow) Attach(g *Grant) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, grantMark)
 	b.Cluster, b.Grant = cluster, g

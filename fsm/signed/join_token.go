@@ -10,8 +10,8 @@ import (
 // JoinTokenKind is the prefix of a join token.
 const JoinTokenKind = "licet-join-v1" //nolint:gosec // G101: it is the name of a format, no secret
 
-// JoinToken lets one named node join a cluster for a short time. The node also needs its
-// certificate. The cluster does not store the token.
+// JoinToken allows one named node to join a cluster until Expiry. The node also needs its certificate.
+// The cluster does not store the token.
 type JoinToken struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`

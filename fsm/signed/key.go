@@ -15,7 +15,7 @@ const (
 	privateBlock = "PRIVATE KEY"
 )
 
-// EncodePublicKey returns the key as PEM.
+// EncodePublicKey returns the key as PEM, in PKIX format.
 func EncodePublicKey(key ed25519.PublicKey) ([]byte, error) {
 	der, err := x509.MarshalPKIXPublicKey(key)
 	if err != nil {
@@ -24,7 +24,7 @@ func EncodePublicKey(key ed25519.PublicKey) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: publicBlock, Bytes: der}), nil
 }
 
-// EncodePrivateKey returns the key as PEM.
+// EncodePrivateKey returns the key as PEM, in PKCS #8 format.
 func EncodePrivateKey(key ed25519.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -33,7 +33,7 @@ func EncodePrivateKey(key ed25519.PrivateKey) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: der}), nil
 }
 
-// ParsePublicKey parses PEM text that holds exactly one Ed25519 public key.
+// ParsePublicKey parses PEM text that contains exactly one Ed25519 public key.
 func ParsePublicKey(text []byte) (ed25519.PublicKey, error) {
 	der, err := block(text, publicBlock)
 	if err != nil {
@@ -49,8 +49,8 @@ func ParsePublicKey(text []byte) (ed25519.PublicKey, error) {
 	return nil, fmt.Errorf("the public key is %T, not Ed25519", key)
 }
 
-// ParsePrivateKey parses PEM text that holds exactly one Ed25519 private key. Its errors never
-// contain key material.
+// ParsePrivateKey parses PEM text that contains exactly one Ed25519 private key. Its errors never
+// include key material.
 func ParsePrivateKey(text []byte) (ed25519.PrivateKey, error) {
 	der, err := block(text, privateBlock)
 	if err != nil {

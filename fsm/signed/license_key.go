@@ -17,22 +17,22 @@ type LicenseKey struct {
 	Cluster  string `json:"cluster"`
 	Serial   uint64 `json:"serial"`
 	Contract string `json:"contract"`
-	// Revision grows with every change of allocation or expiry. The cluster refuses an older key
-	// with key_stale.
+	// Revision increases with every change of allocation or expiry. The cluster rejects an older key
+	// with the error key_stale.
 	Revision uint64 `json:"revision"`
 	// Expiry and GraceDays come from the contract.
 	Expiry    time.Time `json:"expiry"`
 	GraceDays uint32    `json:"grace_days"`
-	// Allocation maps each area to its maximum number of active accounts.
+	// Allocation maps each area to its maximum number of active named users.
 	Allocation map[string]uint64 `json:"allocation"`
 }
 
-// Ends returns the expiry plus grace, when the instance stops working (rule C5).
+// Ends returns the end of the grace period, when the instance stops working (rule C5).
 func (k *LicenseKey) Ends() time.Time {
 	return k.Expiry.Add(time.Duration(k.GraceDays) * 24 * time.Hour)
 }
 
-// Sign returns the license key as a signed document.
+// Sign validates the license key and returns it as a signed document.
 func (k *LicenseKey) Sign(cluster crypto.Signer) (string, error) {
 	return sign(LicenseKeyKind, cluster, k)
 }
@@ -50,7 +50,8 @@ func ReadLicenseKey(document string) (*LicenseKey, string, error) {
 	text, err := encoding.DecodeString(Payload(document))
 	k := new(LicenseKey)
 	if !strings.HasPrefix(document, LicenseKeyKind+".") || err != nil || decode(text, k) != nil {
-		return nil, "", fmt.Errorf("%w: the text holds no complete license key, which starts with %s", ErrMalformed, LicenseKeyKind)
+		return nil, "", fmt.Errorf("%w: the text contains no complete license key (one starts with %s)",
+			ErrMalformed, LicenseKeyKind)
 	}
 	return k, SignerOf(document), nil
 }

@@ -11,8 +11,8 @@ import (
 // LockKind is the prefix of a lock.
 const LockKind = "licet-lock-v1"
 
-// Lock ties a borrow to one machine (rule K12). It is a document of its own, because released verifiers refuse a token
-// with new fields.
+// Lock ties a borrowed seat to one machine (rule K12). It is a separate document, because verifiers of
+// earlier releases reject a borrow token with new fields.
 type Lock struct {
 	// SHA256 is the hash of the borrow token, in hex.
 	SHA256 string `json:"sha256"`
@@ -20,7 +20,7 @@ type Lock struct {
 	Fingerprint string `json:"fingerprint"`
 	// Sessions is how many programs may run on each borrowed seat, or 0 for any number.
 	Sessions uint32 `json:"sessions,omitempty"`
-	// Final says that the contract allowed no early return when the borrow was signed.
+	// Final is true if the contract did not allow early return when the seat was borrowed.
 	Final bool `json:"final,omitempty"`
 }
 
@@ -35,7 +35,7 @@ func VerifyLock(document string, keys []ed25519.PublicKey, token string) (*Lock,
 		return nil, err
 	}
 	if l.SHA256 != Sum([]byte(token)) {
-		return nil, fmt.Errorf("%w: the lock belongs to another borrow", ErrMalformed)
+		return nil, fmt.Errorf("%w: the lock belongs to a different borrow token", ErrMalformed)
 	}
 	return l, nil
 }
@@ -55,12 +55,12 @@ func CheckFingerprint(field, fingerprint string) error { return checkSum(field, 
 // look for at the end.
 const lockMark = ".locked"
 
-// RequireLock marks the token, so that a borrower can't get rid of the lock by deleting it. Call it before
-// RequireGrant.
+// RequireLock marks the token as invalid without its lock, so that a user can't unlock the seat by
+// deleting the lock. Call it before RequireGrant.
 func (b *Borrow) RequireLock() { b.Cluster += lockMark }
 
-// AttachLock gives a verified token its lock, which is nil if there was none. It reports false if the token requires
-// one. Call it after Attach.
+// AttachLock sets the Lock of a verified token. l is nil if no lock came with the token. AttachLock
+// returns false if the token requires a lock and l is nil. Call it after Attach.
 func (b *Borrow) AttachLock(l *Lock) bool {
 	cluster, required := strings.CutSuffix(b.Cluster, lockMark)
 	b.Cluster, b.Lock = cluster, l

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// Denial is a stable code that says why somebody may not log in (rule A8).
+// Denial is a stable code for the reason why a login is denied (rule A8).
 type Denial string
 
-// The reasons to deny a login. The application detects the last three itself, and the cluster
-// returns the others.
+// The reasons for denying a login. The application detects the last three itself; the others come from
+// the cluster.
 const (
 	DeniedRemoved      Denial = "instance_removed"
 	DeniedEnded        Denial = "contract_ended"
@@ -29,18 +29,19 @@ const (
 )
 
 var denials = map[Denial]string{
-	DeniedRemoved:      "The license of this installation was withdrawn.",
-	DeniedEnded:        "The license has ended.",
+	DeniedRemoved:      "The license for this installation has been revoked.",
+	DeniedEnded:        "The license has expired.",
 	DeniedNotStarted:   "The license has not started yet.",
 	DeniedNotActivated: "This installation has not been activated with its license key.",
-	DeniedNoAccount:    "You have no account here.",
+	DeniedNoAccount:    "You have no account in this application.",
 	DeniedBlocked:      "An administrator has blocked your account.",
 	DeniedWaiting:      "Your account is waiting for a free seat.",
-	DeniedNotListed:    "Your account is blocked because the company's directory does not list you.",
-	DeniedDormant:      "Your account was not used for a long time, and gets its seat back when you log in again.",
-	DeniedOffline:      "The license server has not confirmed the license for too long.",
+	DeniedNotListed:    "Your account is blocked because you are not listed in the company directory.",
+	DeniedDormant:      "Your account was blocked for inactivity. Logging in again reactivates it if a seat is free.",
+	DeniedOffline:      "This installation has been out of contact with the license server for too long.",
 	DeniedUnconfirmed:  "The license server can't confirm your account at the moment.",
-	DeniedClock:        "The license can't be checked, because this machine's clock was turned back or its record is damaged.",
+	DeniedClock: "The license can't be checked, because this machine's clock was set back " +
+		"or its saved state is damaged.",
 }
 
 func (d Denial) sentence() string {
@@ -60,11 +61,13 @@ func (p *Permit) Messages(now time.Time) []string {
 	list := []string{}
 	switch denial := p.Denies(now); {
 	case denial == DeniedEnded:
-		list = append(list, fmt.Sprintf("The license ended on %s. Nobody can log in until the vendor renews it.", p.Ends.Format(moment)))
+		list = append(list, fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
+			p.Ends.Format(moment)))
 	case denial != "":
 		list = append(list, denial.sentence()+" Nobody can log in.")
 	case !now.Before(p.Expiry):
-		list = append(list, fmt.Sprintf("The license has expired, and is in grace until %s. Ask the vendor to renew it.", p.Ends.Format(moment)))
+		list = append(list, fmt.Sprintf("The license has expired, and its grace period ends on %s. "+
+			"Ask the vendor to renew it.", p.Ends.Format(moment)))
 	case p.Expiry.Sub(now) <= warnAhead:
 		list = append(list, fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(moment)))
 	}
@@ -74,13 +77,13 @@ func (p *Permit) Messages(now time.Time) []string {
 	return list
 }
 
-// String says how many seats are left, or how many accounts must be blocked.
+// String describes how many seats are left, or how many users must be blocked.
 func (a PermitArea) String() string {
 	switch {
 	case a.Active <= a.Allocation:
 		return fmt.Sprintf("%d of %d left", a.Allocation-a.Active, a.Allocation)
 	case a.Active == a.Allocation+1:
-		return fmt.Sprintf("1 account must be blocked (%d active, %d allowed)", a.Active, a.Allocation)
+		return fmt.Sprintf("1 user must be blocked (%d active, %d allowed)", a.Active, a.Allocation)
 	}
-	return fmt.Sprintf("%d accounts must be blocked (%d active, %d allowed)", a.Active-a.Allocation, a.Active, a.Allocation)
+	return fmt.Sprintf("%d users must be blocked (%d active, %d allowed)", a.Active-a.Allocation, a.Active, a.Allocation)
 }

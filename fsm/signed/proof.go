@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// A proof is a chain of documents that leads from a vendor's key to a cluster's answer. These are
-// their prefixes.
+// The prefixes of the documents in a proof, which is a chain of trust from a vendor's key to a
+// cluster's response.
 const (
 	// BindingKind is the prefix of a binding.
 	BindingKind = "licet-binding-v1"
-	// SuccessorKind is the prefix of a successor.
+	// SuccessorKind is the prefix of a Successor document.
 	SuccessorKind = "licet-successor-v1"
 	// ProofKind is the prefix of the last document in a proof.
 	ProofKind = "licet-proof-v1"
 )
 
 // ErrUnproven means that no valid chain of documents leads from a vendor's key to the cluster's
-// answer.
+// response.
 var ErrUnproven = errors.New("not proven to come from the vendor")
 
 // Binding ties a contract to one cluster. The vendor signs it with the same key as the contract.
@@ -32,8 +32,8 @@ type Binding struct {
 	Contract string `json:"contract"`
 	// Key is a current or former public signing key of the cluster, in hex.
 	Key string `json:"key"`
-	// Expiry is the end of the contract, in UTC and whole seconds. The binding is invalid from then
-	// on.
+	// Expiry is the end of the contract's grace period, in UTC and whole seconds. The binding is
+	// invalid from then on.
 	Expiry time.Time `json:"expiry"`
 }
 
@@ -42,18 +42,19 @@ type Successor struct {
 	Key string `json:"key"`
 }
 
-// Proof states that an answer or document comes from a bound contract. The cluster signs it.
+// Proof certifies that a response or document was issued under a contract that is bound to the
+// cluster. The cluster signs it.
 type Proof struct {
 	// Request is the id that the program chose for its request. It is empty in the proof for a
 	// document.
 	Request string `json:"request,omitempty"`
 	// Binding is the SHA-256 of the binding, in hex.
 	Binding string `json:"binding"`
-	// SHA256 is the hash of the answer's body or of the document, in hex.
+	// SHA256 is the hash of the response body or of the document, in hex.
 	SHA256 string `json:"sha256"`
 }
 
-// Sum returns the SHA-256 of text in hex, the form that documents use.
+// Sum returns the SHA-256 of text in lower-case hex, which is how documents represent hashes.
 func Sum(text []byte) string {
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:])
@@ -121,13 +122,13 @@ func VerifyBinding(document string, vendors []ed25519.PublicKey) (*Binding, stri
 	return verifyAs[Binding](BindingKind, document, vendors)
 }
 
-// VerifySuccessor verifies a successor. It returns the content and the id of the previous key.
-// Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
+// VerifySuccessor verifies a Successor document. It returns the content and the id of the previous
+// key, which signed it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifySuccessor(document string, former []ed25519.PublicKey) (*Successor, string, error) {
 	return verifyAs[Successor](SuccessorKind, document, former)
 }
 
-// Origin holds the facts that a valid proof establishes.
+// Origin is the contract and cluster that a valid proof identifies.
 type Origin struct {
 	// Contract is the id of the contract.
 	Contract string
@@ -137,22 +138,23 @@ type Origin struct {
 	Expiry time.Time
 }
 
-// Question returns the hash by which a proven answer names the request that the node received (rule
-// C6). target is the path with its query, as in the request line. The hash covers the bytes of the
-// body, and so every field that a request has or will have.
+// Question returns the hash of an HTTP request. A response with a proof includes this hash to show
+// which request the node received (rule C6). target is the path and query, as in the request line. The
+// hash covers the raw body, so it also covers fields that later versions add.
 func Question(method, target string, body []byte) string {
 	return Sum(append([]byte(method+" "+target+"\n"), body...))
 }
 
-// MaxStatements is the most statements that a proof may have.
+// MaxStatements is the maximum number of key rotation records in a proof.
 const MaxStatements = 16
 
-// VerifyProof verifies that content comes from a cluster that a vendor has authorised. content is
-// the answer to the given request, or a document if request is empty. Errors wrap ErrUnproven.
+// VerifyProof verifies that content comes from a cluster that a vendor has authorised. content is the
+// response to the request with the given id, or a document if request is empty. Errors wrap
+// ErrUnproven.
 //
-// A proof is a list of documents separated by white space: the statements that lead to the key that
-// signed the contract, a binding, the successors of its key, and the cluster's Proof. A borrow's
-// Grant may follow, which is for VerifyGrant.
+// A proof is a list of documents separated by white space: the key rotation records that lead to the
+// key that signed the contract, a Binding, a Successor for each rotation of the cluster's key, and the
+// cluster's Proof. The Grant of a borrowed seat may follow; verify it with VerifyGrant.
 func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, content []byte) (*Origin, error) {
 	documents := slices.DeleteFunc(strings.Fields(proof), func(d string) bool { return Kind(d) == GrantKind })
 	first := slices.IndexFunc(documents, func(d string) bool { return Kind(d) != StatementKind && Kind(d) != LimitedKind })
@@ -173,7 +175,7 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	}
 	p := new(Proof)
 	if _, err := verify(ProofKind, documents[last], []ed25519.PublicKey{key}, p); err != nil {
-		return nil, fmt.Errorf("%w: what the cluster says: %w", ErrUnproven, err)
+		return nil, fmt.Errorf("%w: the cluster's proof: %w", ErrUnproven, err)
 	}
 	switch {
 	case p.Binding != Sum([]byte(documents[first])):
@@ -181,7 +183,7 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 	case p.Request != request:
 		return nil, fmt.Errorf("%w: the proof is for another request", ErrUnproven)
 	case p.SHA256 != Sum(content):
-		return nil, fmt.Errorf("%w: the proof is for something else", ErrUnproven)
+		return nil, fmt.Errorf("%w: the proof is for different content", ErrUnproven)
 	}
 	return &Origin{Contract: b.Contract, Key: key, Expiry: b.Expiry}, nil
 }
@@ -191,7 +193,7 @@ func VerifyProof(proof string, vendors []ed25519.PublicKey, request string, cont
 // program's key. A limited key endorses nobody.
 func verifyEndorsed(statements []string, binding string, trusted []ed25519.PublicKey) (*Binding, error) {
 	if len(statements) > MaxStatements {
-		return nil, fmt.Errorf("it has %d statements, and the limit is %d", len(statements), MaxStatements)
+		return nil, fmt.Errorf("it has %d key rotation records, but the limit is %d", len(statements), MaxStatements)
 	}
 	trusted = slices.Clone(trusted)
 	var limited *Statement
@@ -199,7 +201,7 @@ func verifyEndorsed(statements []string, binding string, trusted []ed25519.Publi
 		switch s, _, err := VerifyStatement(document, trusted); {
 		case errors.Is(err, ErrUnknownKey):
 		case err != nil:
-			return nil, fmt.Errorf("who signed the contract: %w", err)
+			return nil, fmt.Errorf("the vendor's key rotation record: %w", err)
 		case s.Limits != nil && !s.Limits.Nominal():
 			limited = s
 		case s.Adds != "":
@@ -212,9 +214,10 @@ func verifyEndorsed(statements []string, binding string, trusted []ed25519.Publi
 	b, _, err := VerifyBinding(binding, trusted)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("which cluster the contract is for: %w", err)
+		return nil, fmt.Errorf("the contract's binding to a cluster: %w", err)
 	case limited != nil && limited.Limits.Until.Before(b.Expiry):
-		return nil, fmt.Errorf("the signing key allows contracts until %s, but this one ends on %s", limited.Limits.Until.Format(time.RFC3339), b.Expiry.Format(time.RFC3339))
+		return nil, fmt.Errorf("the signing key allows contracts until %s, but this one expires on %s",
+			limited.Limits.Until.Format(time.RFC3339), b.Expiry.Format(time.RFC3339))
 	}
 	return b, nil
 }

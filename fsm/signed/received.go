@@ -48,15 +48,16 @@ func Received(text string, kinds ...string) (string, error) {
 		if len(names) > mostNamed {
 			names = append(names[:mostNamed], "others")
 		}
-		return "", fmt.Errorf("%w: there are %d in the text, %s; leave only the one that is meant", ErrMalformed, len(found), strings.Join(names, " and "))
+		return "", fmt.Errorf("%w: the text contains %d documents (%s); keep only the one that you need",
+			ErrMalformed, len(found), strings.Join(names, " and "))
 	case damage != nil:
-		return "", fmt.Errorf("%w: it was changed on its way, and can't be put together: %w; have it sent as a file", ErrMalformed, damage)
+		return "", fmt.Errorf("%w: it was damaged in transit: %w; ask for it to be sent as a file", ErrMalformed, damage)
 	}
 	return text, nil
 }
 
-// ReceivedBeside is like Received, but for an optional document that accompanies another. It
-// returns "" if there is none.
+// ReceivedBeside is like Received, but for an optional document that accompanies another. It returns
+// "" if text contains no document of that kind.
 func ReceivedBeside(text, kind string) (string, error) {
 	document, err := Received(text, kind)
 	if err != nil || !strings.HasPrefix(document, kind+".") {
@@ -65,7 +66,7 @@ func ReceivedBeside(text, kind string) (string, error) {
 	return document, nil
 }
 
-// ReceivedProof extracts the documents of a proof from text, in the form that VerifyProof takes. It
+// ReceivedProof extracts the documents of a proof from text, in the form that VerifyProof expects. It
 // returns "" if there are none.
 func ReceivedProof(text string) string {
 	if isBare(strings.TrimSpace(text)) {
@@ -157,10 +158,10 @@ func cut(kind, text string) (document, name string, err error) {
 	}
 	content, err := encoding.DecodeString(parts[2])
 	if err != nil {
-		return "", "", errors.New("characters are missing in it, or were added")
+		return "", "", errors.New("characters are missing or were added")
 	}
 	if name, err = nameOf(kind, content); err != nil {
-		return "", "", errors.New("characters of it were altered")
+		return "", "", errors.New("some characters were altered")
 	}
 	if _, err := encoding.DecodeString(parts[3]); err != nil {
 		return "", "", errors.New("its signature was altered")
@@ -175,27 +176,27 @@ func nameOf(kind string, content []byte) (string, error) {
 	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind:
 		c := new(Contract)
 		err := decode(content, c.payload(kind))
-		return fmt.Sprintf("contract %s in revision %d", c.ID, c.Revision), err
+		return fmt.Sprintf("revision %d of contract %s", c.Revision, c.ID), err
 	case UsageKind, FullUsageKind:
 		u := new(Usage)
 		err := decode(content, u)
-		return fmt.Sprintf("the usage of contract %s from %s", u.Contract, u.From.Format(time.RFC3339)), err
+		return fmt.Sprintf("the usage report for contract %s from %s", u.Contract, u.From.Format(time.RFC3339)), err
 	case LicenseKeyKind:
 		k := new(LicenseKey)
 		err := decode(content, k)
-		return fmt.Sprintf("the license key of instance %d in revision %d", k.Serial, k.Revision), err
+		return fmt.Sprintf("revision %d of the license key of instance %d", k.Revision, k.Serial), err
 	case BorrowKind:
 		b := new(Borrow)
 		err := decode(content, b)
-		return fmt.Sprintf("the token of borrow %d", b.Lease), err
+		return fmt.Sprintf("the borrow token of lease %d", b.Lease), err
 	case StatementKind:
 		s := new(Statement)
 		err := decode(content, s)
-		return fmt.Sprintf("the statement about vendor keys of %s", s.Issued.Format(time.RFC3339)), err
+		return fmt.Sprintf("the key rotation record of %s", s.Issued.Format(time.RFC3339)), err
 	case LimitedKind:
 		s := &limitedStatement{Statement: new(Statement)}
 		err := decode(content, s)
-		return fmt.Sprintf("the statement about vendor keys of %s", s.Issued.Format(time.RFC3339)), err
+		return fmt.Sprintf("the key rotation record of %s", s.Issued.Format(time.RFC3339)), err
 	case JoinTokenKind:
 		j := new(JoinToken)
 		err := decode(content, j)
@@ -205,11 +206,11 @@ func nameOf(kind string, content []byte) (string, error) {
 		err := decode(content, b)
 		return fmt.Sprintf("the binding of contract %s", b.Contract), err
 	case SuccessorKind:
-		return "a successor", decode(content, new(Successor))
+		return "a successor key document", decode(content, new(Successor))
 	case GrantKind:
 		return "a grant", decode(content, new(Grant))
 	case ValidityKind:
-		return "a validity", decode(content, new(Validity))
+		return "a validity document", decode(content, new(Validity))
 	case LockKind:
 		return "a lock", decode(content, new(Lock))
 	case ProofKind:

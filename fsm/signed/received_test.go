@@ -91,7 +91,7 @@ func TestReceivedIsRefused(t *testing.T) {
 	one.Revision++
 	newer := mustSign(t, one, vendor)
 	for text, says := range map[string]string{
-		wrap(document, 76) + "\n" + wrap(newer, 76):          "contract themis in revision 3 and contract themis in revision 4",
+		wrap(document, 76) + "\n" + wrap(newer, 76):          "revision 3 of contract themis and revision 4 of contract themis",
 		wrap(document[:len(document)-20], 76):                "its end is missing",
 		wrap(document[:100]+document[101:], 76):              "characters are missing",
 		wrap(document[:100]+"…"+document[200:], 76):          "characters",
@@ -132,7 +132,7 @@ func TestExplainCutDocument(t *testing.T) {
 	whole := mustSign(t, testContract(), vendor)
 	for _, cut := range []int{10, 200} {
 		_, _, err := VerifyContract(whole[:len(whole)-cut], publicKeys(vendor))
-		if err == nil || !strings.HasPrefix(Explain(err.Error()), "it is incomplete, because its end is missing") {
+		if err == nil || !strings.HasPrefix(Explain(err.Error()), "its end is missing") {
 			t.Errorf("%d characters less: %v", cut, err)
 		}
 	}

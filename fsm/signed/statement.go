@@ -13,27 +13,29 @@ import (
 	"time"
 )
 
-// StatementKind is the prefix of a statement about vendor keys. LimitedKind is the prefix of a
-// statement that adds a key with limits.
+// StatementKind is the prefix of a key rotation record. LimitedKind is the prefix of a record that
+// adds a key with limits.
 const (
 	StatementKind = "licet-vendor-v1"
 	LimitedKind   = "licet-vendor-v2"
 )
 
-// MaxStatementDays is the longest validity of a statement, in days of 24 hours.
+// MaxStatementDays is the longest time for which a key rotation record can be valid, in days of 24
+// hours.
 const MaxStatementDays = 366
 
-// Statement adds or revokes a vendor key, and is signed by one of the vendor's keys (rule C2). If
-// it does both, the new key takes the old key's place in the order of seniority.
+// Statement is a key rotation record. It adds a vendor key, revokes one, or both, and is signed with
+// one of the vendor's existing keys (rule C2). If it does both, the new key takes the old key's rank
+// among the vendor's keys.
 type Statement struct {
-	// Cluster limits the statement to the cluster with this id. Empty means any cluster.
+	// Cluster restricts the record to the cluster with this id. Empty means any cluster.
 	Cluster string `json:"cluster,omitempty"`
 	// Adds is the public key to add, in hex, and Name is its name. Both may be empty.
 	Adds string `json:"adds,omitempty"`
 	Name string `json:"name,omitempty"`
 	// Revokes is the id of the key to revoke. It may be empty.
 	Revokes string `json:"revokes,omitempty"`
-	// Issued is when the statement was made. Clusters accept it until Expiry. Both are in UTC and
+	// Issued is when the record was created. Clusters accept it until Expiry. Both are in UTC and
 	// whole seconds.
 	Issued time.Time `json:"issued"`
 	Expiry time.Time `json:"expiry"`
@@ -51,31 +53,32 @@ type limitedStatement struct {
 // Validate copies the decoded limits into the embedded Statement, and then validates it.
 func (s *limitedStatement) Validate() error {
 	if s.Statement == nil || s.Limits == nil {
-		return errors.New("limits: they are missing")
+		return errors.New("limits: the value is missing")
 	}
 	s.Statement.Limits = s.Limits
 	return s.Statement.Validate()
 }
 
 // Limits restricts the contracts that a key may sign, by customer, quantity and end date. A limited
-// key can't sign statements, except to revoke itself.
+// key can't sign key rotation records, except to revoke itself.
 type Limits struct {
 	// Customers lists the allowed values for a contract's customer. Empty means any customer.
 	Customers []string `json:"customers,omitempty"`
-	// Users and Products hold the most that one contract may grant of each area and product,
-	// including extra seats and overdraft, and counted in sessions. Areas and products that are not
-	// listed can't be granted.
+	// Users and Products are the maximum quantities that one contract may grant for each area and
+	// product. They include extra seats and overdraft, and count sessions. Areas and products that are
+	// not listed can't be granted.
 	Users    map[string]uint64 `json:"users,omitempty"`
 	Products map[string]uint64 `json:"products,omitempty"`
-	// Until is the latest allowed end of a contract including grace, in UTC and whole seconds.
+	// Until is the latest allowed end of a contract's grace period, in UTC and whole seconds.
 	Until time.Time `json:"until"`
 }
 
-// NominalLimits returns limits that limit nothing. Programs built with the client of b008f8e follow
-// only a statement with limits, so one with these makes them accept an ordinary key.
+// NominalLimits returns placeholder limits that restrict nothing. Programs built with the client
+// library of release 0.2.0 only follow key rotation records that have limits, so a record needs these
+// limits to make them accept an ordinary key.
 func NominalLimits() *Limits { return &Limits{Products: map[string]uint64{"any": 0}, Until: Never} }
 
-// Nominal reports whether l are the NominalLimits. It returns false for nil.
+// Nominal reports whether l equals NominalLimits. It returns false for nil.
 func (l *Limits) Nominal() bool {
 	return l != nil && len(l.Customers)+len(l.Users) == 0 && l.Until.Equal(Never) && maps.Equal(l.Products, NominalLimits().Products)
 }
@@ -159,14 +162,15 @@ func (l *Limits) validate() error {
 		errs = append(errs, CheckText("limits.customers", customer, 200))
 	}
 	errs = append(errs, checkQuantities("limits.users", l.Users), checkQuantities("limits.products", l.Products))
-	return errors.Join(append(errs, faultIf(len(l.Users)+len(l.Products) == 0, "limits: they allow neither users nor products"))...)
+	return errors.Join(append(errs, faultIf(len(l.Users)+len(l.Products) == 0,
+		"limits: they must allow at least one area or product"))...)
 }
 
 // MaxLimits is the maximum number of customers, and of products, in a key's limits. It is small
 // because every proof includes the limits.
 const MaxLimits = 50
 
-// Sign validates the statement and returns it as a signed document.
+// Sign validates the key rotation record and returns it as a signed document.
 func (s *Statement) Sign(vendor crypto.Signer) (string, error) {
 	if s.Limits != nil {
 		return sign(LimitedKind, vendor, &limitedStatement{s, s.Limits})
@@ -174,8 +178,9 @@ func (s *Statement) Sign(vendor crypto.Signer) (string, error) {
 	return sign(StatementKind, vendor, s)
 }
 
-// VerifyStatement verifies a statement. It returns the content and the id of the vendor key that
-// signed it. The caller must check Expiry. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
+// VerifyStatement verifies a key rotation record. It returns the content and the id of the vendor key
+// that signed it. The caller must check Expiry. Errors wrap ErrMalformed, ErrUnknownKey or
+// ErrSignature.
 func VerifyStatement(document string, vendors []ed25519.PublicKey) (*Statement, string, error) {
 	if !strings.HasPrefix(strings.TrimSpace(document), LimitedKind+".") {
 		return VerifyPlainStatement(document, vendors)
@@ -187,14 +192,14 @@ func VerifyStatement(document string, vendors []ed25519.PublicKey) (*Statement, 
 	return s.Statement, keyID, nil
 }
 
-// VerifyPlainStatement is like VerifyStatement, but rejects statements with limits, as the first
-// builds did.
+// VerifyPlainStatement is like VerifyStatement, but rejects records with limits, as the earliest
+// versions of licet did.
 func VerifyPlainStatement(document string, vendors []ed25519.PublicKey) (*Statement, string, error) {
 	return verifyAs[Statement](StatementKind, document, vendors)
 }
 
-// ReadStatement returns a statement's content without verifying the signature. Use it for stored
-// statements that were verified earlier.
+// ReadStatement returns the content of a key rotation record without verifying the signature. Use it
+// only for stored records that were verified earlier.
 func ReadStatement(document string) (*Statement, error) {
 	text, err := encoding.DecodeString(Payload(document))
 	switch {
@@ -209,7 +214,7 @@ func ReadStatement(document string) (*Statement, error) {
 	return s, decode(text, s)
 }
 
-// AddedKey returns Adds decoded from hex, or nil if the statement adds no key.
+// AddedKey returns Adds decoded from hex, or nil if the record adds no key.
 func (s *Statement) AddedKey() ed25519.PublicKey {
 	if s.Adds == "" {
 		return nil
@@ -217,7 +222,7 @@ func (s *Statement) AddedKey() ed25519.PublicKey {
 	return publicKey(s.Adds)
 }
 
-// Validate returns an error that lists every invalid field of the statement.
+// Validate returns an error that lists every invalid field of the key rotation record.
 func (s *Statement) Validate() error {
 	errs := []error{checkTime("issued", s.Issued), checkTime("expiry", s.Expiry)}
 	if s.Cluster != "" {
@@ -225,16 +230,16 @@ func (s *Statement) Validate() error {
 	}
 	switch {
 	case s.Adds == "" && s.Revokes == "":
-		errs = append(errs, errors.New("adds, revokes: the statement says nothing"))
+		errs = append(errs, errors.New("adds, revokes: at least one of them is required"))
 	case s.Adds != "":
 		errs = append(errs, checkSum("adds", s.Adds), CheckName("name", s.Name))
 	case s.Name != "":
-		errs = append(errs, errors.New("name: the statement adds no key to name"))
+		errs = append(errs, errors.New("name: it is only allowed when a key is added"))
 	}
 	switch {
 	case s.Limits == nil:
 	case s.Adds == "" || s.Revokes != "":
-		errs = append(errs, errors.New("limits: they are only for a new key that replaces no other"))
+		errs = append(errs, errors.New("limits: they are only allowed when a key is added and none is revoked"))
 	default:
 		errs = append(errs, s.Limits.validate())
 	}
@@ -243,7 +248,7 @@ func (s *Statement) Validate() error {
 		errs = append(errs, CheckKeyID("revokes", s.Revokes), faultIf(key != nil && KeyID(key) == s.Revokes, "adds, revokes: both are the same key"))
 	}
 	if most := s.Issued.AddDate(0, 0, MaxStatementDays); !s.Issued.Before(s.Expiry) || most.Before(s.Expiry) {
-		errs = append(errs, fmt.Errorf("expiry: it is not within %d days after issued", MaxStatementDays))
+		errs = append(errs, fmt.Errorf("expiry: it must be after issued, by at most %d days", MaxStatementDays))
 	}
 	return errors.Join(errs...)
 }
@@ -251,7 +256,7 @@ func (s *Statement) Validate() error {
 // CheckKeyID validates a key id. Errors begin with the field's name.
 func CheckKeyID(field, id string) error {
 	if raw, err := hex.DecodeString(id); err != nil || len(raw) != keyIDBytes || hex.EncodeToString(raw) != id {
-		return fmt.Errorf("%s: %.40q is not 16 digits of hex in lower case", field, id)
+		return fmt.Errorf("%s: %.40q is not 16 lower-case hex digits", field, id)
 	}
 	return nil
 }

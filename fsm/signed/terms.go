@@ -8,21 +8,23 @@ import (
 	"strings"
 )
 
-// Limits for the terms of a product.
+// Upper limits on the terms of a product.
 const (
 	MaxSessions    = 10_000
 	MaxIdleMinutes = 366 * 24 * 60
 	MaxBorrowDays  = 3650
-	// MaxValues is the most values of one product, and MaxValue the most characters in one. They are
-	// small because every seat carries the values.
+	// MaxValues is the maximum number of custom values of one product, and MaxValue is the maximum
+	// length of a value in characters. They are small because the values are sent with every seat.
 	MaxValues = 16
 	MaxValue  = 200
 )
 
-// SeatKind says what counts as one seat.
+// SeatKind defines what counts as one seat.
 type SeatKind string
 
-// The kinds of seat. Sessions with the same person and machine, person, or machine share a seat.
+// The kinds of seat. With SeatSession, each session (a running program) takes a seat. With the others,
+// sessions share a seat if they have the same person and machine, the same person, or the same
+// machine.
 const (
 	SeatSession       SeatKind = ""
 	SeatPersonMachine SeatKind = "person_machine"
@@ -30,33 +32,35 @@ const (
 	SeatMachine       SeatKind = "machine"
 )
 
-// Terms are the conditions under which a vendor sells one product. The zero value sets none.
+// Terms are the license terms of one product. The zero value sets no terms.
 type Terms struct {
-	// Seat says what counts as one seat. Sessions is the most sessions that may share it, or 0 for
-	// any number.
+	// Seat defines what counts as one seat. Sessions is the maximum number of sessions that may share
+	// a seat, or 0 for no limit.
 	Seat     SeatKind `json:"seat,omitempty" yaml:"seat,omitempty"`
 	Sessions uint32   `json:"sessions,omitempty" yaml:"sessions,omitempty"`
-	// Uses names another product of the contract, of which each seat takes Cost units. The
-	// product's own quantity then caps its seats, unless it is 0.
+	// Uses names another product of the contract that provides units. Each seat costs Cost of those
+	// units. This product's own quantity, unless it is 0, then caps its seats.
 	Uses string `json:"uses,omitempty" yaml:"uses,omitempty"`
 	Cost uint64 `json:"cost,omitempty" yaml:"cost,omitempty"`
-	// IdleMinutes is the least idle time after which the customer may take a seat back.
+	// IdleMinutes is the minimum time that a seat must be idle before the customer may reclaim it.
 	IdleMinutes uint32 `json:"idle_minutes,omitempty" yaml:"idle_minutes,omitempty"`
-	// Borrow restricts borrowing. With nil, the customer decides.
+	// Borrow restricts borrowing. If it is nil, the customer decides.
 	Borrow *BorrowTerms `json:"borrow,omitempty" yaml:"borrow,omitempty"`
-	// Values are the vendor's own, such as an edition. They reach the program with its seat.
+	// Values are custom values that the vendor defines, such as an edition. The program receives them
+	// with its seat.
 	Values map[string]string `json:"values,omitempty" yaml:"values,omitempty"`
 }
 
 // BorrowTerms restrict the borrowing of a product.
 type BorrowTerms struct {
-	// Days is the longest borrow, in days of 24 hours. 0 forbids borrowing.
+	// Days is the longest time for which a seat can be borrowed, in days of 24 hours. 0 forbids
+	// borrowing.
 	Days uint32 `json:"days" yaml:"days"`
-	// EarlyReturn allows a borrow to end before its expiry. The borrower may have kept a copy of the
-	// token, which works until then.
+	// EarlyReturn allows a borrowed seat to be returned before it expires. Note that the user may have
+	// kept a copy of the borrow token, which works until its expiry.
 	EarlyReturn bool `json:"early_return,omitempty" yaml:"early_return,omitempty"`
-	// Moves, if it is set, is how many borrowed seats may end early in twelve months, whatever EarlyReturn says. All
-	// borrows are then locked to their machines.
+	// Moves, if set, is how many borrowed seats may be moved or returned early in twelve months,
+	// regardless of EarlyReturn. All borrowed seats are then locked to their machines.
 	Moves *uint32 `json:"moves,omitempty" yaml:"moves,omitempty"`
 }
 
@@ -74,7 +78,7 @@ func (c *Contract) hasMoves() bool {
 func (c *Contract) validateTerms() error {
 	return checkEach(c.Terms, func(name string, t Terms) error {
 		if _, granted := c.Products[name]; !granted {
-			return fmt.Errorf("terms: products has no %.80q", name)
+			return fmt.Errorf("terms: %.80q is not listed under products", name)
 		}
 		if t.IsZero() {
 			return fmt.Errorf("terms.%s: it sets no term", name)
@@ -100,7 +104,8 @@ func (t Terms) validate(field string) error {
 	if b := t.Borrow; b != nil {
 		errs = append(errs,
 			checkMax(field+".borrow.days", uint64(b.Days), MaxBorrowDays),
-			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return means nothing; give the most days", field),
+			faultIf(b.Days == 0 && b.EarlyReturn, "%s.borrow.days: 0 forbids borrowing, so early_return has no effect; "+
+				"set the maximum number of days", field),
 			faultIf(b.Days == 0 && b.Moves != nil, "%s.borrow.days: 0 forbids borrowing; leave moves out", field),
 		)
 	}
@@ -115,17 +120,18 @@ func (c *Contract) validateUnits(field, name string) error {
 	case t.Uses == "" && t.Cost == 0:
 		return nil
 	case t.Uses == "":
-		return fmt.Errorf("%s.uses: the value is missing; name the product whose units the cost is in", field)
+		return fmt.Errorf("%s.uses: the value is missing; name the product that provides the units", field)
 	case t.Cost == 0:
-		return fmt.Errorf("%s.cost: the value is missing; say how many units one seat takes", field)
+		return fmt.Errorf("%s.cost: the value is missing; set the number of units that one seat costs", field)
 	case !granted:
-		return fmt.Errorf("%s.uses: products has no %.80q", field, t.Uses)
+		return fmt.Errorf("%s.uses: %.80q is not listed under products", field, t.Uses)
 	case c.Terms[t.Uses].Uses != "":
-		return fmt.Errorf("%s.uses: %s itself uses units; name the product that grants them", field, t.Uses)
+		return fmt.Errorf("%s.uses: %s itself uses units; name the product that provides them", field, t.Uses)
 	case units.Model != Floating || c.Terms[t.Uses].Seat != SeatSession:
-		return fmt.Errorf("%s.uses: units must be floating and have no seat term, unlike %s", field, t.Uses)
+		return fmt.Errorf("%s.uses: %s provides units, so it must be floating and must not set seat", field, t.Uses)
 	case own.Quantity == 0 && c.most(name) > 0:
-		return fmt.Errorf("%s.quantity: with 0, only %s limit this product; give overdraft and extra seats to %s", field, t.Uses, t.Uses)
+		return fmt.Errorf("%s.quantity: with 0, only the units of %s limit this product; "+
+			"set overdraft and extra seats on %s instead", field, t.Uses, t.Uses)
 	}
 	return nil
 }

@@ -65,13 +65,13 @@ func TestTermsAreValidated(t *testing.T) {
 		{"viewer", Terms{Values: values(MaxValues+1, 1)}, "17 is more than 16"},
 		{"viewer", Terms{Values: values(1, MaxValue+1)}, "201 characters"},
 		{"viewer", Terms{Values: map[string]string{"Edition": "pro"}}, "not a valid name"},
-		{"viewer", Terms{Values: map[string]string{"edition": "a\nb"}}, "not printable"},
+		{"viewer", Terms{Values: map[string]string{"edition": "a\nb"}}, "unprintable"},
 		{"viewer", Terms{Uses: "units"}, "cost: the value is missing"},
 		{"viewer", Terms{Cost: 1}, "uses: the value is missing"},
 		{"viewer", Terms{Uses: "coins", Cost: 1}, `products has no "coins"`},
 		{"viewer", Terms{Uses: "solver", Cost: 1}, "itself uses units"},
 		{"viewer", Terms{Uses: "viewer", Cost: 1}, "itself uses units"},
-		{"units", Terms{Seat: SeatPerson}, "no seat term"},
+		{"units", Terms{Seat: SeatPerson}, "must not set seat"},
 	} {
 		c := termsExample()
 		c.Terms[tt.product] = tt.terms

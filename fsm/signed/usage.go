@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// UsageKind is the prefix of a usage page with the peaks of seats. FullUsageKind is the prefix of a
-// page that also has seat hours and accounts. A cluster signs both, because verifiers refuse fields
-// that they don't know.
+// UsageKind is the prefix of a signed usage report with peak seat counts. FullUsageKind is the prefix
+// of a report that also has seat hours and named users. A cluster signs both forms, because verifiers
+// reject fields that they don't know.
 const (
 	UsageKind     = "licet-usage-v1"
 	FullUsageKind = "licet-usage-v2"
 )
 
-// Usage is a page for billing: the peak use of a contract's seats in one month. It names no people.
-// The cluster signs it.
+// Usage is a signed usage report for billing: the peak use of a contract's seats in one month. It
+// contains no user names. The cluster signs it.
 type Usage struct {
 	Cluster  string `json:"cluster"`
 	Contract string `json:"contract"`
@@ -30,47 +30,50 @@ type Usage struct {
 	Until time.Time `json:"until"`
 	// Products holds the use of each product of the contract.
 	Products map[string]ProductUsage `json:"products"`
-	// SetBack is when the cluster's clock was set back, or when a client noticed that the cluster
-	// had continued from an older copy of its data. If it is set, more seats may have been in use
-	// than the page shows.
+	// SetBack is when the cluster's clock was set back, or when a client noticed that the cluster had
+	// continued from an older copy of its data. If it is set, more seats may have been in use than the
+	// report shows.
 	SetBack *time.Time `json:"set_back,omitempty"`
-	// DetailedFrom is when the seat hours and Areas begin. It equals From, except in the month in
-	// which the cluster began to record them. Only a full page has these three.
+	// DetailedFrom is the start of the period that seat hours and Areas cover. It equals From, except
+	// in the month in which the cluster began to record them. Only a full report has DetailedFrom,
+	// seat hours and Areas.
 	DetailedFrom *time.Time `json:"detailed_from,omitempty"`
-	// Areas holds the active accounts of each area of the contract, over all instances.
+	// Areas holds the number of active named users in each area of the contract, across all instances.
 	Areas map[string]AreaUsage `json:"areas,omitempty"`
 }
 
 // AreaUsage is the use of one area in the period.
 type AreaUsage struct {
-	// Peak is the most accounts that were active at once. Overdraft is the highest excess over the
-	// contract's number.
+	// Peak is the highest number of users that were active at once. Overdraft is the highest excess
+	// over the contract's number of users.
 	Peak      uint64 `json:"peak"`
 	Overdraft uint64 `json:"overdraft,omitempty"`
 }
 
 // ProductUsage is the use of one product in the period.
 type ProductUsage struct {
-	// Peak is the most seats in use at once. Overdraft is the highest excess over the contract's
-	// quantity.
+	// Peak is the highest number of seats in use at once. Overdraft is the highest excess over the
+	// contract's quantity.
 	Peak      uint64 `json:"peak"`
 	Overdraft uint64 `json:"overdraft,omitempty"`
-	// SeatSeconds is the seats in use multiplied by their time. 3,600 make one seat hour.
+	// SeatSeconds is the total time for which seats were in use, summed over all seats. 3,600 seat
+	// seconds are one seat hour.
 	SeatSeconds uint64 `json:"seat_seconds,omitempty"`
-	// PeakUnits and UnitSeconds are like Peak and SeatSeconds, but count the units that the seats took
-	// of another product.
+	// PeakUnits and UnitSeconds are like Peak and SeatSeconds, but count the units of another product
+	// that the seats consumed.
 	PeakUnits   uint64 `json:"peak_units,omitempty"`
 	UnitSeconds uint64 `json:"unit_seconds,omitempty"`
-	// EarlyReturns counts the borrowed seats that came back before their tokens expired.
-	// ReturnedSeconds is the time that they had left, for which copies of the tokens still work.
+	// EarlyReturns counts the borrowed seats that were returned before their tokens expired.
+	// ReturnedSeconds is their total remaining time, during which copies of the tokens still work.
 	EarlyReturns    uint64 `json:"early_returns,omitempty"`
 	ReturnedSeconds uint64 `json:"returned_seconds,omitempty"`
-	// FreedDark counts the seats that were freed because an operator declared their site dark. If it
-	// was only cut off, its programs went on beside the next holders.
+	// FreedDark counts the seats that were freed because an operator marked their site as down. If the
+	// site was only isolated by a network partition, those seats may have been in use twice.
 	FreedDark uint64 `json:"freed_dark,omitempty"`
 }
 
-// Plain returns a copy of the page without seat hours, units, early returns and accounts.
+// Plain returns a copy of the report with only the peak and overdraft of each product, which is what
+// the format UsageKind contains.
 func (u *Usage) Plain() *Usage {
 	plain := *u
 	plain.DetailedFrom, plain.Areas, plain.Products = nil, nil, maps.Clone(u.Products)
@@ -88,11 +91,11 @@ func (u *Usage) kind() string {
 	return UsageKind
 }
 
-// Sign validates the page and returns it as a signed document. That is a full page if DetailedFrom
-// is set.
+// Sign validates the report and returns it as a signed document. The format is FullUsageKind if
+// DetailedFrom is set, and UsageKind otherwise.
 func (u *Usage) Sign(cluster crypto.Signer) (string, error) { return sign(u.kind(), cluster, u) }
 
-// VerifyUsage verifies a usage page of either kind and returns its content. Errors wrap
+// VerifyUsage verifies a signed usage report in either format, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 	u, kind := new(Usage), UsageKind
@@ -108,7 +111,7 @@ func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 	return u, nil
 }
 
-// Validate returns an error that lists every invalid field of the page.
+// Validate returns an error that lists every invalid field of the report.
 func (u *Usage) Validate() error {
 	detailed := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
 	return errors.Join(
@@ -116,10 +119,11 @@ func (u *Usage) Validate() error {
 		checkMax("number of products", uint64(len(u.Products)), MaxProducts),
 		checkMax("number of areas", uint64(len(u.Areas)), MaxAreas),
 		faultIf(!u.From.Before(u.Until), "until: %s is not after from %s", u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)),
-		faultIf(u.Products == nil, "products: they are missing"),
+		faultIf(u.Products == nil, "products: the value is missing"),
 		checkGivenTime("set_back", u.SetBack),
 		checkNames("products", u.Products), checkNames("areas", u.Areas),
 		checkGivenTime("detailed_from", u.DetailedFrom),
-		faultIf(detailed && u.DetailedFrom == nil, "detailed_from: the value is missing, but the page has seat hours or areas"),
+		faultIf(detailed && u.DetailedFrom == nil,
+			"detailed_from: the value is missing, but the report has seat hours or areas"),
 	)
 }
