@@ -34,12 +34,21 @@ const (
 // Column is one thing that people see of a noun.
 type Column[T any] struct {
 	// Name is what the command line calls it: in capitals above a list, and as it is among details.
+	// A column that was renamed after a release has both names, as in "client|host"; see NameFor.
 	Name string
 	In   place
 	// Title is its head in the console; without one, the console leaves the column out.
 	Title string
 	// Value gives something that Text knows.
 	Value func(T) any
+}
+
+// NameFor picks one side of a name such as "client|host". Scripts parse the released name on the left, so pipes and
+// CSV files keep it, and people see the name on the right. An empty side hides the column from those readers, which
+// lets a pair of columns, "state|" and "|state", word the same value differently.
+func NameFor(name string, people bool) string {
+	released, current, renamed := strings.Cut(name, "|")
+	return either(renamed && people, current, released)
 }
 
 // Table has the columns of a noun in their order.

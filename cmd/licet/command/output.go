@@ -57,20 +57,42 @@ func List[T any](p *Page, columns noun.Table[T], all []T) {
 	p.Table(columns.List(all))
 }
 
-// Table adds a table, its columns aligned.
+// name is a heading or a key as this page's reader knows it. Only the short and the wide form are for people.
+func (p *Page) name(declared string) string { return noun.NameFor(declared, p.Short || p.Wide) }
+
+// named returns the header and then the rows, with only the columns that have a name on this page.
+func (p *Page) named(header []string, rows [][]string) [][]string {
+	table := make([][]string, 1+len(rows))
+	for column, declared := range header {
+		name := p.name(declared)
+		if name == "" {
+			continue
+		}
+		table[0] = append(table[0], name)
+		for i, row := range rows {
+			if column < len(row) {
+				table[1+i] = append(table[1+i], row[column])
+			}
+		}
+	}
+	return table
+}
+
+// Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor].
 func (p *Page) Table(header []string, rows [][]string) {
+	table := p.named(header, rows)
 	if p.Sheet {
-		p.tables = append(p.tables, append([][]string{header}, rows...))
+		p.tables = append(p.tables, table)
 		return
 	}
 	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
-	for _, row := range append([][]string{header}, rows...) {
+	for _, row := range table {
 		cells := make([]string, len(row))
 		for i, cell := range row {
 			if cell = Clean(cell); cell == "" {
 				cell = "-"
 			}
-			if shades := striking[header[i]]; p.coloured && shades != nil {
+			if shades := striking[table[0][i]]; p.coloured && shades != nil {
 				cell = shade(cell, shades[cell])
 			}
 			cells[i] = cell
@@ -105,15 +127,15 @@ func (s *Session) print(p *Page) error {
 	return s.Write(p.Bytes())
 }
 
-// Fields adds names and values, one pair a line.
+// Fields adds keys and values, one pair a line. A key may have two names; see [noun.NameFor].
 func (p *Page) Fields(pairs ...string) {
 	if p.Sheet {
 		return
 	}
 	w := tabwriter.NewWriter(&p.Buffer, 0, 8, 2, ' ', 0)
 	for i := 0; i+1 < len(pairs); i += 2 {
-		if pairs[i+1] != "" {
-			fmt.Fprintf(w, "%s\t%s\n", Clean(pairs[i]), Clean(pairs[i+1]))
+		if key := p.name(pairs[i]); key != "" && pairs[i+1] != "" {
+			fmt.Fprintf(w, "%s\t%s\n", Clean(key), Clean(pairs[i+1]))
 		}
 	}
 	_ = w.Flush()
@@ -167,9 +189,9 @@ func PrintAnswer[T any](s *Session, a *client.Answer[T], table func(*Page, T)) e
 	case a.DryRun:
 		s.Note("this was a dry run; nothing was changed")
 	case a.Repeated:
-		s.Note("this is the recorded outcome of an earlier attempt or request with request id %s", a.RequestID)
+		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", a.RequestID)
 	case a.Age > 0:
-		s.Note("this is node %s's own view, up to %s old", a.Node, a.Age)
+		s.Note("this is the local data of node %s, which may be up to %s old", a.Node, a.Age)
 	}
 	return nil
 }
