@@ -15,7 +15,7 @@ var Accounts = Table[account]{
 	{"state", inList, "State", func(x account) any { return AccountState(x) }},
 	{"changed", inList | wide, "", func(x account) any { return x.Changed }},
 	{"last login", inList, "Last login", LastLogin},
-	{"exempt", inList | ifUsed, "Never dormant", func(x account) any { return Exemption(x) }},
+	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any { return Exemption(x) }},
 }
 
 // AccountState says whether an account is blocked, and why.
@@ -43,17 +43,18 @@ func Exemption(x apiv1.Account) string {
 	if x.ExemptUntil != nil {
 		return "until " + When(*x.ExemptUntil)
 	}
-	return either(x.Exempt, "for good", "")
+	return either(x.Exempt, "permanently", "")
 }
 
-// DormancyWarning says what it means that an instance has never told of a login, or is empty.
+// DormancyWarning explains the effect if an instance has never reported a login. Otherwise it is empty.
 func DormancyWarning(x apiv1.DormantAccounts) string {
-	const never = "This instance has never told licet of a login, so everybody looks dormant sooner or later. "
+	const never = "This instance has never reported a login to licet, so every user will eventually look dormant. "
 	switch {
 	case x.Waits:
-		return never + "The rule therefore blocks nobody until the application first asks about a login, and counts its days from then."
+		return never + "The dormancy rule therefore blocks nobody until the application reports its first login, " +
+			"and counts the days from then."
 	case x.NoLogins:
-		return never + "A blocked account gets its seat back only if the application asks about its login."
+		return never + "A blocked user gets their license back only if the application checks their login with licet."
 	}
 	return ""
 }

@@ -20,25 +20,40 @@ func ActorToken(x apiv1.AuditRow) string { return either(signedIn(x), "", x.Acto
 
 // seatEvents say in words what happened to a seat, by event or by event and cause.
 var seatEvents = map[string]string{
-	"lease_began": "taken", "lease_seen": "seen at the other server", "lease_withdrawn": "ended, and kept until its program has stopped", "lease_lingers": "returned, and kept for its user",
-	"lease_ended returned": "returned", "lease_ended revoked": "revoked", "lease_ended idle": "taken back as idle", "lease_ended ran_out": "ran out",
-	"lease_ended lingered": "no longer kept", "lease_ended pool_ended": "ended with its pool", "lease_ended replaced": "replaced",
-	"cost_changed": "moved to a contract with another cost",
-	"ticket_began": "queued", "offer_made": "offered", "offer_withdrawn": "offer withdrawn", "ticket_moved": "moved to this pool",
-	"ticket_ended returned": "left the queue", "ticket_ended ran_out": "ran out", "ticket_ended claimed": "claimed",
-	"ticket_ended pool_ended": "ended with its pool", "ticket_ended impossible": "dropped, as the pool can't serve it",
+	"lease_began":             "checked out",
+	"lease_seen":              "seen on the monitored server",
+	"lease_withdrawn":         "revoked, but held until its program has stopped",
+	"lease_lingers":           "checked in, and kept for its user",
+	"lease_ended returned":    "checked in",
+	"lease_ended revoked":     "revoked",
+	"lease_ended idle":        "released because it was idle",
+	"lease_ended ran_out":     "expired",
+	"lease_ended lingered":    "released after lingering",
+	"lease_ended pool_ended":  "ended with its pool",
+	"lease_ended replaced":    "replaced",
+	"cost_changed":            "moved to a contract with a different cost",
+	"ticket_began":            "queued",
+	"offer_made":              "offered",
+	"offer_withdrawn":         "offer withdrawn",
+	"ticket_moved":            "moved to this pool",
+	"ticket_ended returned":   "left the queue",
+	"ticket_ended ran_out":    "expired",
+	"ticket_ended claimed":    "claimed",
+	"ticket_ended pool_ended": "ended with its pool",
+	"ticket_ended impossible": "removed from the queue, because the pool can't serve it",
+	"refused":                 "denied",
 }
 
-// SeatEvent says what happened to a seat, such as "ran out, last heard 2026-06-01T12:00:00Z".
+// SeatEvent says what happened to a seat, such as "expired, last seen 2026-06-01T12:00:00Z".
 func SeatEvent(x apiv1.AuditSeat, when func(time.Time) string) string {
 	text := cmp.Or(seatEvents[x.Event+" "+x.Cause], seatEvents[x.Event], Spoken(x.Event))
 	switch {
 	case x.Event == "refused":
 		return text + " (" + Spoken(x.Cause) + ")"
 	case x.Event == "project_converted":
-		return either(x.Seats < 0, "token given up", "token taken")
+		return either(x.Seats < 0, "project token released", "project token taken")
 	case x.LastHeard != nil && x.Cause != "returned" && x.Cause != "replaced":
-		return text + ", last heard " + when(*x.LastHeard)
+		return text + ", last seen " + when(*x.LastHeard)
 	}
 	return text
 }
@@ -77,7 +92,7 @@ func Story(x apiv1.AuditRow, when func(time.Time) string) string {
 	return Joined("; ", strings.Join(parts, "; "), Repeated(x))
 }
 
-// Repeated says for how many folded refusals a row stands; it is empty for none.
+// Repeated says how many earlier denials were compacted into an audit entry; it is empty for none.
 func Repeated(x apiv1.AuditRow) string {
-	return either(x.Repeats > 0, "also refused "+Count(x.Repeats, "time")+" before", "")
+	return either(x.Repeats > 0, "also denied "+Count(x.Repeats, "time")+" before", "")
 }

@@ -32,7 +32,7 @@ func decoded(value any) (tree any) {
 	text, _ := json.Marshal(value) // the API's types can always be encoded
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	_ = d.Decode(&tree)
+	_ = d.Decode(&tree) // Marshal has just written the text, so it is valid JSON
 	return tree
 }
 

@@ -10,9 +10,11 @@ func WrongTime(aheadMs int64) (what, next string) {
 	// Span cuts off, and a clock in the wrong zone is off by a moment less than whole hours.
 	off := Span((time.Duration(aheadMs) * time.Millisecond).Abs().Round(10 * time.Second))
 	if aheadMs > 0 {
-		return fmt.Sprintf("the cluster's time is %s ahead of its nodes' clocks, so contracts end early and new borrows may not verify", off),
+		return fmt.Sprintf("the cluster's time is %s ahead of its nodes' clocks, "+
+				"so contracts expire early and newly borrowed seats may fail verification", off),
 			"Check the date on the nodes. If it is right, run `licet cluster set-clock`."
 	}
-	return fmt.Sprintf("the nodes' clocks have jumped %s ahead, which would end a contract, so the cluster keeps its own time for up to a day", off),
+	return fmt.Sprintf("the nodes' clocks have jumped %s ahead, which would make a contract expire, "+
+			"so the cluster keeps its own time for up to a day", off),
 		"Check the date on the nodes, and correct it if it is wrong. If it is right, run `licet cluster set-clock --forward`."
 }

@@ -20,17 +20,20 @@ var Contracts = Table[contract]{
 	{"", inConsole, "Areas and products", func(x contract) any { return slices.Concat(sorted(x.Areas), sorted(x.Products)) }},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
-	{"expiry", inBoth, "Runs until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
-	{"grace", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"", inConsole, "Grace", func(x contract) any { return either(x.Ends.After(x.Expiry), "until "+LastDay(x.Ends), "none") }},
+	{"expiry", inBoth, "Valid until", func(x contract) any { return Code{When(x.Expiry), LastDay(x.Expiry)} }},
+	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
+	{"", inConsole, "Grace period", func(x contract) any {
+		return either(x.Ends.After(x.Expiry), "until "+LastDay(x.Ends), "none")
+	}},
 	{"ends", inBoth | wide, "", func(x contract) any { return x.Ends }},
-	{"runs until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
+	{"runs until|valid until", inDetails, "", func(x contract) any { return WithGrace(x.Expiry, x.Ends) }},
 	{"trial", inDetails, "", func(x contract) any { return Trial(x.TrialDays) }},
-	{"state", inBoth, "", func(x contract) any { return contractState(x) }},
+	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
+	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wide, "", func(x contract) any { return allocatedOf(x) }},
 	{"grants", added, "", func(x contract) any { return Some(Grants(x)) }},
 	{"vendor key", inDetails, "", func(x contract) any { return x.VendorKey + either(x.VendorKeyRevoked, " (revoked)", "") }},
-	{"cluster", inDetails, "", func(x contract) any { return clusterOf(x) }},
+	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return clusterOf(x) }},
 }
 
 // ContractArea is an area of a contract with its name, and with its accounts if the reader has asked for them.
@@ -52,11 +55,11 @@ func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list
 var ContractAreas = Table[ContractArea]{
 	{"area", inList, "Area", func(x ContractArea) any { return x.Name }},
 	{"max", inList, "", func(x ContractArea) any { return x.Max }},
-	{"allocated", inList, "Distributed", func(x ContractArea) any { return Use{x.Allocated, x.Max} }},
+	{"allocated", inList, "Allocated", func(x ContractArea) any { return Use{x.Allocated, x.Max} }},
 	{"free", inList, "Free", func(x ContractArea) any { return x.Free }},
-	{"over", inList, "", func(x ContractArea) any { return x.Over }},
-	{"", inConsole, "Active accounts", func(x ContractArea) any { return x.Accounts.Active }},
-	{"", inConsole, "Blocked accounts", func(x ContractArea) any { return x.Accounts.Blocked }},
+	{"over|over-allocated", inList, "", func(x ContractArea) any { return x.Over }},
+	{"", inConsole, "Active users", func(x ContractArea) any { return x.Accounts.Active }},
+	{"", inConsole, "Blocked users", func(x ContractArea) any { return x.Accounts.Blocked }},
 }
 
 // ContractProduct is a product of a contract with its name.
@@ -76,15 +79,15 @@ func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
 // ContractProducts are the columns of a contract's product.
 var ContractProducts = Table[ContractProduct]{
 	{"product", inList, "Product", func(x ContractProduct) any { return x.Name }},
-	{"model", inList, "Kind", func(x ContractProduct) any { return string(x.Model) }},
+	{"model", inList, "License model", func(x ContractProduct) any { return string(x.Model) }},
 	{"quantity", inList, "", func(x ContractProduct) any { return x.Quantity }},
 	{"overdraft", inList, "", func(x ContractProduct) any { return x.Overdraft }},
-	{"promised", inList, "Promised to pools", func(x ContractProduct) any { return x.Promised }},
-	{"used", inList, "In use", func(x ContractProduct) any {
+	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any { return x.Promised }},
+	{"used|in use", inList, "In use", func(x ContractProduct) any {
 		// A product that costs units needs no quantity of its own.
 		return either[any](x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "", x.Used, Use{x.Used, x.Quantity})
 	}},
-	{"over", inList, "", func(x ContractProduct) any { return x.Over }},
+	{"over|over-allocated", inList, "", func(x ContractProduct) any { return x.Over }},
 	{"overdrawn", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
 }
 
@@ -100,7 +103,7 @@ func Extra(product string, quantity uint64, start, expiry time.Time) string {
 
 // Updates says which releases of a product a contract covers.
 func Updates(product string, until time.Time) string {
-	return fmt.Sprintf("releases of %s up to %s are covered", product, LastDay(until))
+	return fmt.Sprintf("the contract covers releases of %s up to %s", product, LastDay(until))
 }
 
 // clusterOf says for which cluster the vendor signed a contract.
@@ -109,18 +112,19 @@ func clusterOf(c contract) string {
 	case c.ClusterKey == "":
 		return "any"
 	case c.Unproven:
-		return "with key " + c.ClusterKey + ", which is not this one"
+		return "another one, with key " + c.ClusterKey
 	}
-	return "this one alone"
+	return "only this one"
 }
 
-func contractState(c contract) string {
-	state := "in force"
+// contractState describes a contract, with the given words for one that is active and one that has not started.
+func contractState(c contract, active, starts string) string {
+	state := active
 	switch {
 	case c.Ended:
 		state = "ended"
 	case c.Waits:
-		return "waits for " + When(c.Start)
+		return starts + " " + When(c.Start)
 	case c.OverAllocated:
 		state = "over_allocated"
 	case c.VendorKeyRevoked:

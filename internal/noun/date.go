@@ -38,7 +38,7 @@ func LastDay(end time.Time) string {
 // WithGrace is the last day of a contract, and that of its grace if it has any.
 func WithGrace(expiry, ends time.Time) string {
 	if ends.After(expiry) && expiry.Before(signed.Never) {
-		return LastDay(expiry) + ", with grace until " + LastDay(ends)
+		return LastDay(expiry) + ", with a grace period until " + LastDay(ends)
 	}
 	return LastDay(ends)
 }

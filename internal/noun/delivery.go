@@ -8,16 +8,16 @@ import (
 
 type delivery = apiv1.Delivery
 
-// Deliveries are the columns of a notice on its way to one receiver.
+// Deliveries are the columns of a notification on its way to one receiver.
 var Deliveries = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
-	{"notice", inList, "", func(x delivery) any { return x.Notice }},
+	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
 	{"kind", inList, "About", func(x delivery) any { return Code{x.Kind, Spoken(x.Kind)} }},
 	{"to", inList, "To", func(x delivery) any {
 		return Code{either(x.Webhook != "", "webhook "+x.Webhook, x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},
 	{"state", inList, "", func(x delivery) any { return x.State }},
 	{"", inConsole, "Since", func(x delivery) any { return x.Since }},
-	{"failed", inList, "", func(x delivery) any { return x.Attempts }},
+	{"failed|failed attempts", inList, "", func(x delivery) any { return x.Attempts }},
 	{"reason", inList, "What went wrong", func(x delivery) any { return x.Reason }},
 }

@@ -12,7 +12,7 @@ import (
 var Groups = Table[apiv1.Group]{
 	{"group", inBoth, "Group", func(x apiv1.Group) any { return x.Name }},
 	{"members", inBoth, "Members", func(x apiv1.Group) any { return x.Size }},
-	{"pools", inBoth, "Named by pools", func(x apiv1.Group) any { return x.Pools }},
+	{"pools", inBoth, "Used by pools", func(x apiv1.Group) any { return x.Pools }},
 }
 
 // MembersOf lists the people, machines and networks of a group, which may be nil.
@@ -35,7 +35,7 @@ func GroupChanged(x apiv1.GroupChange) (words []string) {
 		}
 	}
 	if x.TicketsTotal > 0 {
-		words = append(words, "The queues lose "+Count(x.TicketsTotal, "waiting request")+".")
+		words = append(words, "The change removes "+Count(x.TicketsTotal, "waiting request")+" from the queues.")
 	}
 	return words
 }
@@ -80,9 +80,9 @@ func LimitsOf(x apiv1.Pool) (list []SeatLimit) {
 var SeatLimits = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
-	{"seats", inList, "Most seats", func(x SeatLimit) any { return measured(x.Seats, x.units) }},
+	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return measured(x.Seats, x.units) }},
 	{"counted", inList, "Counted", func(x SeatLimit) any { return either(x.Each == "", "together", "for each "+x.Each) }},
-	{"for", inList, "For", func(x SeatLimit) any {
+	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
 		if list := whom(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {
 			return list
 		}

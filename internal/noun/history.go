@@ -18,13 +18,14 @@ func Reach(node string, h *apiv1.HistoryReach) (what, next string) {
 	case h.ReachDays > max(farDays, h.WantedDays):
 		days = "more than ten years"
 	}
-	what = fmt.Sprintf("at the present rate, the history of %s will reach back %s", node, days)
+	what = fmt.Sprintf("at the current rate, the audit trail on %s will cover %s", node, days)
 	if h.ReachDays >= h.WantedDays {
 		return what, ""
 	}
 	next = "Raise audit.total_bytes and restart the node, or set retention_days to what you need."
 	if h.KeepsRenewals {
-		next = "Renewals take room until the cluster adopts this version's rules, a day after the last node's upgrade. Look again then."
+		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
+			"Check again then."
 	}
-	return fmt.Sprintf("%s, short of the %s wanted", what, Count(h.WantedDays, "day")), next
+	return fmt.Sprintf("%s, which is less than the target of %s", what, Count(h.WantedDays, "day")), next
 }

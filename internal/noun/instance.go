@@ -19,14 +19,14 @@ var Instances = Table[instance]{
 	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
 	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
 	{"allocated (active)", inList, "", func(x instance) any { return allocated(x) }},
-	{"", inConsole, "Users", func(x instance) any { return sum(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
-	{"", inConsole, "Active accounts", func(x instance) any { return sum(x, InstanceArea.Accounts) }},
-	{"key", inList | wide, "", func(x instance) any { return x.KeyRevision }},
+	{"", inConsole, "Allocated users", func(x instance) any { return sum(x, func(a InstanceArea) uint64 { return a.Allocation }) }},
+	{"", inConsole, "Active users", func(x instance) any { return sum(x, InstanceArea.Accounts) }},
+	{"key|key revision", inList | wide, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
 	{"created", inDetails, "", func(x instance) any { return x.Created }},
 	{"activated", inDetails, "", func(x instance) any { return or(x.Activated, nil) }},
 	{"expiry", inDetails, "", func(x instance) any { return x.Expiry }},
-	{"grace", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
+	{"grace|grace period", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"ends", inBoth | wide, "", func(x instance) any { return x.Ends }},
 	{"note", inBoth | wide, "", func(x instance) any { return x.Note }},
 }
@@ -60,8 +60,8 @@ var InstanceAreas = Table[InstanceArea]{
 	{"active", inList, "", func(x InstanceArea) any { return or(x.Active, nil) }},
 	{"", inConsole, "Active", func(x InstanceArea) any { return Use{x.Accounts(), x.Allocation} }},
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
-	{"", inConsole, "Of those, waiting", func(x InstanceArea) any { return x.Waiting }},
-	{"must remove", inList, "", func(x InstanceArea) any { return x.MustRemove }},
+	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
+	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},
 }
 
 // allocated has the areas as "primary 10 (12)".

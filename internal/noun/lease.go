@@ -10,13 +10,14 @@ type lease = apiv1.Lease
 
 // Leases are the columns of a lease.
 var Leases = Table[lease]{
-	{"", inConsole, "Person", func(x lease) any { return Person(x.User) }},
+	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},
-	{"state", inDetails, "", func(x lease) any { return LeaseState(x) }},
+	{"state|", inDetails, "", func(x lease) any { return LeaseState(x) }},
+	{"|state", inDetails, "", leaseStateForPeople},
 	{"pool", inBoth, "", func(x lease) any { return x.Pool }},
 	{"product", inBoth, "", func(x lease) any { return x.Product }},
 	{"user", inBoth, "", func(x lease) any { return x.User }},
-	{"client", inBoth, "Machine", func(x lease) any { return x.Client }},
+	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
 	{"count", inDetails, "", func(x lease) any { return x.Count }},
 	{"count", inList, "", func(x lease) any { return withCost(Number(x.Count), x.Units) }},
 	{"units", inDetails, "", func(x lease) any { return only(x.Units != 0, x.Units) }},
@@ -29,12 +30,13 @@ var Leases = Table[lease]{
 	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
 	{"idle", inDetails, "", func(x lease) any { return only(x.Idle != 0, fmt.Sprintf("%d s of %d s allowed", x.Idle, x.IdleAfter)) }},
 	{"cost centre", inDetails, "", func(x lease) any { return x.CostCentre }},
-	{"state", inList, "", func(x lease) any { return LeaseState(x) }},
+	{"state|", inList, "", func(x lease) any { return LeaseState(x) }},
+	{"|state", inList, "", leaseStateForPeople},
 	{"since", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
-	{"ttl", inDetails, "", func(x lease) any { return only(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
+	{"ttl|lease time", inDetails, "", func(x lease) any { return only(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
-	{"ends", inBoth | wide, "", func(x lease) any { return either(x.Riding, or(x.RideUntil, x.Ends), only(!x.Outside, x.Ends)) }},
-	{"anchored at", inDetails, "", func(x lease) any { return x.Anchor }},
+	{"ends|expires", inBoth | wide, "", func(x lease) any { return either(x.Riding, or(x.RideUntil, x.Ends), only(!x.Outside, x.Ends)) }},
+	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "Ends", leaseEnd},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
 	{"job", inBoth | ifUsed, "", func(x lease) any { return x.Job }},
@@ -43,7 +45,7 @@ var Leases = Table[lease]{
 // MyLeases are the columns of a lease for its holder.
 var MyLeases = Table[lease]{
 	{"", inConsole, "Program", func(x lease) any { return heldBy(x) }},
-	{"", inConsole, "Machine", func(x lease) any { return x.Client }},
+	{"", inConsole, "Host", func(x lease) any { return x.Client }},
 	{"", inConsole, "Since", func(x lease) any { return Since(x.Since) }},
 	{"", inConsole, "Ends", leaseEnd},
 }
@@ -63,11 +65,11 @@ func LeaseState(x apiv1.Lease) string {
 	case x.Revoked && x.RideUntil != nil:
 		return "revoked, ends " + Text(leaseEnd(x))
 	case x.Revoked && x.Borrow:
-		return "borrowed, withdrawn"
+		return "borrowed, revoked"
 	case x.Revoked:
 		return "revoked, stopping"
 	case x.Riding:
-		return "cut off with " + x.Anchor
+		return "isolated with node " + x.Anchor
 	case x.Outside:
 		return "outside"
 	case x.Borrow:
@@ -83,11 +85,19 @@ func LeaseState(x apiv1.Lease) string {
 	}
 }
 
+// leaseStateForPeople replaces the released word "outside", which scripts parse.
+func leaseStateForPeople(x lease) any {
+	state := LeaseState(x)
+	return either(state == "outside", "external", state)
+}
+
 func isIdle(x lease) bool { return x.IdleAfter != 0 && x.Idle >= x.IdleAfter }
 
 // sharedWith says which sessions share a seat, by the contract's word for it.
 var sharedWith = map[string]string{
-	"person_machine": "with the person's other sessions on this machine", "person": "with the person's other sessions", "machine": "with the machine's other sessions",
+	"person_machine": "with the user's other sessions on this host",
+	"person":         "with the user's other sessions",
+	"machine":        "with the other sessions on this host",
 }
 
 // Held says what a lease or a ticket is for.
@@ -107,21 +117,21 @@ func withSeat(held, seat, job string) string {
 func leaseEnd(x lease) any {
 	switch {
 	case x.Revoked && x.RideUntil != nil:
-		return Latest{"when " + x.Anchor + " is back, at ", *x.RideUntil}
+		return Latest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
 	case x.Revoked && !x.Borrow:
 		return Latest{"when its job has stopped, at ", x.Ends}
 	case x.Riding && x.RideUntil != nil:
-		return Until{"rides out the cut of " + x.Anchor + " until ", *x.RideUntil}
+		return Until{"kept during the network outage of node " + x.Anchor + " until ", *x.RideUntil}
 	case x.Outside:
-		return "when the other server no longer lists it"
+		return "when the monitored server no longer lists it"
 	case x.Borrow:
 		return Until{"borrowed until ", x.Ends}
 	case x.Lingering:
-		return Until{"given back, kept until ", x.Ends}
+		return Until{"checked in, kept for its user until ", x.Ends}
 	case x.Warned:
-		return Until{"idle, goes back at ", x.Ends}
+		return Until{"idle, will be released at ", x.Ends}
 	case isIdle(x):
-		return "idle; when the program closes, or somebody needs the seat"
+		return "idle; when the program closes or somebody else needs the seat"
 	case x.Seat != "":
 		return "when the last program that shares the seat closes"
 	}

@@ -10,13 +10,15 @@ type member = apiv1.Member
 
 // Members are the columns of a member of the cluster.
 var Members = Table[member]{
-	{"id", inList, "Server", func(x member) any { return x.ID }},
+	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},
 	{"role", inList, "Role", func(x member) any { return MemberRole(x) }},
-	{"healthy", inList, "State", func(x member) any { return Code{YesNo(x.Healthy), either(x.Healthy, "answers", "is away")} }},
+	{"healthy", inList, "State", func(x member) any {
+		return Code{YesNo(x.Healthy), either(x.Healthy, "healthy", "unhealthy")}
+	}},
 	{"index", inList, "", func(x member) any { return or(x.Index, nil) }},
 	{"last contact", inList, "", func(x member) any { return Contact(x.LastContactMs) }},
-	{"clock", inList, "", func(x member) any {
+	{"clock|clock offset", inList, "", func(x member) any {
 		if x.ClockOffsetMs == nil {
 			return nil
 		}
@@ -35,7 +37,7 @@ func MemberRole(x apiv1.Member) Code {
 	case x.Voter:
 		return Code{"voter", "follower"}
 	}
-	return Code{either(x.Replica, "replica", "non-voter"), "does not vote"}
+	return Code{either(x.Replica, "replica", "non-voter"), "non-voter"}
 }
 
 // Contact is how long ago a node has heard of its leader; it is empty if nobody knows.

@@ -19,13 +19,13 @@ var Pools = Table[pool]{
 	{"contract", inBoth | wide, "", func(x pool) any { return ContractsOf(x.Definition) }},
 	{"site", inDetails, "", func(x pool) any { return x.Definition.Site }},
 	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
-	{"state", inBoth, "State", func(x pool) any { return PoolState(x) }},
+	{"state", inBoth, "State", func(x pool) any { return poolLabel(x) }},
 	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return only(x.Units != "", "units of product "+x.Units) }},
-	{"has now", inDetails, "", func(x pool) any {
+	{"has now|current capacity", inDetails, "", func(x pool) any {
 		return only(Has(x) < x.Definition.Size, Joined(": ", Amount(x, Has(x)), LimitedBy(x.Use.LimitedBy)))
 	}},
-	{"used", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
+	{"used|in use", inList, "In use", func(x pool) any { return Use{x.Use.Used, Has(x)} }},
 	{"", inConsole, "Free", func(x pool) any { return FreeOf(x) }},
 	{"offered", inList | wide, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Requests waiting", func(x pool) any { return x.Use.Waiting }},
@@ -36,44 +36,56 @@ var Pools = Table[pool]{
 	{"ends", inBoth | wide, "", func(x pool) any { return or(x.Ends, nil) }},
 	{"note", inBoth | wide, "", func(x pool) any { return x.Definition.Note }},
 	{"free", inList, "", func(x pool) any { return FreeOf(x) }},
-	{"why none", inList | wide, "", func(x pool) any { return WhyPoolGivesNone(x) }},
+	{"why none|why none free", inList | wide, "", func(x pool) any { return WhyPoolGivesNone(x) }},
 	{"order", inBoth | wide, "Order", func(x pool) any { return only(x.Definition.Order != 0, x.Definition.Order) }},
-	{"watches", inDetails, "", watchedServer},
+	{"watches|monitors", inDetails, "", watchedServer},
 	{"last seen", inBoth | ifUsed, "", lastSeen},
-	{"fixed", inDetails, "", func(x pool) any { return only(Fixed(x.Definition), "only operators change its size and end") }},
-	{"ttl", inDetails, "", func(x pool) any {
+	{"fixed", inDetails, "", func(x pool) any {
+		return only(Fixed(x.Definition), "only operators can change the size and the end date")
+	}},
+	{"ttl|lease time", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d s (%d to %d s)", x.Definition.TTLDefault, x.Definition.TTLMin, x.Definition.TTLMax)
 	}},
 	{"linger", inDetails, "", func(x pool) any { return fmt.Sprintf("%d s", x.Definition.Linger) }},
-	{"ride out", inDetails, "", func(x pool) any { return only(x.Definition.RideOut != 0, fmt.Sprintf("%d s", x.Definition.RideOut)) }},
+	{"ride out|partition grace period", inDetails, "", func(x pool) any {
+		return only(x.Definition.RideOut != 0, fmt.Sprintf("%d s", x.Definition.RideOut))
+	}},
 	{"idle seats", inDetails, "", func(x pool) any { return idleSeats(x.Definition) }},
-	{"one seat", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
+	{"one seat|one seat per", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
 	{"queue", inDetails, "", func(x pool) any {
-		return fmt.Sprintf("%d of %d wait; offers hold %d s, tickets live %d s", x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
+		return fmt.Sprintf("%d waiting (limit %d); offers expire after %d s, tickets after %d s",
+			x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
 	}},
-	{"waiting each", inDetails, "", func(x pool) any {
-		return only(x.Definition.QueueLimitEach > 0, fmt.Sprintf("at most %d requests of one user", x.Definition.QueueLimitEach))
+	{"waiting each|queue limit", inDetails, "", func(x pool) any {
+		return only(x.Definition.QueueLimitEach > 0, fmt.Sprintf("at most %d requests per user", x.Definition.QueueLimitEach))
 	}},
-	{"passing", inDetails, "", func(x pool) any {
-		return only(x.Definition.PassFor > 0, fmt.Sprintf("smaller requests pass a ticket for %d s", x.Definition.PassFor))
+	{"passing|queue overtaking", inDetails, "", func(x pool) any {
+		return only(x.Definition.PassFor > 0,
+			fmt.Sprintf("smaller requests may overtake a waiting request for %d s", x.Definition.PassFor))
 	}},
 	{"priority", inDetails, "", func(x pool) any {
-		return only(x.Definition.MaxHeadStart > 0, fmt.Sprintf("a head start of up to %d s for anybody", x.Definition.MaxHeadStart))
+		return only(x.Definition.MaxHeadStart > 0, fmt.Sprintf("any user may ask for up to %d s", x.Definition.MaxHeadStart))
 	}},
 	{"restriction", inDetails, "", func(x pool) any { return restriction(x.Definition.Restriction) }},
 	{"login domain", inDetails, "", func(x pool) any { return x.Definition.LoginDomain }},
-	{"groups", inDetails, "", func(x pool) any {
-		return only(len(GroupsOf(x.Definition)) > 0, either(TrustsCaller(x.Definition), "it believes the caller", "it doesn't believe the caller"))
-	}},
+	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
+	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
 	{"in use", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, Amount(x, Has(x)), x.Use.Offered)
 	}},
 }
 
+// callerGroups says whether a pool trusts the groups that clients send, if any of its rules name a group.
+func callerGroups(trusted, ignored string) func(pool) any {
+	return func(x pool) any {
+		return only(len(GroupsOf(x.Definition)) > 0, either(TrustsCaller(x.Definition), trusted, ignored))
+	}
+}
+
 // Fixed reports whether only operators may change a pool's size and end (rule M5).
 func Fixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
 
-// idleSeats says when a pool takes idle seats back.
+// idleSeats says when a pool releases idle seats.
 func idleSeats(d apiv1.PoolDefinition) string {
 	var times []string
 	if d.IdleAfter != 0 {
@@ -84,7 +96,8 @@ func idleSeats(d apiv1.PoolDefinition) string {
 			times = append(times, fmt.Sprintf("after %d s for %s", after, name))
 		}
 	}
-	return either(times == nil, "", "go back "+strings.Join(times, ", ")+either(d.IdleAlways, ", always", ", if somebody waits"))
+	condition := either(d.IdleAlways, ", even if nobody is waiting", ", if somebody is waiting")
+	return either(times == nil, "", "released "+strings.Join(times, ", ")+condition)
 }
 
 // stricterSeats lists the products whose seats the pool counts more strictly than its contract.
@@ -125,7 +138,7 @@ func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
 var PoolProducts = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
 	{"cap", inList, "", func(x PoolProduct) any { return only(x.Cap != 0, x.Cap) }},
-	{"used", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
+	{"used|in use", inList, "In use", func(x PoolProduct) any { return Use{x.Used, x.Has()} }},
 	{"", inConsole, "Free", func(x PoolProduct) any { return freeInWords(freeSeats(x.Free, x.Cost != 0), WhyNoneFree(x.ProductUse)) }},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
@@ -134,14 +147,14 @@ var PoolProducts = Table[PoolProduct]{
 		return Code{fmt.Sprint(x.MaxCheckoutDays), either(x.MaxCheckoutDays == 0, "no",
 			either(x.MaxCheckoutDays == signed.MaxBorrowDays, "as long as the contract allows", "for "+Count(x.MaxCheckoutDays, "day")))}
 	}},
-	{"low water", inList, "", func(x PoolProduct) any { return x.LowWater }},
+	{"low water|not borrowable", inList, "", func(x PoolProduct) any { return x.LowWater }},
 	{"restriction", inList, "", func(x PoolProduct) any {
 		borrowers := restriction(x.BorrowRestriction)
 		return Joined("; ", restriction(x.Restriction), either(borrowers == "", "", "to borrow: "+borrowers))
 	}},
 	{"free", inList, "", func(x PoolProduct) any { return freeSeats(x.Free, x.Cost != 0) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return only(x.Free != nil, x.Reserved) }},
-	{"why none", inList, "", func(x PoolProduct) any { return WhyNoneFree(x.ProductUse) }},
+	{"why none|why none free", inList, "", func(x PoolProduct) any { return WhyNoneFree(x.ProductUse) }},
 }
 
 // Reservation is a reservation with its product.

@@ -9,19 +9,33 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// noneFree says in words why a pool can give no seat (rule P9).
+// noneFree says in words why a pool can't grant a seat (rule P9).
 var noneFree = map[string]string{
-	"inactive": "the pool is inactive", "not_started": "the contract has not started", "ended": "the pool has ended",
-	"not_granted": "the contract grants none", "promised": "all are promised to other pools", "reserved": "the rest is reserved",
-	"offered": "in use or offered", "in_use": "all are in use", "other_pools": "other pools use them", "queue": "kept for a waiting request",
-	"overdrawn": "more are in use than the contract grants", "share": "the site's share is used up", "too_small": "a seat takes more units than the pool has",
-	"out_of_service": "seats are out of service", "stale": "its last observation is stale",
+	"inactive":       "the pool is inactive",
+	"not_started":    "the contract has not started",
+	"ended":          "the pool has ended",
+	"not_granted":    "the contract grants no seats",
+	"promised":       "all seats are allocated to other pools",
+	"reserved":       "the remaining seats are reserved",
+	"offered":        "all seats are in use or offered",
+	"in_use":         "all seats are in use",
+	"other_pools":    "other pools are using the seats",
+	"queue":          "the remaining seats are held for a queued request",
+	"overdrawn":      "more seats are in use than the contract grants",
+	"share":          "the site's quota is used up",
+	"too_small":      "a seat takes more units than the pool has",
+	"out_of_service": "seats are out of service",
+	"stale":          "the data from the monitored server is stale",
 }
 
 // limitedBy says in words why a pool has less than its definition allows.
 var limitedBy = map[string]string{
-	"not_granted": "the contract grants no more", "promised": "the rest is promised to other pools", "other_pools": "other pools use the rest",
-	"share": "the site's share allows no more", "caps": "its products allow no more", "out_of_service": "the rest is out of service",
+	"not_granted":    "the contract grants no more",
+	"promised":       "the rest is allocated to other pools",
+	"other_pools":    "other pools are using the rest",
+	"share":          "the site's quota allows no more",
+	"caps":           "the caps of its products allow no more",
+	"out_of_service": "the rest is out of service",
 }
 
 // LimitedBy says why a capacity is less than the size or the cap. It is empty if it is not.
@@ -30,18 +44,35 @@ func LimitedBy(code string) string { return cmp.Or(limitedBy[code], noneFree[cod
 // WhyNone says why a capacity is 0.
 func WhyNone(code string) string { return cmp.Or(noneFree[code], LimitedBy(code)) }
 
-// PoolState says what a pool does. An active pool that refuses people says so, and why (rule P9).
+// PoolState describes a pool in words that follow its name. For an active pool that denies checkouts, they give the
+// reason (rule P9).
 func PoolState(x apiv1.Pool) Code {
-	words := map[apiv1.PoolState]string{
-		apiv1.PoolStateActive: "gives out seats", apiv1.PoolStateInactive: "gives out no seats", apiv1.PoolStateEnded: "has ended", apiv1.PoolStateDeleting: "is being deleted",
-	}[x.State]
-	if refusals := Refusals(x); len(refusals) > 0 {
-		words = strings.Join(refusals[:min(len(refusals), 3)], "; ") + either(len(refusals) > 3, "; and so on", "")
+	words := strings.Join(conditions(x), "; ")
+	return Code{string(x.State), either(x.Watch != nil, "is monitored, and ", "") + words}
+}
+
+// poolLabel is PoolState for a table's cell, such as "monitored, full".
+func poolLabel(x apiv1.Pool) Code {
+	labels := conditions(x)
+	for i, words := range labels {
+		labels[i] = strings.TrimPrefix(strings.TrimPrefix(words, "is "), "has ")
 	}
-	if x.Watch != nil {
-		words = "is watched, and " + words
+	return Code{string(x.State), either(x.Watch != nil, "monitored, ", "") + strings.Join(labels, "; ")}
+}
+
+// conditions are a pool's first few Refusals, or else its state.
+func conditions(x apiv1.Pool) []string {
+	const few = 3
+	switch refusals := Refusals(x); {
+	case len(refusals) > few:
+		return append(refusals[:few], "and so on")
+	case len(refusals) > 0:
+		return refusals
 	}
-	return Code{string(x.State), words}
+	return []string{map[apiv1.PoolState]string{
+		apiv1.PoolStateActive: "is active", apiv1.PoolStateInactive: "is inactive",
+		apiv1.PoolStateEnded: "has ended", apiv1.PoolStateDeleting: "is being deleted",
+	}[x.State]}
 }
 
 // Refusals say of which products an active pool has no free seat, and why, in words that follow its name.
@@ -69,23 +100,23 @@ func Refusals(x apiv1.Pool) (list []string) {
 	for _, key := range reasons {
 		why, full := strings.CutPrefix(key, "full:")
 		all, names := len(products[key]) == len(x.Definition.Products), Some(products[key])
-		what := "gives out no " + either(all, "seats", names)
+		what := "can't grant " + either(all, "seats", "seats of "+names)
 		if full {
-			what = either(all, "is full", "has no "+names+" left")
+			what = either(all, "is full", "has no free seat of "+names)
 		}
 		list = append(list, Joined(": ", what, why))
 	}
 	return list
 }
 
-// Stopped warns of an active pool that refuses a product until an operator or the vendor acts, or
-// until other pools have given seats back.
+// Stopped warns of an active pool that denies checkouts of a product until an operator or the vendor acts, or
+// until other pools have released seats.
 func Stopped(x apiv1.Pool) []Warning {
 	for _, p := range ProductsOf(x) {
 		if x.State == apiv1.PoolStateActive && slices.Contains([]string{"promised", "not_granted", "share", "overdrawn"}, p.NoneFree) {
 			return []Warning{{
-				fmt.Sprintf("pool %s gives out no %s: %s", x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
-				"Make the contract's other pools smaller, or ask the vendor for more.",
+				fmt.Sprintf("pool %s can't grant seats of %s: %s", x.Definition.Name, p.Name, WhyNoneFree(p.ProductUse)),
+				"Make the contract's other pools smaller, or ask the vendor for more seats.",
 			}}
 		}
 	}
@@ -109,14 +140,15 @@ func Losses(all []apiv1.PoolLoss) (lines []string) {
 		case !x.Stops:
 			rest = append(rest, Joined(": ", fmt.Sprintf("Pool %s will shrink for %s%s to %s", x.Pool, x.Product, when, has), why)+".")
 		case x.To < x.From:
-			lines = append(lines, Joined(": ", fmt.Sprintf("Pool %s will stop giving out %s%s", x.Pool, cmp.Or(x.Product, "seats"), when), why)+". It will have "+has+".")
+			stops := fmt.Sprintf("Pool %s will stop granting %s%s", x.Pool, cmp.Or(x.Product, "seats"), when)
+			lines = append(lines, Joined(": ", stops, why)+". It will have "+has+".")
 		default:
-			lines = append(lines, fmt.Sprintf("Pool %s will stop giving out %s%s: %s.", x.Pool, x.Product, when, why))
+			lines = append(lines, fmt.Sprintf("Pool %s will stop granting %s%s: %s.", x.Pool, x.Product, when, why))
 		}
 	}
 	lines = append(lines, rest...)
 	if slices.ContainsFunc(all, func(x apiv1.PoolLoss) bool { return x.Used > 0 && x.Stops && x.Why != "ended" }) {
-		lines = append(lines, "Nobody loses a seat at once. New ones are given out when enough have come back.")
+		lines = append(lines, "Nobody loses a seat at once. Checkouts resume when enough seats have been checked in.")
 	}
 	return lines
 }
@@ -140,7 +172,7 @@ func WhyPoolGivesNone(x apiv1.Pool) string {
 		case own == "":
 			return ""
 		case why != "" && why != own:
-			return "it differs by product"
+			return "the reason differs by product"
 		default:
 			why = own
 		}

@@ -27,10 +27,10 @@ func Amount(x apiv1.Pool, n uint64) string {
 // PoolContracts are the columns of a pool's contract.
 var PoolContracts = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
-	{"gives", inList, "Gives", func(x apiv1.PoolContract) any { return byProduct(x.Allotted) }},
-	{"used", inList, "In use", func(x apiv1.PoolContract) any { return byProduct(x.Used) }},
+	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return byProduct(x.Allotted) }},
+	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return byProduct(x.Used) }},
 	{"start", inList, "Start", func(x apiv1.PoolContract) any { return Code{When(x.Start), FirstDay(x.Start)} }},
-	{"ends", inList, "Runs until", func(x apiv1.PoolContract) any { return Code{When(x.Ends), termOf(x)} }},
+	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any { return Code{When(x.Ends), termOf(x)} }},
 }
 
 func termOf(x apiv1.PoolContract) string { return WithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends) }
@@ -65,8 +65,9 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	}
 	small := func(what string, n uint64, product PoolProduct) []Warning {
 		return []Warning{{
-			fmt.Sprintf("pool %s counts units: %s is %s, but a seat of %s takes %d", x.Definition.Name, what, Count(n, "unit"), product.Name, product.Cost),
-			"Write the pool's size, caps, reservations and limits in units.",
+			fmt.Sprintf("pool %s counts units: %s is %s, but a seat of %s takes %d",
+				x.Definition.Name, what, Count(n, "unit"), product.Name, product.Cost),
+			"Set the pool's size, caps, reservations and limits in units, not in seats.",
 		}}
 	}
 	products := ProductsOf(x)
@@ -101,8 +102,9 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 			until = termOf(x.Supply.Contracts[i])
 		}
 		list = append(list, Warning{
-			fmt.Sprintf("pool %s shrinks from %d to %d of %s after contract %s, which runs until %s", name, s.From, s.To, s.Product, s.Contract, until),
-			"Ask the vendor to renew it, or add another contract to the pool.",
+			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
+				name, s.From, Count(s.To, Measure(x)), s.Product, s.Contract, until),
+			"Ask the vendor to renew the contract, or add another contract to the pool.",
 		})
 	}
 	open := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool { return !now.Before(c.Ends) })
@@ -110,13 +112,15 @@ func supplyWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
 	for _, c := range open {
 		if len(c.Unlike) > 0 {
 			list = append(list, Warning{
-				fmt.Sprintf("pool %s takes no %s of contract %s, where a seat means something else", name, strings.Join(c.Unlike, ", "), c.Contract),
-				"Take the contract out of the pool, and give it its own.",
+				fmt.Sprintf("pool %s gets no seats of %s from contract %s, because that contract defines a seat differently",
+					name, strings.Join(c.Unlike, ", "), c.Contract),
+				"Remove the contract from the pool, and create a separate pool for it.",
 			})
 		}
 		if proven && !c.Proven {
 			list = append(list, Warning{
-				fmt.Sprintf("pool %s can prove some seats, but not those of contract %s, so the vendor's programs may refuse them", name, c.Contract),
+				fmt.Sprintf("pool %s has no proof for the seats of contract %s, unlike its other seats, "+
+					"so the vendor's programs may reject them", name, c.Contract),
 				"Ask the vendor to sign that contract for this cluster.",
 			})
 		}
@@ -162,7 +166,7 @@ func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDe
 	rest := slices.DeleteFunc(slices.Clone(all), func(key string) bool { return key == contract || strings.HasSuffix(key, ":"+contract) })
 	switch len(rest) {
 	case len(all):
-		return d, fmt.Errorf("pool %s has no contract %.80q, but %s", d.Name, contract, strings.Join(all, ", "))
+		return d, fmt.Errorf("pool %s has no contract %.80q; it has %s", d.Name, contract, strings.Join(all, ", "))
 	case 0:
 		return d, fmt.Errorf("%s is the only contract of pool %s; add another first, or delete the pool", contract, d.Name)
 	}

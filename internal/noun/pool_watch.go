@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// StaleServers has one warning for each watched server that has stale pools, since it can have hundreds (rule O5). An
+// StaleServers has one warning for each monitored server that has stale pools, since it can have hundreds (rule O5). An
 // operator who has stopped a pool knows of it.
 func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	stale := map[string][]string{}
@@ -17,8 +17,10 @@ func StaleServers(pools []apiv1.Pool) (list []Warning) {
 	}
 	for _, server := range sorted(stale) {
 		list = append(list, Warning{
-			fmt.Sprintf("server %s has %s, where jobs get no seats: %s", server, Count(len(stale[server]), "stale pool"), Some(stale[server])),
-			"Check that server, and the job that observes it. If a feature is gone for good, delete its pool.",
+			fmt.Sprintf("monitored server %s has %s, where jobs get no seats: %s",
+				server, Count(len(stale[server]), "stale pool"), Some(stale[server])),
+			"Check the monitored server and the job that reports its status. " +
+				"If the server no longer has a feature, delete that feature's pool.",
 		})
 	}
 	return list

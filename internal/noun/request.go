@@ -11,7 +11,7 @@ type request = apiv1.LicenseRequest
 // Requests are the columns of a request to the vendor.
 var Requests = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return Number(x.ID) }},
-	{"", inConsole, "Asked for", func(x request) any { return Wish(x) }},
+	{"", inConsole, "Requested", func(x request) any { return Wish(x) }},
 	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
 	{"area", inBoth, "", func(x request) any { return only(x.Product == "", x.Area) }},
 	{"product", inDetails, "", func(x request) any { return x.Product }},

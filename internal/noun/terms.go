@@ -20,7 +20,9 @@ func TermsOf(t signed.Terms) *apiv1.Terms {
 	return out
 }
 
-var seatKinds = map[signed.SeatKind]string{signed.SeatPersonMachine: "person on a machine", signed.SeatPerson: "person", signed.SeatMachine: "machine"}
+var seatKinds = map[signed.SeatKind]string{
+	signed.SeatPersonMachine: "user on a host", signed.SeatPerson: "user", signed.SeatMachine: "host",
+}
 
 // Terms says under which conditions a product is sold, one to a line. t may be nil.
 func Terms(product string, t *apiv1.Terms) (lines []string) {
@@ -33,23 +35,23 @@ func Terms(product string, t *apiv1.Terms) (lines []string) {
 		say("each %s takes one seat of %s, with %s", seatKinds[signed.SeatKind(t.Seat)], product, sessions)
 	}
 	if t.Uses != "" {
-		say("a seat of %s costs %d of %s", product, t.Cost, t.Uses)
+		say("a seat of %s costs %s of %s", product, Count(t.Cost, "unit"), t.Uses)
 	}
 	if t.IdleMinutes > 0 {
-		say("a seat of %s can be taken back after %s idle at the earliest", product, Count(t.IdleMinutes, "minute"))
+		say("an idle seat of %s can be released after %s at the earliest", product, Count(t.IdleMinutes, "minute"))
 	}
 	switch {
 	case t.BorrowDays == nil:
 	case *t.BorrowDays == 0:
 		say("%s can't be borrowed", product)
 	case t.Moves != nil:
-		say("%s can be borrowed for at most %s, locked to a machine, with %s in 12 months",
+		say("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
 			product, Count(*t.BorrowDays, "day"), Count(*t.Moves, "move"))
 	default:
 		say("%s can be borrowed for at most %s, and %s returned early", product, Count(*t.BorrowDays, "day"), either(t.EarlyReturn, "can be", "can't be"))
 	}
 	if len(t.Values) > 0 {
-		say("%s has the values %s", product, Values(t.Values))
+		say("%s has the custom values %s", product, Values(t.Values))
 	}
 	return lines
 }
@@ -82,18 +84,22 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 // Dropped warns that loading a contract replaces revisions that were waiting (rule C3).
 func Dropped(c apiv1.Contract) (lines []string) {
 	for _, revision := range c.Dropped {
-		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which was waiting for its start. If you bought both, ask the vendor to sign that renewal again with a higher number.", c.Revision, revision))
+		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which had not started yet. "+
+			"If you bought both, ask the vendor to sign the replaced one again with a higher revision number.",
+			c.Revision, revision))
 	}
 	return lines
 }
 
-// DroppedWithKey tells which renewals went with a revoked key.
+// DroppedWithKey says which future revisions were dropped because their key was revoked.
 func DroppedWithKey(x apiv1.VendorKeyChange) (lines []string) {
 	if x.Dropped == nil {
 		return nil
 	}
 	for _, d := range *x.Dropped {
-		lines = append(lines, fmt.Sprintf("Contract %s loses revision %d, which that key signed and which was waiting for its start. If it is genuine, the vendor signs it again with a higher number.", d.Contract, d.Revision))
+		lines = append(lines, fmt.Sprintf("Contract %s loses revision %d, which was signed with that key and "+
+			"had not started yet. If the revision is genuine, ask the vendor to sign it again with a higher number.",
+			d.Contract, d.Revision))
 	}
 	return lines
 }

@@ -13,43 +13,43 @@ type ticket = apiv1.Ticket
 var Tickets = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
-	{"position", inBoth, "Place", func(x ticket) any { return Position(x) }},
-	{"", inConsole, "Person", func(x ticket) any { return Person(x.User) }},
-	{"head start", inDetails, "", headStart},
-	{"ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
+	{"position", inBoth, "Position", func(x ticket) any { return Position(x) }},
+	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
+	{"head start|priority", inDetails, "", headStart},
+	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
 	{"estimated wait", inBoth, "", func(x ticket) any { return Estimate(x) }},
 	{"state", inList, "", func(x ticket) any { return x.State }},
 	{"pool", inDetails, "", func(x ticket) any {
-		return x.Pool + either(x.AnyPool && x.State == apiv1.TicketStateWaiting, ", or any other that has the seats first", "")
+		return x.Pool + either(x.AnyPool && x.State == apiv1.TicketStateWaiting, ", or whichever pool has free seats first", "")
 	}},
 	{"product", inBoth, "", func(x ticket) any { return x.Product }},
 	{"user", inBoth, "", func(x ticket) any { return x.User }},
-	{"client", inBoth, "", func(x ticket) any { return x.Client }},
+	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return x.Count }},
 	{"count", inList, "", func(x ticket) any { return withCost(Number(x.Count), x.Units) }},
 	{"units", inDetails, "", func(x ticket) any { return only(x.Units != 0, x.Units) }},
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
 	{"", inConsole, "Product", func(x ticket) any { return askedBy(x) }},
 	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
-	{"ends", inBoth | wide, "", func(x ticket) any { return x.Ends }},
+	{"ends|expires", inBoth | wide, "", func(x ticket) any { return x.Ends }},
 	{"", inConsole, "Expected", expected},
 	{"seat", inBoth | ifUsed, "", func(x ticket) any { return x.Seat }},
 	{"out of service", inDetails, "", func(x ticket) any { return x.OutOfService }},
 	{"job", inBoth | ifUsed, "", func(x ticket) any { return x.Job }},
-	{"head start", inList | ifUsed, "", headStart},
+	{"head start|priority", inList | ifUsed, "", headStart},
 }
 
 func headStart(x ticket) any { return only(x.HeadStart != 0, Number(uint64(x.HeadStart))+" s") }
 
 func askedBy(x ticket) string {
 	asked := withSeat(withCost(Held(x.Product, x.Project, x.Count), x.Units), x.Seat, x.Job)
-	return asked + either(x.HeadStart == 0, "", ", with a head start of "+Lasting(time.Duration(x.HeadStart)*time.Second))
+	return asked + either(x.HeadStart == 0, "", ", with a priority of "+Lasting(time.Duration(x.HeadStart)*time.Second))
 }
 
 // MyTickets are the columns of a ticket for the person who waits.
 var MyTickets = Table[ticket]{
 	{"", inConsole, "Program", func(x ticket) any { return askedBy(x) }},
-	{"", inConsole, "Your place", func(x ticket) any { return Position(x) }},
+	{"", inConsole, "Your position", func(x ticket) any { return Position(x) }},
 	{"", inConsole, "Expected", expected},
 }
 

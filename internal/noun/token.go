@@ -12,18 +12,18 @@ type token = apiv1.Token
 var Tokens = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},
-	{"", inConsole, "In the audit trail", func(x token) any { return "token-" + Number(x.ID) }},
+	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + Number(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
-	{"scope", inBoth, "Only for", func(x token) any { return Scope(x) }},
+	{"scope", inBoth, "Scope", func(x token) any { return Scope(x) }},
 	{"state", inBoth, "", func(x token) any { return either(x.Revoked != nil, "revoked", string(x.State)) }},
 	{"created", inBoth | wide, "", func(x token) any { return x.Created }},
-	{"expires", inBoth, "Ends", func(x token) any { return or(x.Expires, Never) }},
-	{"used", inBoth | wide, "Last used", func(x token) any { return or(x.Used, "not yet") }},
-	{"maker", inBoth | wide, "", func(x token) any { return x.Maker }},
+	{"expires", inBoth, "Expires", func(x token) any { return or(x.Expires, Never) }},
+	{"used|last used", inBoth | wide, "Last used", func(x token) any { return or(x.Used, "not yet") }},
+	{"maker|created by", inBoth | wide, "", func(x token) any { return x.Maker }},
 	{"leases", inDetails, "", func(x token) any { return only(x.MaxLeases != 0, Number(x.Leases)+" of "+Number(x.MaxLeases)) }},
 	{"tickets", inDetails, "", func(x token) any { return only(x.MaxTickets != 0, Number(x.Tickets)+" of "+Number(x.MaxTickets)) }},
 	{"priority", inDetails, "", func(x token) any {
-		return only(x.MaxHeadStart != 0, "a head start of up to "+Number(uint64(x.MaxHeadStart))+" s")
+		return only(x.MaxHeadStart != 0, "up to "+Number(uint64(x.MaxHeadStart))+" s")
 	}},
 }
 

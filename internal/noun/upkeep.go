@@ -24,10 +24,18 @@ const rollbackNews = 30 * 24 * time.Hour
 func Safeguards(members []apiv1.Member, now time.Time) (lines []Upkeep) {
 	for _, m := range members {
 		if s := m.Safeguards; s != nil && s.BackupFault != "" {
-			lines = append(lines, Upkeep{"backups", fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault), "Look at its backup.dir. It tries again every hour."})
+			lines = append(lines, Upkeep{
+				"backups",
+				fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault),
+				"Check the node's backup.dir. The node retries every hour.",
+			})
 		}
 		if s := m.Safeguards; s != nil && s.CopyFault != "" {
-			lines = append(lines, Upkeep{"backups", fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault), "Check that the node's user can reach and write that place. It tries again every minute."})
+			lines = append(lines, Upkeep{
+				"backups",
+				fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault),
+				"Check that the node's user can reach and write to the destination. The node retries every minute.",
+			})
 		}
 	}
 	for _, line := range []Upkeep{lastBackup(members, now), lastCopy(members, now), recoveryFile(members)} {
@@ -63,7 +71,7 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	case every == 0:
 		return Upkeep{Check: "backups", What: "no node writes backups: backup.every is 0s"}
 	case m == nil:
-		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after its start"}
+		return Upkeep{Check: "backups", What: "there is no backup yet; a node writes its first one a minute after it starts"}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	line := Upkeep{Check: "backups", What: fmt.Sprintf("the newest backup is %s old, on %s", Span(age.Round(time.Second)), m.ID)}
@@ -73,21 +81,23 @@ func lastBackup(members []apiv1.Member, now time.Time) Upkeep {
 	return line
 }
 
-const noRecoveryFile = "no node that answers knows of a recovery file; without one, the cluster's keys are lost with its machines"
+const noRecoveryFile = "no reachable node has a record of a recovery file; " +
+	"without one, losing the cluster's machines also loses its keys"
 
 // NotSetUp names the safeguards that were never set up. They are for the checks of the cluster: the console's overview
 // would show them for ever to people who can't change a server.
 func NotSetUp(members []apiv1.Member) (lines []Upkeep) {
 	if anyHas(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 }) && !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
 		lines = append(lines, Upkeep{
-			"backups", "no node that answers copies its backups elsewhere, so they are lost with the machines",
+			"backups", "no reachable node copies its backups elsewhere, so losing the machines also loses the backups",
 			"Set `backup.copy_dir` or `backup.copy_command` in the configuration of a node, and reload it.",
 		})
 	}
 	if recoveryFile(members).What == "" && anyHas(members, func(s *apiv1.Safeguards) bool { return !s.HasAuthority }) {
 		lines = append(lines, Upkeep{
 			"recovery", noRecoveryFile,
-			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. If the cluster is from before `licet init`, `licet cluster convert` does that and more.",
+			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
+				"If the cluster was installed without `licet init`, run `licet cluster convert`, which also writes the file.",
 		})
 	}
 	return lines
@@ -104,12 +114,13 @@ func lastCopy(members []apiv1.Member, now time.Time) Upkeep {
 	case !anyHas(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
 		return Upkeep{}
 	case m == nil:
-		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node does that as soon as it has written one"}
+		return Upkeep{Check: "backups", What: "no backup has been copied yet; a node copies each backup as soon as it has written it"}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Copy))
-	line := Upkeep{Check: "backups", What: fmt.Sprintf("the last copy left %s %s ago, at %s", m.ID, Span(age.Round(time.Second)), When(*m.Safeguards.Copy))}
+	line := Upkeep{Check: "backups", What: fmt.Sprintf("%s last copied a backup %s ago, at %s",
+		m.ID, Span(age.Round(time.Second)), When(*m.Safeguards.Copy))}
 	if age.Seconds() > 2*float64(m.Safeguards.BackupEverySeconds) {
-		line.Next = "Look for `backup` in that node's log, and check that the share or the command doesn't hang."
+		line.Next = "Look for `backup` in that node's log, and check that the network share or the copy command is not hanging."
 	}
 	return line
 }
@@ -129,7 +140,7 @@ func recoveryFile(members []apiv1.Member) Upkeep {
 	return Upkeep{}
 }
 
-// Rollback says whether the last upgrade can be undone, or what closed the way back. It is empty if
+// Rollback says whether the last upgrade can be rolled back, or why not. It is empty if
 // there is no recent upgrade.
 func Rollback(members []apiv1.Member, now time.Time) string {
 	var open, closed *apiv1.Rollback
@@ -146,7 +157,8 @@ func Rollback(members []apiv1.Member, now time.Time) string {
 	case closed != nil && now.Sub(*closed.Closed) < rollbackNews:
 		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.", closed.Version, When(*closed.Closed), closed.ClosedBy)
 	case closed == nil && open != nil:
-		return fmt.Sprintf("The upgrade from version %s can still be undone. That ends with the first command that it does not know, and a day after the last node's upgrade at the latest.", open.Version)
+		return fmt.Sprintf("You can still roll back to version %s, until the cluster uses a feature that this older "+
+			"version lacks, and at most until a day after the last node's upgrade.", open.Version)
 	}
 	return ""
 }

@@ -12,9 +12,9 @@ type vendor = apiv1.Vendor
 // Vendors are the columns of a vendor.
 var Vendors = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
-	{"admitted", inList, "Admitted", func(x vendor) any { return or(x.Admitted, "with the cluster") }},
+	{"admitted|added", inList, "Added", func(x vendor) any { return or(x.Admitted, "with the cluster") }},
 	{"removed", inList, "Removed", func(x vendor) any { return or(x.Removed, "") }},
-	{"keys in force", inList, "Keys in force", func(x vendor) any { return x.Keys }},
+	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
 }
 
 // SignedUsage is the file for the vendor, which `licet verify` checks.
@@ -25,8 +25,10 @@ func SignedUsage(u apiv1.ContractUsage) []byte {
 // VendorChange says how a vendor stands after a change.
 func VendorChange(x apiv1.Vendor) string {
 	if x.Removed != nil {
-		return fmt.Sprintf("Vendor %s is removed, with %s and %s.", x.Name, Count(x.Contracts, "contract"), Count(x.Tokens, "token"))
+		return fmt.Sprintf("Vendor %s is removed, along with %s and %s.",
+			x.Name, Count(x.Contracts, "contract"), Count(x.Tokens, "token"))
 	}
-	return fmt.Sprintf("The cluster accepts contracts of vendor %s, signed with key %s.", x.Name, strings.Join(x.Keys, " or ")) +
-		either(x.Contracts == 0, "", " It is back with "+Count(x.Contracts, "contract")+".")
+	return fmt.Sprintf("The cluster accepts contracts from vendor %s that are signed with key %s.",
+		x.Name, strings.Join(x.Keys, " or ")) +
+		either(x.Contracts == 0, "", " The vendor is restored with "+Count(x.Contracts, "contract")+".")
 }

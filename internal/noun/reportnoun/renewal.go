@@ -18,18 +18,18 @@ type (
 	charge   = report.Charge
 )
 
-// Verdicts are the columns of the report verdict.
+// Verdicts are the columns of the recommendation.
 var Verdicts = table([]column[verdict]{
 	{"product", inList, "", func(x verdict) any { return Judged(x) }},
-	{"advice", inList, "", func(x verdict) any { return x.Advice }},
+	{"advice|action", inList, "", func(x verdict) any { return x.Advice }},
 	{"seats", inList, "", func(x verdict) any { return x.Seats }},
 	{"peak", inList, "", func(x verdict) any { return x.Peak }},
 	{"buy", inList, "", func(x verdict) any { return x.Buy }},
 	{"move", inList, "", func(x verdict) any { return Moves(x.Moves) }},
-	{"verdict", inList, "", func(x verdict) any { return x.Sentence }},
-	{"sure", inList, "", func(x verdict) any { return x.Sure }},
+	{"verdict|recommendation", inList, "", func(x verdict) any { return x.Sentence }},
+	{"sure|certainty", inList, "", func(x verdict) any { return x.Sure }},
 	{"why", inList, "", func(x verdict) any { return strings.Join(append(PoolWords(x), x.Why), " ") }},
-	{"drop", inList, "", func(x verdict) any { return x.Drop }},
+	{"drop|give up", inList, "", func(x verdict) any { return x.Drop }},
 	{"unused", inList, "", func(x verdict) any { return x.Unused }},
 	{"price", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Price)) }},
 	{"cost", inList | ifUsed, "", func(x verdict) any { return only(x.Price > 0, exact(x.Cost)) }},
@@ -50,14 +50,17 @@ func PoolWords(x report.Verdict) (lines []string) {
 	return lines
 }
 
-// PoolSentence says how often a pool was full, and what its seats come to.
+// PoolSentence says how often a pool was full, and how long users would wait with its seats.
 func PoolSentence(x report.PoolVerdict) string {
-	return fmt.Sprintf("Pool %s %s. %s", x.Pool, either(x.FullDays == 0, "never reached its size", "was full on "+noun.Count(x.FullDays, "day")), x.Why)
+	full := either(x.FullDays == 0, "never had all its seats in use", "was full on "+noun.Count(x.FullDays, "day"))
+	return fmt.Sprintf("Pool %s %s. %s", x.Pool, full, x.Why)
 }
 
-// Aim says what verdicts aim at.
+// Aim states the target of the recommendations.
 func Aim(t report.Target) string {
-	return fmt.Sprintf("The target: at most %d in 1,000 needs get no seat within ten minutes, and jobs wait %s at most on average.", t.MissedPerThousand, noun.Count(t.JobWaitMinutes, "minute"))
+	return fmt.Sprintf("The target is that at most %g %% of requests wait for more than 10 minutes, "+
+		"and that jobs wait for at most %s on average.",
+		float64(t.MissedPerThousand)/10, noun.Count(t.JobWaitMinutes, "minute"))
 }
 
 var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
@@ -66,7 +69,7 @@ var pricePattern = lazy.Regexp(`^(\d{1,9})(?:[.,](\d\d?))?$`)
 func Cents(typed string) (uint64, error) {
 	found := pricePattern().FindStringSubmatch(strings.Join(strings.Fields(typed), ""))
 	if found == nil {
-		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a separator of thousands", typed)
+		return 0, fmt.Errorf("%.40q is not a price such as 4200 or 4200.50, without a currency or a thousands separator", typed)
 	}
 	return strconv.ParseUint(found[1]+(found[2] + "00")[:2], 10, 64)
 }
@@ -75,7 +78,7 @@ func Cents(typed string) (uint64, error) {
 var Prices = table([]column[apiv1.Price]{
 	{"product", inList, "", func(x apiv1.Price) any { return x.Product }},
 	{"vendor", inList, "", func(x apiv1.Price) any { return x.Vendor }},
-	{"a year", inList, "", func(x apiv1.Price) any { return exact(float64(x.Cents) / 100) }},
+	{"a year|price per year", inList, "", func(x apiv1.Price) any { return exact(float64(x.Cents) / 100) }},
 	{"currency", inList, "", func(x apiv1.Price) any { return x.Currency }},
 })
 
@@ -86,7 +89,7 @@ func Judged(x report.Verdict) string { return noun.Joined(" of ", x.Product, x.V
 func Moves(list []report.Transfer) string {
 	parts := make([]string, len(list))
 	for i, x := range list {
-		parts[i] = fmt.Sprintf("%d from %s to %s", x.Seats, cmp.Or(x.From, "the contract's free seats"), x.To)
+		parts[i] = fmt.Sprintf("%d from %s to %s", x.Seats, cmp.Or(x.From, "the contract's unallocated seats"), x.To)
 	}
 	return strings.Join(parts, ", ")
 }
@@ -135,7 +138,8 @@ func Curves(list []report.Verdict) (header []string, rows [][]string) {
 	for _, x := range list {
 		for _, pool := range x.Pools {
 			for _, point := range cmp.Or(pool.Trial, new(report.Trial)).Curve {
-				points, whose = append(points, point), append(whose, []string{Judged(x), pool.Pool, Mark(pool, point)})
+				points = append(points, point)
+				whose = append(whose, []string{Judged(x), pool.Pool, mark(pool, point, "advised"), Mark(pool, point)})
 			}
 		}
 	}
@@ -143,10 +147,12 @@ func Curves(list []report.Verdict) (header []string, rows [][]string) {
 	for i := range rows {
 		rows[i] = append(whose[i], rows[i]...)
 	}
-	return append([]string{"PRODUCT", "POOL", "POINT"}, header...), rows
+	return append([]string{"PRODUCT", "POOL", "POINT|", "|SCENARIO"}, header...), rows
 }
 
 // Mark names the points of a curve that matter.
-func Mark(pool report.PoolVerdict, x report.Scenario) string {
-	return noun.Joined(", ", either(x.More == 0, "today", ""), either(x.More == pool.Change(), "advised", ""))
+func Mark(pool report.PoolVerdict, x report.Scenario) string { return mark(pool, x, "recommended") }
+
+func mark(pool report.PoolVerdict, x report.Scenario, recommended string) string {
+	return noun.Joined(", ", either(x.More == 0, "today", ""), either(x.More == pool.Change(), recommended, ""))
 }
