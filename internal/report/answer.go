@@ -69,10 +69,10 @@ func (s Source) Answer(q Question) (*Answer, error) {
 		r.noteWatched()
 	}
 	if err == nil && q.Pool != "" && !r.found {
-		r.note("there was no pool %s in this time", q.Pool)
+		r.note("there was no pool %s in this period", q.Pool)
 	}
 	if _, known := errors.AsType[*Fault](err); err != nil && !known {
-		err = faultf(Unreadable, "licet could not read the trail: %v", err)
+		err = faultf(Unreadable, "licet could not read the audit trail: %v", err)
 	}
 	return &r.Answer, cmp.Or(r.stopped, r.keepApart(err))
 }
@@ -166,15 +166,16 @@ func (r *reading) whatIf() error {
 	for _, n := range withZero(d.withWholeSeats(r.q.More)) {
 		switch x, err := d.WhatIf(n, r.Until); {
 		case errors.Is(err, ErrNoPool):
-			return faultf(NoPool, "the trail has no pool %s", r.q.Pool)
+			return faultf(NoPool, "the audit trail has no record of pool %s", r.q.Pool)
 		case err != nil:
-			return faultf(NoReplay, "licet could not replay the demand: %v", err)
+			return faultf(NoReplay, "licet could not simulate the demand: %v", err)
 		default:
 			r.Scenarios = append(r.Scenarios, x)
 		}
 	}
 	if compared(r.Scenarios); d.pool.Watch != nil {
-		r.note("this is only an estimate: the other server lets people pass the queue and use its reserved seats, and a replay does not")
+		r.note("this is only an estimate: the monitored server lets users skip the queue and use its reserved seats, " +
+			"which the simulation does not")
 	}
 	return nil
 }

@@ -85,7 +85,7 @@ func TestReportBeginsWithASave(t *testing.T) {
 func TestReportBeginsLaterWhereHistoryIsGone(t *testing.T) {
 	r := record(t, 16<<10)
 	r.hours(20, true)
-	if a := r.usage(epoch); a.From.Sub(epoch) < 10*time.Hour || !strings.Contains(fmt.Sprint(a.Notes), "nothing before "+a.From.Format(time.RFC3339)) {
+	if a := r.usage(epoch); a.From.Sub(epoch) < 10*time.Hour || !strings.Contains(fmt.Sprint(a.Notes), "no data before "+a.From.Format(time.RFC3339)) {
 		t.Errorf("from %s; %q", a.From, a.Notes)
 	}
 }
@@ -95,7 +95,7 @@ func TestReportLeavesOutAGap(t *testing.T) {
 	r.hours(3, true)
 	r.hours(5, false)
 	r.hours(3, true)
-	if a := r.usage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that time out") {
+	if a := r.usage(epoch); len(a.Points) != 5 || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
 		t.Errorf("%+v", a)
 	}
 }

@@ -53,11 +53,12 @@ func (r *reading) seatHours() error {
 		return faultf(TooLong, "the report is too long: it would have %d rows; %d is the limit", len(b.ms), MaxPoints)
 	}
 	if b.named && b.hidden {
-		r.note("people have a pseudonym for their older hours and a name for their recent ones; ask for names to add them up")
+		r.note("users appear under a pseudonym for their older usage and under their name for recent usage; " +
+			"ask for names to get one total for each user")
 	}
 	rates, err := r.rates()
 	if r.Charges = b.charges(rates); len(r.Charges) == 0 && r.q.Product != "" {
-		r.note("nobody used a product %s in this time", r.q.Product)
+		r.note("nobody used the product %s in this period", r.q.Product)
 	}
 	return err
 }

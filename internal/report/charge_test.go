@@ -179,7 +179,7 @@ func TestSeatHoursLeaveOutAGap(t *testing.T) {
 	if err := report.KeepSheets(r.source()); err != nil {
 		t.Fatal(err)
 	}
-	if got, a := charged(t, r.source(), "user", report.Span{}); got != want || !strings.Contains(fmt.Sprint(a.Notes), "leaves that time out") {
+	if got, a := charged(t, r.source(), "user", report.Span{}); got != want || !strings.Contains(fmt.Sprint(a.Notes), "leaves that period out") {
 		t.Errorf("%s, want %s; %q", got, want, a.Notes)
 	}
 }

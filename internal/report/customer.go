@@ -70,17 +70,34 @@ func (r *reading) forHost(words string) string {
 	return words
 }
 
-// wording returns a remark's text. That counts everybody's rows, so a customer learns only its times.
+// storedWords rewords remarks. The files of statistics store their texts, and equal texts identify a remark, so the
+// stored wording must stay as the releases wrote it.
+var storedWords = strings.NewReplacer(
+	"the trail begins with row ", "the audit trail begins with entry ",
+	"seats that were taken before are", "seats that were checked out earlier are",
+	"the report knows nothing before", "the report has no data before",
+	"this node has no rows", "this node has no audit entries",
+	"this node has no figures", "this node has no statistics",
+	" rows are missing", " audit entries are missing",
+	"row ", "audit entry ",
+	"so seats are unknown", "so usage is unknown",
+	"leaves that time out", "leaves that period out",
+	"seats that were out then", "seats that were in use then",
+	"what happened at a later time before that counts for that moment",
+	"earlier events with a later timestamp count as having happened at that moment",
+)
+
+// wording returns a remark's text. The text counts the audit entries of all customers, so a customer gets only its times.
 func (r *reading) wording(x remark) string {
 	switch {
 	case r.source.own == nil:
-		return x.Text
+		return storedWords.Replace(x.Text)
 	case x.Gap:
-		return fmt.Sprintf("history is missing from %s to %s; the report leaves that time out", moment(x.From), moment(x.To))
+		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out", moment(x.From), moment(x.To))
 	case x.From.IsZero():
-		return "the report knows nothing before " + moment(r.From) + ", and may lack seats that were taken earlier"
+		return "the report has no data before " + moment(r.From) + ", and may miss seats that were checked out earlier"
 	}
-	return "history has a break at " + moment(x.From) + ", such as a restored backup, so figures after it may be inexact"
+	return "history has a break at " + moment(x.From) + ", such as a restored backup, so later statistics may be inexact"
 }
 
 // keepApart takes out of a customer's report what tells of the others.
@@ -90,7 +107,7 @@ func (r *reading) keepApart(err error) error {
 	}
 	r.Rows = 0
 	if fault, ok := errors.AsType[*Fault](err); ok && fault.Code == Unreadable {
-		return faultf(Unreadable, "licet could not read the trail; an operator who asks for this report is told why")
+		return faultf(Unreadable, "licet could not read the audit trail; an operator can run this report to see why")
 	}
 	return err
 }

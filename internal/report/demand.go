@@ -247,7 +247,7 @@ func (d *Demand) about(a *attempt) bool {
 // settle works out what is only known after the last event.
 func (d *Demand) settle() error {
 	if d.requests > MaxNeeds {
-		return faultf(TooLong, "pool %s has more than %d requests in this time", d.Pool, MaxNeeds)
+		return faultf(TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxNeeds)
 	}
 	if !d.settled {
 		d.needs = slices.DeleteFunc(d.needs, func(n *need) bool { return n.moved })

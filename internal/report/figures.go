@@ -86,7 +86,7 @@ func (f *Figures) Update(v *fsm.View, last uint64, setbacks fsm.ClockSetbacks, y
 	if err != nil {
 		f.rows = nil
 		f.row.Store(0)
-		return fmt.Errorf("the hourly figures: %w", err)
+		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
 }

@@ -402,7 +402,7 @@ func TestFiguresOfAReplacedNode(t *testing.T) {
 		fresh.upkeep()
 	}
 	q := report.Question{Span: report.Span{Pool: "lab"}}
-	if a := answer(t, fresh.source(), q); len(a.Points) != 1 || a.Points[0].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "knows nothing before") {
+	if a := answer(t, fresh.source(), q); len(a.Points) != 1 || a.Points[0].Peak != 2 || !strings.Contains(fmt.Sprint(a.Notes), "has no data before") {
 		t.Errorf("%+v", a)
 	}
 	to := filepath.Join(files.Dir, "figures")
@@ -498,7 +498,7 @@ func TestFoldingChangesNoReport(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	a := answer(t, n.rowsAlone(), report.Question{Kind: "holders", Span: report.Span{To: epoch.Add(3 * time.Hour)}})
-	if len(a.Holders) != 1 || !strings.Contains(fmt.Sprint(a.Notes), "later sign") {
+	if len(a.Holders) != 1 || !strings.Contains(fmt.Sprint(a.Notes), "renewed later") {
 		t.Errorf("%+v", a)
 	}
 	live := n.rowsAlone()

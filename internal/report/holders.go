@@ -117,7 +117,7 @@ func (r *reading) hearHolders() {
 		}
 	}
 	if unsure {
-		r.note("the renewals of this time are folded, so holders may have given a later sign than the report shows")
+		r.note("the renewals of this period were compacted, so leases may have been renewed later than the report shows")
 	}
 }
 

@@ -87,13 +87,14 @@ func (h *hourReader) day(date time.Time) error {
 	if errors.Is(err, errMixed) {
 		if !h.rowsTell(date) && !h.mixed {
 			h.mixed = true
-			h.note("the report leaves out days whose rows are gone%s; ask for each pool", h.forHost(" and whose sums include pools that you may not see"))
+			h.note("the report leaves out days whose audit entries were deleted%s; run it for each pool separately",
+				h.forHost(" and whose totals include pools that you may not see"))
 		}
 		return nil
 	}
 	if err != nil {
 		if !h.rowsTell(date) {
-			h.note("the figures of %s can't be read%s", date.Format(time.DateOnly), h.forHost(": "+err.Error()))
+			h.note("the statistics of %s can't be read%s", date.Format(time.DateOnly), h.forHost(": "+err.Error()))
 		}
 		return nil
 	}
@@ -114,7 +115,7 @@ func (h *hourReader) day(date time.Time) error {
 // usable is the part of a day that the report takes from its file. An hour that the report cuts is
 // counted again, if that is still possible.
 func (h *hourReader) usable(d *storedDay) (from, to time.Time) {
-	widened, canCut := "the rows of %s are gone, so the report counts that whole hour", h.canCount
+	widened, canCut := "the audit entries of %s were deleted, so the report counts that whole hour", h.canCount
 	if h.source.own != nil && h.source.State.HostsSeveral() {
 		// The rows are those of all customers.
 		widened, canCut = "the report counts the whole hour of %s", h.recent.has

@@ -126,7 +126,7 @@ func (l *Ledger) Take(w *fsm.Write) error {
 		return err
 	}
 	if w.WallMs < 0 || w.WallMs > latest {
-		return fmt.Errorf("row %d: its time is outside the years 1970 to 9900", w.Seq)
+		return fmt.Errorf("audit entry %d: its time is outside the years 1970 to 9900", w.Seq)
 	}
 	l.goTo(w)
 	if w.Kind == kindRestore {

@@ -31,7 +31,7 @@ func (r *reading) narrow() {
 	if len(pools) > 0 && r.q.Kind != "verdict" && r.q.Kind != "what-if" {
 		r.q.Product, r.units = "", units
 		r.only(func(p *fsmpb.Pool) bool { return pools[p.Name] })
-		r.note("the figures are units of %s, not seats", units)
+		r.note("the numbers are units of %s, not seats", units)
 	}
 }
 

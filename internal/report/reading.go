@@ -79,6 +79,7 @@ func (r *reading) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
+// remarkf adds a remark. Its text is stored, so change the wording in storedWords instead.
 func (r *reading) remarkf(from, to time.Time, format string, args ...any) {
 	r.remark(remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
 }
@@ -107,7 +108,8 @@ func (r *reading) noteRemarks() {
 	}
 	notes = slices.Compact(notes)
 	if r.Notes = append(notes, r.Notes...); len(notes) > maxNotes {
-		r.Notes = slices.Replace(r.Notes, maxNotes, len(notes), "the trail has further gaps, restored backups or setbacks")
+		r.Notes = slices.Replace(r.Notes, maxNotes, len(notes),
+			"the audit trail has more gaps, restored backups or clock corrections than are listed here")
 	}
 }
 
@@ -150,11 +152,12 @@ func (r *reading) begin(needed time.Time) error {
 	case err != nil:
 		return err
 	case first == nil:
-		return faultf(NoRows, "the trail has no rows")
+		return faultf(NoRows, "the audit trail is empty")
 	}
 	first = audit.Dated(first, r.source.Setbacks)
 	if r.over(timeOf(first.WallMs)) {
-		return faultf(NoRows, "the trail has no rows for this time; it begins at %s", moment(timeOf(first.WallMs)))
+		return faultf(NoRows, "the audit trail has no entries for this period; it begins at %s",
+			moment(timeOf(first.WallMs)))
 	}
 	r.From, r.after = later(r.q.From, timeOf(first.WallMs)), first.First()-1
 	if r.listSaves(); r.after > 0 {

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// ErrNoPool says that the trail does not say how the pool is set up.
-var ErrNoPool = errors.New("the trail does not say how the pool is set up")
+// ErrNoPool means that the audit trail does not contain the pool's definition.
+var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
 
 // Scenario is what would have become of the recorded demand with a number of seats.
 type Scenario struct {
@@ -108,7 +108,7 @@ func (d *Demand) replay(more int64, until time.Time, plain bool) (Scenario, erro
 	}
 	size := int64(d.seats()) + more //nolint:gosec // G115: a quantity is far below 2^63
 	if size < 1 {
-		return Scenario{}, fmt.Errorf("%+d seats would leave nothing of the %d", more, d.seats())
+		return Scenario{}, fmt.Errorf("a change of %+d would leave none of the %d seats", more, d.seats())
 	}
 	r := &replay{Demand: d, Scenario: Scenario{More: more, Size: uint64(size)}, until: until.UnixMilli()}
 	if len(d.needs) == 0 {

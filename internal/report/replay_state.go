@@ -57,7 +57,7 @@ func newStateDesk(r *replay, p *fsmpb.Pool) *stateDesk {
 		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
 	} {
 		if refusal := x.do(body).GetRefusal(); refusal != nil {
-			r.err = fmt.Errorf("with %+d seats, the pool would be refused: %s", r.More, fsm.Detail(refusal))
+			r.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s", r.More, fsm.Detail(refusal))
 		}
 	}
 	return x

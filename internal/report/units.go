@@ -58,7 +58,7 @@ func (r *reading) noteUnits() {
 		for _, x := range costs {
 			each = append(each, fmt.Sprint(x.Name, " ", x.N))
 		}
-		r.note("the figures of pool %s are units, not seats (a seat takes: %s)", name, strings.Join(each, ", "))
+		r.note("the numbers for pool %s are units, not seats (units per seat: %s)", name, strings.Join(each, ", "))
 	}
 }
 

@@ -53,7 +53,7 @@ func TestReportsOfUnits(t *testing.T) {
 	if i := slices.IndexFunc(a.Points, func(p report.Point) bool { return p.Product == "sim" }); i < 0 || a.Points[i].Peak != 84 {
 		t.Errorf("usage: %+v", a.Points)
 	}
-	if !slices.Contains(a.Notes, "the figures of pool cae are units, not seats (a seat takes: cad 21, sim 42)") {
+	if !slices.Contains(a.Notes, "the numbers for pool cae are units, not seats (units per seat: cad 21, sim 42)") {
 		t.Errorf("notes: %q", a.Notes)
 	}
 	a = r.answer(report.Question{Kind: "what-if", More: []int64{4, 5}, Span: report.Span{Pool: "cae", From: epoch}}, r.files.Last())

@@ -138,6 +138,8 @@ type poolUse struct {
 	shortHours []time.Time
 	// definition is nil unless rows were read for the verdict.
 	definition *fsmpb.PoolRecord
+	// within is how long a request may wait in the replay before it counts as unserved.
+	within time.Duration
 	// untried says why the demand was not replayed.
 	untried string
 	// best is the fewest further seats that meet the target.
@@ -152,7 +154,10 @@ type poolUse struct {
 }
 
 func newPoolUse(product string) *poolUse {
-	return &poolUse{PoolVerdict: PoolVerdict{Held: map[string]uint64{}}, product: product, untried: "the rows of that time are gone"}
+	return &poolUse{
+		PoolVerdict: PoolVerdict{Held: map[string]uint64{}}, product: product,
+		untried: "the audit trail no longer covers that period",
+	}
 }
 
 // Change is how many more seats the verdict advises for the pool, or fewer.
@@ -182,7 +187,7 @@ func (r *reading) verdict() error {
 		r.Verdicts = append(r.Verdicts, x)
 	}
 	if len(products) == 0 && r.q.Product != "" {
-		r.note("no pool had the product %s at the end of this time", r.q.Product)
+		r.note("no pool had the product %s at the end of this period", r.q.Product)
 	}
 	return nil
 }
@@ -261,7 +266,7 @@ func (r *reading) poolUses() (pools map[place]*poolUse, totals map[string]*daily
 	if r.scoped {
 		// The stored figures of a product include pools that this reader may not see.
 		levels = PerPoolProduct
-		r.note("the verdicts cover only your pools, and a product's peak is the sum of theirs")
+		r.note("the recommendations cover only your pools, and a product's peak is the sum of those pools' peaks")
 	}
 	err = r.part(Span{Product: r.q.Product, From: r.q.From, To: r.q.To}, 20, func(part *reading) error {
 		if !r.scoped && r.q.Vendor != "" {

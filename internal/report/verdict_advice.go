@@ -49,7 +49,8 @@ func (p *productUse) judge(v Verdict, until time.Time) Verdict {
 	}
 	j.Owned = cmp.Or(j.bought, j.Seats)
 	if j.weighHistory(); j.Days < leastDays {
-		j.say(TooEarly, "There is too little history: a verdict needs %d days, and has %d.", leastDays, j.Days)
+		j.say(TooEarly, "There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
+			leastDays, j.Days)
 	} else {
 		j.distribute()
 		j.explain()
@@ -64,17 +65,20 @@ func (j *judgement) advise() {
 	needy, hindered := j.where(func(x *poolUse) bool { return x.More > 0 }), j.where(func(x *poolUse) bool { return x.hindered })
 	switch full, unsolved := j.where(func(x *poolUse) bool { return x.often(j.until) }), j.where((*poolUse).unsolved); {
 	case j.Buy > 0 && len(needy) == 0:
-		j.say(Buy, "The contracts grant only %s, and the pools need more: %s.", counted(j.Owned, j.measure), j.deeds())
+		j.say(Buy, "The contracts grant only %s, and the pools need more. %s", counted(j.Owned, j.measure), j.deeds())
 	case j.Buy > 0:
-		j.say(Buy, "%s too few %ss: %s.", named(needy, "has", "have"), j.measure, j.deeds())
+		j.say(Buy, "%s too few %ss. %s", named(needy, "has", "have"), j.measure, j.deeds())
 	case j.elsewhere > 0 && j.moved == 0:
-		j.say(Check, "%s too few %ss, but you own enough: %s.", named(needy, "has", "have"), j.measure, j.deeds())
+		j.say(Check, "%s too few %ss, but you own enough. %s", named(needy, "has", "have"), j.measure, j.deeds())
 	case len(needy) > 0:
-		j.say(Move, "%s too few %ss, but there are enough elsewhere: %s.", named(needy, "has", "have"), j.measure, j.deeds())
+		j.say(Move, "%s too few %ss, but there are enough elsewhere. %s",
+			named(needy, "has", "have"), j.measure, j.deeds())
 	case len(hindered) > 0:
-		j.say(Check, "%s settings that keep people waiting: change those before you buy or drop any.", named(hindered, "has", "have"))
+		j.say(Check, "%s settings that make users wait. Change the settings before you buy or give up any %ss.",
+			named(hindered, "has", "have"), j.measure)
 	case len(unsolved) > 0:
-		j.say(Check, "%s people, but licet can't name a number of seats that would help: look at the denials.", named(unsolved, "refused", "refused"))
+		j.say(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
+			"Check the denials report.", named(unsolved, "denied", "denied"))
 	case len(full) > 0:
 		j.sayFull(full)
 	default:
@@ -82,25 +86,40 @@ func (j *judgement) advise() {
 	}
 }
 
-// deeds says what to move, buy and drop, and what that comes to.
+// deeds says in whole sentences what to move, buy and give up, and what that costs or saves.
 func (j *judgement) deeds() string {
 	var words []string
 	if j.moved > 0 {
-		words = append(words, fmt.Sprint("move ", j.moved))
+		words = append(words, "move "+counted(j.moved, j.measure))
 	}
 	if j.elsewhere > 0 {
-		words = append(words, fmt.Sprint("put ", j.elsewhere, " more of your own to use"))
+		words = append(words, fmt.Sprintf("use %d more of the %ss that you already own", j.elsewhere, j.measure))
 	}
 	if j.Buy > 0 {
-		words = append(words, fmt.Sprint("buy ", j.Buy, j.priced(" for %s a year", j.Cost)))
+		words = append(words, "buy "+counted(j.Buy, "more "+j.measure)+j.priced(" for %s a year", j.Cost))
 	}
 	if j.Drop > 0 {
-		words = append(words, fmt.Sprint("drop ", j.Drop, j.priced(" to save %s a year", j.Saving)))
+		words = append(words, "give up "+counted(j.Drop, j.measure)+j.priced(" to save %s a year", j.Saving))
+	}
+	var sentences []string
+	if actions := listed(words); actions != "" {
+		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
 	if j.Buy+j.Drop == 0 {
-		words = append(words, "buy none")
+		sentences = append(sentences, buyNone)
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(sentences, " ")
+}
+
+const buyNone = "You don't need to buy more."
+
+// listed joins the parts of a sentence as "a, b and c".
+func listed(parts []string) string {
+	last := len(parts) - 1
+	if last < 1 {
+		return strings.Join(parts, "")
+	}
+	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }
 
 // priced returns words with an amount, or none if the product has no price.
@@ -151,20 +170,21 @@ func (j *judgement) suffice() {
 			used++
 		}
 	}
-	peak := fmt.Sprintf("use peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
+	peak := fmt.Sprintf("usage peaked at %d of %s", j.Peak, counted(j.Owned, j.measure))
 	switch short := j.where(func(x *poolUse) bool { return x.Refusals > 0 && !x.Watched }); {
 	case used == 0:
-		j.say(HardlyUsed, "Nobody used it in %d days: %s.", j.Days, j.deeds())
+		j.say(HardlyUsed, "Nobody has used this product in %d days. %s", j.Days, j.deeds())
 	case j.Drop > 0 && (fewSeats*j.Peak <= j.Seats || fewDays*used <= j.Days):
-		j.say(HardlyUsed, "It is hardly used. It ran on %s, and %s: %s.", counted(used, "day"), peak, j.deeds())
+		j.say(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
+			counted(used, "day"), peak, j.deeds())
 	case j.Drop > 0:
-		j.say(Drop, "Its %s, and fewer would meet the target: %s.", peak, j.deeds())
+		j.say(Drop, "This product's %s, and fewer %ss would still meet the target. %s", peak, j.measure, j.deeds())
 	case slices.ContainsFunc(short, func(x *poolUse) bool { return x.best > 0 || x.Trial == nil }):
-		j.say(Keep, "%s seats on only a few days: buy none.", named(short, "lacked", "lacked"))
+		j.say(Keep, "%s short of seats on only a few days. %s", named(short, "was", "were"), buyNone)
 	case len(short) > 0 || slices.ContainsFunc(j.pools, func(x *poolUse) bool { return x.denials > 0 && !x.Watched }):
-		j.say(Keep, "Today's %ss meet the target: buy none.", j.measure)
+		j.say(Keep, "Your current %ss meet the target. %s", j.measure, buyNone)
 	default:
-		j.say(Keep, "%s and %s: buy none.", j.nobodyLacked(), peak)
+		j.say(Keep, "%s, and %s. %s", j.nobodyLacked(), peak, buyNone)
 	}
 }
 

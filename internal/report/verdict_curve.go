@@ -102,7 +102,7 @@ func (b *book) tryPools(products []*productUse) error {
 				defer func() {
 					// Only a request's own goroutine is guarded, and a report must not stop the node.
 					if cause := recover(); cause != nil {
-						fault = fmt.Errorf("the replay of pool %s: %v", x.Pool, cause)
+						fault = fmt.Errorf("the simulation of pool %s failed: %v", x.Pool, cause)
 					}
 				}()
 				if err := x.try(d, target, until); err != nil {
@@ -205,7 +205,7 @@ func (x *poolUse) try(d *Demand, target Target, until time.Time) error {
 	if err := recorded.Add(d, until); err != nil || d.pool == nil {
 		return cmp.Or(err, ErrNoPool)
 	}
-	x.definition, x.Size = d.pool, min(x.Size, d.seats())
+	x.definition, x.Size, x.within = d.pool, min(x.Size, d.seats()), d.Within
 	least := difference(d.floor(), d.seats())
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.True+count.Jobs > 0 {

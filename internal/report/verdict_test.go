@@ -72,13 +72,17 @@ func TestVerdict(t *testing.T) {
 	}{
 		"move": {
 			history: func(r recorded) { r.work(80, 3, 2); r.work(14, 7, 2) },
-			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 3, drop 5.",
-			sure: "high", why: "With today's 4 seats, people miss 42 of 338 needs. With 7, people miss 0 of 338 needs. The last seat serves 14 needs. It rests on 94 days.",
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and give up 5 seats.",
+			sure: "high",
+			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
+				"(12.4 % of 338 requests). With 7 seats, nobody would wait for more than 10 minutes. " +
+				"One seat fewer than that would leave 14 more requests unserved. " +
+				"The recommendation is based on 94 days of data.",
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
 		"one busy day counts against the giver": {
 			history: func(r recorded) { r.work(1, 0, 9); r.work(21, 7, 2) },
-			advice:  report.Buy, sentence: "Pool lyon has too few seats: move 1, buy 2.",
+			advice:  report.Buy, sentence: "Pool lyon has too few seats. Move 1 seat and buy 2 more seats.",
 			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 1}},
 		},
 		"reserved seats stay": {
@@ -86,49 +90,54 @@ func TestVerdict(t *testing.T) {
 				r.site("paris", 10, &fsmpb.Reservation{Name: "board", Seats: 8, Groups: []string{"board"}})
 				r.work(21, 5, 2)
 			},
-			advice: report.Buy, sentence: "Pool lyon has too few seats: buy 1.", sure: "medium",
+			advice: report.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 		},
 		"a reservation is no shortage": {
 			history: func(r recorded) {
 				r.site("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.work(21, 4, 2)
 			},
-			advice: report.Check, sentence: "Pool lyon has settings that keep people waiting: change those before you buy or drop any.",
-			sure: "medium", why: `The setting "reservations" of lyon held back 42 needs`,
+			advice: report.Check, sentence: "Pool lyon has settings that make users wait. Change the settings before you buy or give up any seats.",
+			sure: "medium", why: `The setting "reservations" of pool lyon blocked 42 requests`,
 		},
 		"both are full": {
 			history: func(r recorded) { r.work(21, 6, 11) },
-			advice:  report.Buy, sentence: "Pools lyon and paris have too few seats: buy 3.", sure: "medium",
+			advice:  report.Buy, sentence: "Pools lyon and paris have too few seats. Buy 3 more seats.", sure: "medium",
 		},
 		"seats in no pool go first": {
 			history: func(r recorded) { r.work(21, 7, 2) }, unpooled: 2,
-			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 3, drop 7.",
+			advice: report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and give up 7 seats.",
 			sure: "medium", moves: moves{{To: "lyon", Seats: 2}, {From: "paris", To: "lyon", Seats: 1}},
 		},
 		"already enlarged": {
 			history: func(r recorded) { r.work(21, 6, 2); r.site("lyon", 6); r.work(1, 5, 2) },
-			advice:  report.Drop, sentence: "Its use peaked at 7 of 16 seats, and fewer would meet the target: drop 8.", sure: "medium",
+			advice:  report.Drop, sure: "medium",
+			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Give up 8 seats.",
 		},
 		"a busy season counts": {
 			history: func(r recorded) { r.work(3, 6, 2); r.work(57, 1, 1) },
-			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere: move 2, drop 6.", sure: "medium",
-			moves: moves{{From: "paris", To: "lyon", Seats: 2}},
+			advice:  report.Move, sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and give up 6 seats.",
+			sure: "medium", moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"seldom": {
 			history: func(r recorded) { r.work(20, 1, 1); r.work(2, 6, 10) },
-			advice:  report.Keep, sentence: "Pool lyon lacked seats on only a few days: buy none.", sure: "medium",
+			advice:  report.Keep, sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
+			sure: "medium",
 		},
 		"enough": {
 			history: func(r recorded) { r.work(21, 4, 10) },
-			advice:  report.Keep, sentence: "Nobody lacked a seat and use peaked at 14 of 14 seats: buy none.", sure: "medium",
+			advice:  report.Keep, sure: "medium",
+			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"hardly used": {
 			history: func(r recorded) { r.work(2, 1, 3); r.work(20, 0, 0) },
-			advice:  report.HardlyUsed, sentence: "It is hardly used. It ran on 2 days, and use peaked at 4 of 14 seats: drop 10.", sure: "medium",
+			advice:  report.HardlyUsed, sure: "medium",
+			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Give up 10 seats.",
 		},
 		"too little history": {
 			history: func(r recorded) { r.work(20, 7, 2) },
-			advice:  report.TooEarly, sentence: "There is too little history: a verdict needs 21 days, and has 20.", sure: "low", why: "Ask again in 1 day.",
+			advice:  report.TooEarly, sure: "low", why: "Run the report again in 1 day.",
+			sentence: "There is not enough history yet: a recommendation needs 21 days of data, and licet has 20.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -206,7 +215,7 @@ func TestVerdictOnProductsThatShareAPool(t *testing.T) {
 	r.do(checkout(&fsmpb.Checkout{Pool: "lyon", Product: "sim", User: "ann"}))
 	r.work(21, 4, 0)
 	v := r.answer(report.Question{Kind: "verdict", Span: report.Span{Product: "cad"}}, r.files.Last()).Verdicts[0]
-	if v.Advice != report.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 || !strings.Contains(v.Why, "raise the size to 5") {
+	if v.Advice != report.Check || v.Buy != 0 || v.Pools[0].FullDays != 21 || !strings.Contains(v.Why, "raise the pool's size to 5") {
 		t.Errorf("%+v", v)
 	}
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -11,11 +12,11 @@ import (
 func (j *judgement) weighHistory() {
 	switch {
 	case j.Days < leastDays:
-		j.because(low, "Ask again in %s.", counted(leastDays-j.Days, "day"))
+		j.because(low, "Run the report again in %s.", counted(leastDays-j.Days, "day"))
 	case j.Days < sureDays:
-		j.because(medium, "It rests on only %d days, and other months may differ.", j.Days)
+		j.because(medium, "The recommendation is based on only %d days of data, and other months may differ.", j.Days)
 	default:
-		j.because(high, "It rests on %d days.", j.Days)
+		j.because(high, "The recommendation is based on %d days of data.", j.Days)
 	}
 	if j.gaps {
 		j.because(medium, "Part of the history is missing.")
@@ -30,12 +31,13 @@ func (j *judgement) explain() {
 			j.Pools[i].Why = j.curveWords(x)
 			j.weighCurve(x)
 		case x.unsolved():
-			j.because(low, "There is no what-if for %s, because %s.", x.Pool, x.untried)
+			j.because(low, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
 		case !x.Watched:
-			j.because(medium, "There is no what-if for %s, because %s.", x.Pool, x.untried)
+			j.because(medium, "Pool %s could not be simulated, because %s.", x.Pool, x.untried)
 		}
 		for _, setting := range slices.Sorted(maps.Keys(x.Held)) {
-			j.because(medium, "The setting %q of %s held back %s, and the advice has no seats for those.", setting, x.Pool, counted(x.Held[setting], "need"))
+			j.because(medium, "The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
+				setting, x.Pool, counted(x.Held[setting], "request"))
 		}
 	}
 	if j.Unused > 0 && j.Price > 0 {
@@ -47,20 +49,23 @@ func (j *judgement) explain() {
 
 func (j *judgement) weighOwned() {
 	if j.gonePeak > 0 {
-		j.because(medium, "Pools that are gone had up to %d in use, and the others keep room for those people.", j.gonePeak)
+		j.because(medium, "Pools that no longer exist had up to %s in use, so the others keep room for their users.",
+			counted(j.gonePeak, j.measure))
 	}
 	if j.elsewhere > 0 {
-		j.because(medium, "To use your own seats, enlarge the pool, and add the contract that has them if its terms fit.")
+		j.because(medium, "To use the seats that you already own, enlarge the pool, "+
+			"and add the contract that has them if its terms are compatible.")
 	}
 	if j.Drop > 0 && j.Owned > j.Seats {
-		j.because(high, "The pools have only %d of your %d.", j.Seats, j.Owned)
+		j.because(high, "You own %s, and have allocated only %d to pools.", counted(j.Owned, j.measure), j.Seats)
 	}
 	if j.Buy > 0 && j.unpooled == nil {
-		j.because(medium, "Before you buy, check whether there are spare seats in no pool, or in pools that this report doesn't cover.")
+		j.because(medium, "Before you buy, check for spare seats that are not allocated to a pool, "+
+			"or are in pools that this report doesn't cover.")
 	}
 }
 
-// weighGrowth warns if the advised seats meet the target only thanks to quieter months.
+// weighGrowth warns if the recommended seats meet the target only thanks to quieter months.
 func (j *judgement) weighGrowth() {
 	var needs, unmet uint64
 	var margin int64
@@ -72,67 +77,105 @@ func (j *judgement) weighGrowth() {
 		}
 	}
 	if !j.Target.allows(unmet, needs) {
-		j.because(high, "The last 13 weeks were busier, and would take %s more than advised; allow for that if use is growing.", counted(int(margin), j.measure))
+		j.because(high, "The last 13 weeks were busier, and would have needed %s more than recommended. "+
+			"Allow for that if usage is growing.", counted(int(margin), j.measure))
 	} else if j.Drop+j.Buy+j.moved > 0 {
-		j.because(high, "The advice has no margin for growth.")
+		j.because(high, "The numbers assume that future demand will be like past demand, with no margin for growth.")
 	}
 }
 
 func (j *judgement) weighCurve(x *poolUse) {
 	t, pool := x.Trial, x.definition.Pool
 	if t.Until.Sub(t.From) < x.covered-2*day {
-		j.because(medium, "The what-if for %s begins only on %s, so the pool keeps at least its peak.", x.Pool, t.From.Format(time.DateOnly))
+		j.because(medium, "The simulation of pool %s only starts on %s, so the pool keeps enough seats for its peak.",
+			x.Pool, t.From.Format(time.DateOnly))
 	}
 	switch {
 	case x.room > 0:
-		j.because(high, "The products of %s fill it together: cap each at the seats that it has, and raise the size to %d.", x.Pool, x.room)
+		j.because(high, "The products in pool %s compete for its seats. "+
+			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", x.Pool, x.room)
 	case x.covered < sureDays*day && j.Days >= sureDays:
 		j.because(medium, "Pool %s is only %d days old.", x.Pool, x.covered/day)
 	case x.More == 0:
 	case pool.Linger > 0:
-		j.because(medium, "Returned seats linger in %s, so a shorter linger may help, too.", x.Pool)
+		j.because(medium, "Seats in pool %s linger after check-in, so a shorter linger time may also help.", x.Pool)
 	case pool.Shared || len(pool.Products) > 1 && j.measure == "seat":
-		j.because(medium, "Pool %s shares its seats with other pools or products, so more for those may help, too.", x.Pool)
+		j.because(medium, "Pool %s shares its seats with other pools or products, "+
+			"so more seats for them may also help.", x.Pool)
 	case t.Missed < 10 && t.At(0).Jobs == 0:
-		j.because(medium, "The few needs that %s missed may be chance.", x.Pool)
+		j.because(medium, "Pool %s left so few requests unserved that this may be chance.", x.Pool)
 	}
 }
 
-// curveWords compares today's seats with the advised ones, and says what the last seat brings.
+// curveWords compares today's seats with the recommended number, and says what one seat fewer would mean.
 func (j *judgement) curveWords(x *poolUse) string {
 	today, advised, fewer := x.Trial.At(0), x.Trial.At(x.Change()), x.Trial.At(x.Change()-1)
 	if today.Needs == 0 {
-		return "Nobody asked for it."
+		return "Nobody requested a seat."
 	}
-	words := fmt.Sprintf("With today's %s, %s.", counted(today.Size, j.measure), today.words())
+	words := fmt.Sprintf("With today's %s, %s.", counted(today.Size, j.measure), j.waiting(x, today))
 	if x.Change() != 0 {
-		words += fmt.Sprintf(" With %d, %s.", advised.Size, advised.words())
+		words += fmt.Sprintf(" With %s, %s.", counted(advised.Size, j.measure), j.waiting(x, advised))
 	}
+	oneFewer := fmt.Sprintf(" One %s fewer than that would %s", j.measure, j.priced("save %s a year, but ", j.Price))
 	switch served := difference(fewer.Unmet+fewer.reserved+fewer.JobsLost, advised.Unmet+advised.reserved+advised.JobsLost); {
 	case fewer.Size == 0 && advised.Size > 1:
-		words += " It keeps that many for its largest request, or for reserved or named seats."
+		words += " The pool needs that many for its largest request, or for seats that are reserved or requested by name."
 	case fewer.Size == 0:
 	case served > 0:
-		words += fmt.Sprintf(" The last %s serves %s%s.", j.measure, counted(int(served), "need"), j.priced(" for %s a year", j.Price))
+		words += oneFewer + fmt.Sprintf("leave %s unserved.", counted(int(served), "more request"))
 	case fewer.JobWait > advised.JobWait:
-		words += fmt.Sprintf(" The last %s spares a job %.1f minutes%s.", j.measure, (fewer.JobWait-advised.JobWait)/60, j.priced(" for %s a year", j.Price))
+		words += oneFewer + fmt.Sprintf("make jobs wait %.1f minutes longer.", (fewer.JobWait-advised.JobWait)/60)
 	}
 	return words
 }
 
-func (x Scenario) words() string {
+// waiting says how users and jobs would wait in one of a pool's scenarios.
+func (j *judgement) waiting(pool *poolUse, x Scenario) string {
 	var parts []string
 	if x.Needs > x.Jobs {
-		parts = append(parts, fmt.Sprintf("people miss %d of %s", x.Unmet, counted(x.Needs-x.Jobs, "need")))
-	}
-	if x.Held > 0 {
-		parts = append(parts, fmt.Sprintf("%d more for other reasons", x.Held))
+		parts = append(parts, j.usersWaiting(pool, x))
 	}
 	if x.Jobs > 0 {
-		parts = append(parts, fmt.Sprintf("jobs wait %.1f minutes on average", x.JobWait/60))
+		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", x.JobWait/60))
 	}
 	if x.JobsLost > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s never run", x.JobsLost, counted(x.Jobs, "job")))
+		parts = append(parts, fmt.Sprintf("%d of %s would never run", x.JobsLost, counted(x.Jobs, "job")))
 	}
-	return strings.Join(parts, " and ")
+	return strings.Join(parts, ", and ")
+}
+
+// usersWaiting says how often a user's request would go unserved.
+func (j *judgement) usersWaiting(pool *poolUse, x Scenario) string {
+	wait := "would wait for more than " + counted(int(pool.within/time.Minute), "minute")
+	words := "nobody " + wait
+	if x.Unmet > 0 {
+		words = fmt.Sprintf("somebody %s %s (%s)", wait, j.howOften(pool.Trial, x.Unmet), shareOf(x.Unmet, x.Needs-x.Jobs))
+	}
+	if x.Held > 0 {
+		words += ", not counting " + counted(x.Held, "request") + " blocked by other causes, such as pool rules"
+	}
+	return words
+}
+
+// howOften is "about 44 times a year", or names the number of days that were simulated if those are not a year.
+func (j *judgement) howOften(t *Trial, n uint64) string {
+	times := fmt.Sprintf("about %d times", n)
+	if n == 1 {
+		times = "once"
+	}
+	days := min(j.Days, int(math.Ceil(t.Until.Sub(t.From).Hours()/24)))
+	if days == 365 || days == 366 {
+		return times + " a year"
+	}
+	return times + " in " + counted(days, "day")
+}
+
+// shareOf is "0.7 % of 6439 requests".
+func shareOf(n, requests uint64) string {
+	percent := 100 * float64(n) / float64(requests)
+	if percent < 0.1 {
+		return "less than 0.1 % of " + counted(requests, "request")
+	}
+	return fmt.Sprintf("%.1f %% of %s", percent, counted(requests, "request"))
 }

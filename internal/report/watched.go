@@ -88,17 +88,18 @@ func (r *reading) noteWatched() {
 		// A report that reads rows or sheets has met no hours. Its figures hold without them.
 		whole := &reading{source: r.source, q: r.q, percent: r.percent, sights: r.sights}
 		if err := whole.hours(r.From, PerPoolProduct, func(*Hour) {}); err != nil {
-			r.note("licet could not tell whether a watched pool was stale in this time%s", r.forHost(": "+err.Error()))
+			r.note("licet could not tell whether a monitored pool was stale in this period%s", r.forHost(": "+err.Error()))
 		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(seen)) {
-		r.note("the pools of server %s are watched, and were last seen at %s", server, moment(seen[server]))
+		r.note("the pools of server %s are monitored, and were last updated at %s", server, moment(seen[server]))
 	}
 	if r.sights.worst != granted {
-		r.note("licet doesn't see whom a watched server refuses, nor a seat that is taken and returned between two observations")
+		r.note("licet can't see a monitored server's denials, " +
+			"or seats that are checked out and in again between two observations")
 	}
 	if r.sights.worst == lost {
-		r.note("a watched pool was stale at times between %s and %s; its use in those times is unknown, and is left out",
+		r.note("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
 			moment(r.sights.from), moment(r.sights.to))
 	}
 }
@@ -123,13 +124,14 @@ func (x *poolUse) often(until time.Time) bool {
 	return x.Watched && x.FullDays >= leastShortDays && until.Sub(x.fullDays[x.FullDays-leastShortDays]) <= 8*week*day
 }
 
-// weighWatched says what a verdict on watched pools rests on.
+// weighWatched says what the recommendation for monitored pools is based on.
 func (j *judgement) weighWatched() {
 	for _, x := range j.where(func(x *poolUse) bool { return x.Watched }) {
-		j.because(medium, "Pool %s is watched: licet has seen no refusals of the other server, so the verdict rests on its %s.",
-			x.Pool, counted(x.fullHours(), "full hour"))
+		j.because(medium, "Pool %s is monitored, and licet can't see the monitored server's denials. "+
+			"The recommendation is therefore based on how long the pool was full: %s.",
+			x.Pool, counted(x.fullHours(), "hour"))
 		if x.unknown >= time.Hour {
-			j.because(medium, "Its use is unknown for %s.", counted(int(x.unknown/time.Hour), "hour"))
+			j.because(medium, "The pool's usage is unknown for %s.", counted(int(x.unknown/time.Hour), "hour"))
 		}
 	}
 }
@@ -142,7 +144,7 @@ func (j *judgement) sayFull(pools []*poolUse) {
 	for _, x := range pools {
 		hours += x.fullHours()
 	}
-	j.say(Check, "%s, for about %s in all: before you buy more, look in the other server's log for whom it refused.",
+	j.say(Check, "%s, for about %s in total. Before you buy more, check the monitored server's log for denials.",
 		wasFull(pools), counted(max(hours, 1), "hour"))
 }
 
@@ -151,9 +153,9 @@ func (j *judgement) nobodyLacked() string {
 	watched := j.where(func(x *poolUse) bool { return x.Watched })
 	switch {
 	case len(watched) == 0:
-		return "Nobody lacked a seat"
+		return "Nobody had to wait for a seat"
 	case slices.ContainsFunc(watched, func(x *poolUse) bool { return x.FullDays > 0 }):
-		return "It was seldom seen full lately"
+		return "This product was rarely seen at capacity in recent weeks"
 	}
-	return "It was never seen full"
+	return "This product was never seen at capacity"
 }

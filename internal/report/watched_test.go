@@ -42,7 +42,7 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 		ask := func(kind, by string) *report.Answer {
 			a := mustAnswer(t, source, report.Question{Kind: kind, By: by, Span: report.Span{Pool: "cae.fem", From: epoch, To: n.now}})
 			notes := fmt.Sprint(a.Notes)
-			if !strings.Contains(notes, "is unknown") || source.State != nil && !strings.Contains(notes, "cae are watched, and were last seen") {
+			if !strings.Contains(notes, "is unknown") || source.State != nil && !strings.Contains(notes, "cae are monitored, and were last updated") {
 				t.Errorf("%s, %s: %s", name, kind, notes)
 			}
 			return a
@@ -66,7 +66,7 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 // O7: the verdict on a watched pool rests on its full hours, and never claims that nobody was refused.
 func TestVerdictOnAWatchedPool(t *testing.T) {
 	t.Parallel()
-	for busy, want := range map[uint64]string{4: "full on 30 days, for about 60 hours in all", 3: "It was never seen full"} {
+	for busy, want := range map[uint64]string{4: "full on 30 days, for about 60 hours in total", 3: "was never seen at capacity"} {
 		n := newNode(t)
 		// A cap binds only jobs, and doesn't make the server full.
 		n.see(0, 0)
@@ -80,7 +80,7 @@ func TestVerdictOnAWatchedPool(t *testing.T) {
 			n.see(2, 21)
 		}
 		v := mustAnswer(t, n.source(), report.Question{Kind: "verdict", Span: report.Span{Product: "fem", From: epoch}}).Verdicts[0]
-		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "no refusals of the other server") {
+		if !strings.Contains(v.Sentence, want) || !strings.Contains(v.Why, "can't see the monitored server's denials") {
 			t.Errorf("%+v", v)
 		}
 	}

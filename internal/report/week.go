@@ -39,10 +39,10 @@ func (r *reading) week() error {
 	zone := cmp.Or(r.q.Zone, time.UTC)
 	r.Week = weekOf(sums, zone)
 	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
-		r.note("licet counts by hours of UTC, so in %s each hour begins %d minutes later than shown", zone, minute)
+		r.note("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
 	}
 	if len(sums) == 0 && r.q.Product != "" {
-		r.note("there was no product %s in this time", r.q.Product)
+		r.note("there was no product %s in this period", r.q.Product)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func Ask(ctx context.Context, c *client.Client, q report.Question, progress func
 	case in.all.Fault != nil:
 		return nil, in.all.Fault
 	case in.all.Answer == nil:
-		return nil, &report.Fault{Code: report.Unreadable, Detail: "the node's report has no end"}
+		return nil, &report.Fault{Code: report.Unreadable, Detail: "the node's report is incomplete"}
 	}
 	in.all.Answer.Points, in.all.Answer.Holders = append([]report.Point{}, in.all.Points...), append([]report.Holder{}, in.all.Holders...)
 	in.all.Answer.Verdicts, in.all.Answer.Charges = append([]report.Verdict{}, in.all.Verdicts...), append([]report.Charge{}, in.all.Charges...)
