@@ -105,11 +105,12 @@ func (c *Courier) mail(ctx context.Context, l *fsm.Letter) fsm.Attempt {
 	m := c.options.Mail
 	if m == nil {
 		// To try again would be a write each time, in a cluster that may never have one.
-		return refused("The leader has no mail server: set mail.server and mail.from in the configuration of every node, and send it again (`licet settings notification resend dead`).")
+		return refused("The leader has no mail server configured. Set mail.server and mail.from on every node, " +
+			"and then run `licet settings notification resend dead`.")
 	}
 	letter, err := m.write(l, c.options.Agent)
 	if err != nil {
-		return refused("The mail can't be written: %v", err)
+		return refused("The e-mail could not be created: %v", err)
 	}
 	s, err := c.open(ctx, m)
 	if err != nil {
@@ -121,7 +122,7 @@ func (c *Courier) mail(ctx context.Context, l *fsm.Letter) fsm.Attempt {
 	foreign := strings.ContainsFunc(mailbox(l.Address), func(r rune) bool { return r > unicode.MaxASCII })
 	connection.SkipSMTPUTF8(!foreign)
 	if ok, _ := connection.Extension("SMTPUTF8"); foreign && !ok {
-		return refused("The mail server %s takes no addresses with letters beyond a to z.", m.Host)
+		return refused("The mail server %s does not accept addresses with non-ASCII characters.", m.Host)
 	}
 	err = client.SendWithSMTPClient(connection, letter)
 	if err != nil && !letter.IsDelivered() {
@@ -130,19 +131,19 @@ func (c *Courier) mail(ctx context.Context, l *fsm.Letter) fsm.Attempt {
 	return delivered()
 }
 
-// failure tells what may pass from what the server refuses for good: the address, or the mail. That it does not take the sender is no
-// fault of the receiver's, and can be mended in the configuration.
+// failure separates temporary errors from a permanent rejection of the address or the message. A rejected sender counts
+// as temporary, because it can be fixed in the configuration.
 func (m *Mail) failure(err error) fsm.Attempt {
 	var sent *mail.SendError
 	if errors.As(err, &sent) && sent.ErrorCode() >= 500 {
 		switch sent.Reason {
 		case mail.ErrSMTPRcptTo:
-			return refused("The mail server %s refuses the address: %v", m.Host, err)
+			return refused("The mail server %s rejected the address: %v", m.Host, err)
 		case mail.ErrSMTPData, mail.ErrSMTPDataClose:
-			return refused("The mail server %s refuses the mail: %v", m.Host, err)
+			return refused("The mail server %s rejected the e-mail: %v", m.Host, err)
 		}
 	}
-	return failed("The mail server %s did not take the mail: %v", m.Host, err)
+	return failed("The mail server %s did not accept the e-mail: %v", m.Host, err)
 }
 
 // write makes the mail of a notice. A repeat has the same Message-ID, by which mailboxes tell that it is one.
@@ -162,7 +163,8 @@ func (m *Mail) write(l *fsm.Letter, agent string) (*mail.Msg, error) {
 	letter.SetGenHeader("Auto-Submitted", "auto-generated")
 	letter.SetGenHeader(mail.HeaderXAutoResponseSuppress, "OOF, AutoReply")
 	letter.Subject(text.Subject)
-	letter.SetBodyString(mail.TypeTextPlain, fmt.Sprintf("%s\n\n%s\n\n-- \nNotice %d (%s) of the license server licet, cluster %s.\n",
+	letter.SetBodyString(mail.TypeTextPlain, fmt.Sprintf(
+		"%s\n\n%s\n\n-- \nNotification %d (%s) from the licet license server, cluster %s.\n",
 		text.Detail, text.Next, l.Notice.ID, l.Notice.Kind, l.Cluster))
 	return letter, nil
 }

@@ -49,7 +49,7 @@ func (s session) close() { _ = s.client.CloseWithSMTPClient(s.connection) }
 func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 	secret, methods, err := c.credentials(ctx, m)
 	if err != nil {
-		return session{}, fmt.Errorf("gets no mail, as mail.oauth_token_url gave no token: %w", err)
+		return session{}, fmt.Errorf("was not contacted, because mail.oauth_token_url returned no token: %w", err)
 	}
 	s, err := m.connect(ctx)
 	if err != nil || m.User == "" {
@@ -61,7 +61,7 @@ func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 	})
 	if len(usable) == 0 {
 		s.close()
-		return session{}, fmt.Errorf("offers the logins [%s], and this node needs one of %v", offered, methods)
+		return session{}, fmt.Errorf("offers the login methods [%s], but this node needs one of %v", offered, methods)
 	}
 	var refusals []string
 	for n, method := range usable {
@@ -78,7 +78,7 @@ func (c *Courier) open(ctx context.Context, m *Mail) (session, error) {
 		refusals = append(refusals, fmt.Sprintf("%s: %v", method, err))
 	}
 	c.logins.dropToken()
-	return session{}, fmt.Errorf("does not let this node in as %s: %s", m.User, strings.Join(refusals, "; "))
+	return session{}, fmt.Errorf("rejected the login as %s: %s", m.User, strings.Join(refusals, "; "))
 }
 
 // credentials returns the password or token, and the methods for it.
@@ -141,7 +141,7 @@ func (m *Mail) connect(ctx context.Context) (session, error) {
 		s.connection, err = s.client.DialToSMTPClientWithContext(ctx)
 	}
 	if err != nil {
-		return session{}, fmt.Errorf("does not let this node in: %w", err)
+		return session{}, fmt.Errorf("did not accept the connection: %w", err)
 	}
 	return s, nil
 }

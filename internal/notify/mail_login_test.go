@@ -16,7 +16,7 @@ func TestMailFindsTheLoginThatWorks(t *testing.T) {
 		{"starttls", "CRAM-MD5 GSSAPI LOGIN PLAIN", "CRAM-MD5", "PLAIN LOGIN CRAM-MD5 CRAM-MD5", ""},
 		{"none", "PLAIN", "PLAIN", "PLAIN PLAIN", ""},
 		{"tls", "LOGIN PLAIN", "none", "PLAIN LOGIN PLAIN LOGIN", "as licet: PLAIN: 535"},
-		{"tls", "GSSAPI XOAUTH2", "", "", "offers the logins [GSSAPI XOAUTH2]"},
+		{"tls", "GSSAPI XOAUTH2", "", "", "offers the login methods [GSSAPI XOAUTH2]"},
 	} {
 		p := startPostOffice(t, x.security)
 		p.offers, p.works, p.AllowInsecureAuth = strings.Fields(x.offers), x.works, x.security == "none"

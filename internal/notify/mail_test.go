@@ -193,7 +193,8 @@ func TestMail(t *testing.T) {
 		}
 		for _, part := range []string{
 			"From: <licet@acme.example>", "To: <boss@acme.example>", "Message-ID: <notice-01J-7@acme.example>", "Licet-Delivery: notice-01J-7", "Auto-Submitted: auto-generated",
-			"15 of 15 seats are in use", "blocked: 2", "Block or delete accounts", "Notice 3 (seat_limit_reached)", "caf=C3=A9",
+			"15 of 15 named-user licenses are in use", "blocked users: 2", "Block or delete users",
+			"Notification 3 (seat_limit_reached)", "caf=C3=A9",
 		} {
 			if !strings.Contains(strings.ReplaceAll(mails[0], "=\r\n", ""), part) {
 				t.Errorf("%s: %q is not in\n%s", security, part, mails[0])
@@ -217,7 +218,7 @@ func TestMailThatFails(t *testing.T) {
 		"a full mailbox":         {wrong: &smtp.SMTPError{Code: 452, Message: "mailbox full"}, reason: "mailbox full"},
 		"a mail that is refused": {mail: &smtp.SMTPError{Code: 554, Message: "looks like spam"}, hopeless: true, reason: "looks like spam"},
 		"a mail for later":       {mail: &smtp.SMTPError{Code: 451, Message: "greylisted"}, reason: "greylisted"},
-		"a wrong password":       {change: func(m *notify.Mail) { m.Password = "no" }, reason: "does not let this node in"},
+		"a wrong password":       {change: func(m *notify.Mail) { m.Password = "no" }, reason: "rejected the login"},
 		"an unknown authority":   {change: func(m *notify.Mail) { m.Authorities = x509.NewCertPool() }, reason: "certificate"},
 		"a server without TLS":   {change: func(m *notify.Mail) { m.Port = plain.mail("none").Port }, reason: "STARTTLS"},
 		"nobody at the address":  {change: func(m *notify.Mail) { m.Port = 1 }, reason: "refused"},

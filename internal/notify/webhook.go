@@ -46,7 +46,7 @@ func checkAddress(address string) error {
 		return err
 	}
 	if ip := at.Addr().Unmap(); ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() {
-		return fmt.Errorf("%s is not the address of a receiver", ip)
+		return fmt.Errorf("%s is not allowed as a destination (link-local, multicast or unspecified address)", ip)
 	}
 	return nil
 }
@@ -54,13 +54,15 @@ func checkAddress(address string) error {
 // call sends a notice to its webhook in the form of Standard Webhooks, signed with Ed25519 (v1a).
 func (c *Courier) call(ctx context.Context, l *fsm.Letter, key ed25519.PrivateKey) fsm.Attempt {
 	if l.To == nil {
-		return refused("There is no webhook %s any more.", l.Webhook)
+		return refused("The webhook %s no longer exists.", l.Webhook)
 	}
 	if l.To.Withheld() {
-		return refused("The webhook %s was restored from an auditor's backup, which lacks its address. Set it again with `licet settings webhook update`.", l.Webhook)
+		return refused("The webhook %s was restored from an auditor's backup, which does not contain its URL. "+
+			"Set the URL again with `licet settings webhook update`.", l.Webhook)
 	}
 	if l.To.EndedMs != 0 && l.Notice.Kind != fsm.NoticeTest {
-		return refused("The webhook %s has ended, as it answered 410. `licet settings webhook test %s` starts it again if it takes notices.", l.Webhook, l.Webhook)
+		return refused("The webhook %s is disabled, because it responded with HTTP 410. "+
+			"`licet settings webhook test %s` enables it again if the test succeeds.", l.Webhook, l.Webhook)
 	}
 	if key == nil {
 		return failed("The leader does not have the cluster's signing key yet.")
@@ -70,7 +72,7 @@ func (c *Courier) call(ctx context.Context, l *fsm.Letter, key ed25519.PrivateKe
 		body, err = withChatFields(body, l)
 	}
 	if err != nil {
-		return refused("The notice can't be encoded: %v", err)
+		return refused("The notification can't be encoded: %v", err)
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, l.To.URL, bytes.NewReader(body))
 	if err != nil {
@@ -93,13 +95,15 @@ func (c *Courier) call(ctx context.Context, l *fsm.Letter, key ed25519.PrivateKe
 	case answer.StatusCode/100 == 2:
 		return delivered()
 	case answer.StatusCode == http.StatusGone:
-		a := refused("The webhook answers 410: it wants no more notices, and has ended. `licet settings webhook update` gives it another address.")
+		a := refused("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
+			"Set a new URL with `licet settings webhook update`.")
 		a.Gone = l.To.URL
 		return a
 	}
-	a := failed("The webhook answers %d.", answer.StatusCode)
+	a := failed("The webhook responded with HTTP %d.", answer.StatusCode)
 	if answer.StatusCode/100 == 3 {
-		a = failed("The webhook answers %d. Redirects are not followed: give the webhook the address that it leads to.", answer.StatusCode)
+		a = failed("The webhook responded with HTTP %d. licet does not follow redirects, "+
+			"so set the webhook's URL to the redirect's target.", answer.StatusCode)
 	}
 	a.PauseMs = retryAfter(answer.Header.Get("Retry-After"), time.Now()).Milliseconds()
 	return a

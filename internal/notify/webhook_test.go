@@ -80,7 +80,7 @@ func TestWebhook(t *testing.T) {
 	}
 	gone := x.letter()
 	gone.To = nil
-	if a := c.Deliver(t.Context(), gone, signing); !a.Hopeless || !strings.Contains(a.Reason, "no webhook ops") {
+	if a := c.Deliver(t.Context(), gone, signing); !a.Hopeless || !strings.Contains(a.Reason, "webhook ops no longer exists") {
 		t.Errorf("%+v", a)
 	}
 	if a := c.Deliver(t.Context(), x.letter(), nil); a.Delivered || a.Hopeless || len(x.got) != 7 {
@@ -125,7 +125,7 @@ func TestWebhookAtNoReceiversAddress(t *testing.T) {
 	x := startReceiver(t)
 	l := x.letter()
 	l.To.URL = strings.Replace(x.URL, "127.0.0.1", "0.0.0.0", 1) + "/hush"
-	if a := x.courier().Deliver(t.Context(), l, signing); a.Delivered || !strings.Contains(a.Reason, "is not the address of a receiver") || strings.Contains(a.Reason, "hush") {
+	if a := x.courier().Deliver(t.Context(), l, signing); a.Delivered || !strings.Contains(a.Reason, "is not allowed as a destination") || strings.Contains(a.Reason, "hush") {
 		t.Errorf("%+v", a)
 	}
 }
