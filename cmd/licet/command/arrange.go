@@ -83,7 +83,7 @@ func isFlag(word string) bool { return strings.HasPrefix(word, "-") && word != "
 func (a *arranger) name() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
 
 func (a *arranger) hint() string {
-	return "`" + strings.Join(append([]string{"licet", "help"}, a.path...), " ") + "` shows how it is used."
+	return "`" + strings.Join(append([]string{"licet", "help"}, a.path...), " ") + "` shows how to use it."
 }
 
 // commands are those that may stand next.
@@ -236,7 +236,7 @@ func (a *arranger) unknownFlag(shown, name string) error {
 	}
 	hint := a.hint()
 	if a.runsProgram() {
-		hint = "If it is the program's, write -- before the program. " + hint
+		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
 	meant := slices.DeleteFunc(slices.Clone(names), func(full string) bool { return !strings.HasPrefix(full, name+"-") })
 	if near := cmp.Or(strings.Join(meant, " or --"), nearest(name, names)); near != "" {

@@ -48,13 +48,13 @@ type suggestion struct{ word, about string }
 // Completion is `licet completion`.
 func Completion() *cli.Command {
 	return Verb{
-		Name: "completion", Usage: "print a script for completion in your shell", Args: []string{"SHELL", "[WORD...]"}, Run: complete,
-		About: "SHELL is bash, zsh or fish. Run the command, and add it to the shell's file:\n" +
+		Name: "completion", Usage: "print a completion script for your shell", Args: []string{"SHELL", "[WORD...]"}, Run: complete,
+		About: "SHELL is bash, zsh or fish. Run the command, and add it to the shell's startup file:\n" +
 			"  bash  source <(licet completion bash)       in ~/.bashrc\n" +
 			"  zsh   source <(licet completion zsh)        in ~/.zshrc, after compinit\n" +
 			"  fish  licet completion fish | source        in ~/.config/fish/config.fish\n" +
 			"The Debian package does this for you; bash also needs the package bash-completion.\n" +
-			"The shell also completes names of pools, products, contracts and instances, if the cluster answers within a second.\n" +
+			"The shell also completes names of pools, products, contracts and instances, if the cluster responds within a second.\n" +
 			"The scripts call the command with the WORDs that you have typed.",
 	}.Command()
 }

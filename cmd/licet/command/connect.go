@@ -30,7 +30,7 @@ func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, 
 	}
 	o.Waiting = waiting
 	o.SetBack = func(uint64, uint64) {
-		s.Note("the cluster has gone on from an older copy of its data, so that seats may be lent twice")
+		s.Note("the cluster has restarted from an older copy of its data, so some seats may be granted twice")
 	}
 	o.ProvableSeats = s.Bool("proof")
 	c, err := client.New(o)
@@ -40,7 +40,7 @@ func (s *Session) Connect(waiting func(string, time.Duration)) (*client.Client, 
 	return c, nil
 }
 
-// tellWaiting has somebody at a terminal know, once, why nothing happens. It is nil where nobody looks on.
+// tellWaiting tells a user at a terminal, once, why the command is waiting. It is nil without a terminal.
 func (s *Session) tellWaiting() func(string, time.Duration) {
 	if s.Terminal(s.Err) == nil {
 		return nil
@@ -48,7 +48,8 @@ func (s *Session) tellWaiting() func(string, time.Duration) {
 	var once sync.Once
 	return func(reason string, left time.Duration) {
 		once.Do(func() {
-			fmt.Fprintf(s.Err, "licet: %s Trying for another %s; Ctrl-C ends it.\n", Clean(reason), left.Round(time.Second))
+			fmt.Fprintf(s.Err, "licet: %s Retrying for another %s; press Ctrl-C to stop.\n",
+				Clean(reason), left.Round(time.Second))
 		})
 	}
 }
@@ -73,10 +74,12 @@ func (s *Session) ClientOptions() (o client.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	if o.Endpoints = s.givenEndpoints(); o.Endpoints == nil {
+	o.Endpoints = s.givenEndpoints()
+	if o.Endpoints == nil {
 		o.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
 	}
-	if o.Timeout, err = s.Timeout(); err != nil {
+	o.Timeout, err = s.Timeout()
+	if err != nil {
 		return o, err
 	}
 	if err := s.readCertificates(&o, saved); err != nil {
@@ -126,7 +129,8 @@ func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) 
 			name, source = pem.saved, "the saved login"
 		}
 		if name != "" || s.IsSet(pem.flag) {
-			if *pem.into, err = s.ReadPEM(source, name); err != nil {
+			*pem.into, err = s.ReadPEM(source, name)
+			if err != nil {
 				return err
 			}
 		}
@@ -137,7 +141,8 @@ func (s *Session) readCertificates(o *client.Options, saved *Login) (err error) 
 // Token is that of the flag or the environment. It never comes from an argument, which other users of the machine can see.
 func (s *Session) Token() (string, error) {
 	if !s.IsSet("token-file") {
-		if token := text.Word([]byte(s.Getenv("LICET_TOKEN"))); token != "" {
+		token := text.Word([]byte(s.Getenv("LICET_TOKEN")))
+		if token != "" {
 			return token, nil
 		}
 	}

@@ -33,20 +33,20 @@ const (
 
 // ExitCodesHelp explains the exit codes.
 const ExitCodesHelp = `Exit codes:
-  0  done
-  1  an error of licet, this machine or a node, or nodes that contradict each other
-  2  wrong usage: flags, arguments, input files, configuration, a missing or wrong token
-  3  refused by a rule, or a document, key or token is not genuine or has ended
+  0  success
+  1  an error in licet, on this machine or on a node, or the nodes disagree with each other
+  2  invalid usage: flags, arguments, input files, configuration, or a missing or invalid token
+  3  denied or rejected by a rule, or a document, key or token is not genuine or has expired
   4  not found, or removed
-  5  nobody knows whether the request was carried out: repeat it with the --request-id in the message
-  6  unreachable: no answer in time, no leader, a cluster that is overloaded or not ready, or too many requests. Nothing was changed
+  5  outcome unknown: the request may have been applied. Retry it with the --request-id from the message
+  6  unreachable: a timeout, no leader, an overloaded or unready cluster, or too many requests. Nothing was changed
   7  queued: you have a ticket, but no seats yet (licet checkout)
   8  licet server: the node was removed from its cluster or has left it. Do not start it again with this data
-  9  licet run: the seat was lost, and licet ended the program
-  10  licet import: done, but licet has no equivalent for some of the file
+  9  licet run: the seat was lost, and licet stopped the program
+  10  licet import: finished, but licet has no equivalent for parts of the file
   126  licet run: the program can't be executed
-  127  licet run: there is no such program
-  128+N  licet run: signal N ended the program. All other codes are the program's own, once it has started
+  127  licet run: the program was not found
+  128+N  licet run: the program was terminated by signal N. Once the program has started, all other codes are its own
 `
 
 // Failure is an error with an exit code.
@@ -97,7 +97,8 @@ func exitCode(e *client.Error) int {
 }
 
 //nolint:gosec // G101: it is advice, not a token.
-const adviceOnToken = "Run `licet login`, or name a file with a valid token in --token-file or LICET_TOKEN_FILE. Operators create tokens with `licet token create`."
+const adviceOnToken = "Run `licet login`, or set --token-file or LICET_TOKEN_FILE to a file with a valid token. " +
+	"Operators create tokens with `licet token create`."
 
 // AsFailure turns any error into a Failure, and into the JSON that reports it.
 func AsFailure(err error) (*Failure, []byte) {
@@ -110,7 +111,8 @@ func AsFailure(err error) (*Failure, []byte) {
 		f := &Failure{Exit: exitCode(e), Code: string(e.Code), Detail: e.Detail, Next: e.Next}
 		switch {
 		case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
-			f.Next = "Run the same command again with --request-id " + e.RequestID + moreFlags(err) + ": the cluster carries it out only once."
+			f.Next = "Run the same command again with --request-id " + e.RequestID + moreFlags(err) +
+				". The cluster applies it only once."
 		case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
 			f.Next = adviceOnToken
 		}
@@ -180,4 +182,4 @@ func Report(err error, asJSON, coloured bool, w io.Writer) int {
 // Ended passes on the exit code of a program that licet ran. licet prints nothing for it.
 type Ended struct{ Code int }
 
-func (e Ended) Error() string { return fmt.Sprintf("the program ended with %d", e.Code) }
+func (e Ended) Error() string { return fmt.Sprintf("the program exited with status %d", e.Code) }

@@ -31,7 +31,7 @@ func (s *Session) ReadFile(what, name string, limit int64) ([]byte, error) {
 	case err != nil:
 		return nil, s.Usagef("%s: %v", what, PathError(err))
 	case int64(len(saved)) > limit:
-		return nil, s.Usagef("%s: %s has more than %d bytes", what, name, limit)
+		return nil, s.Usagef("%s: %s is larger than %d bytes", what, name, limit)
 	}
 	return text.Decode(saved), nil
 }

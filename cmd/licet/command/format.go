@@ -43,7 +43,7 @@ func (format Format[T]) Read(name string, text []byte) (*T, error) {
 	case root == nil:
 		f.fault(0, "the file is empty")
 	case root.Kind != yamlfile.Mapping:
-		f.fault(root.Line, "%s instead of %s's fields", root.Kind, format.What)
+		f.fault(root.Line, "expected %s's fields, but found %s", format.What, root.Kind)
 	default:
 		f.object(root.Pairs, "", reflect.ValueOf(into).Elem(), format.Fields)
 		if format.Validate != nil {

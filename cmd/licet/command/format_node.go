@@ -21,7 +21,7 @@ func (f *reading) fields(pairs []yamlfile.Pair, path string, set func(path, name
 		case i > 0 && pairs[i-1].Value.Kind == yamlfile.Integer && pair.Value.Kind == yamlfile.Nothing && len(name) == 3 && noun.IsDigits(name):
 			f.fault(line, "%.80s: the number %s,%s has a comma; leave it out", strings.TrimSuffix(path, "."), pairs[i-1].Value.Text, name)
 		case pair.First != 0:
-			f.fault(line, "%.80s: it is given twice, first in line %d", path+name, pair.First)
+			f.fault(line, "%.80s: the field is set twice, first in line %d", path+name, pair.First)
 		default:
 			f.lines[path+name] = line
 			set(path+name, name, pair.Value)
@@ -40,7 +40,7 @@ func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...
 	if kinds[0] == yamlfile.Text && (value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference) {
 		hint = "; put the text in quotes"
 	}
-	f.fault(value.Line, "%.80s: %s instead of %s%s", path, value.Kind, wanted, hint)
+	f.fault(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
 	return false
 }
 
@@ -48,7 +48,7 @@ func (f *reading) is(path string, value *yamlfile.Node, wanted string, kinds ...
 func pasted(typed string) string {
 	for _, r := range typed {
 		if r != '\t' && text.Spaces(string(r)) != string(r) {
-			return fmt.Sprintf("; it has the pasted character %U, which looks like a space or like nothing", r)
+			return fmt.Sprintf("; it contains the character %U, which is invisible or looks like a space", r)
 		}
 	}
 	return ""

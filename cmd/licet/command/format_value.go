@@ -59,7 +59,7 @@ func choice(path string, members []member) string {
 	for _, x := range members {
 		names = append(names, x.name)
 	}
-	return "; you can name " + strings.Join(names, ", ")
+	return "; the valid fields are " + strings.Join(names, ", ")
 }
 
 // value reads a node into a variable. The field is nil if nothing bounds it.
@@ -97,7 +97,7 @@ func (f *reading) value(path string, node *yamlfile.Node, into reflect.Value, op
 		f.scalar(path, node, into, field)
 	}
 	if (inner.Kind == noun.KindList || inner.Kind == noun.KindMap) && uint64(into.Len()) > inner.Max { //nolint:gosec // G115: a length
-		f.fault(f.lines[path], "%.80s: %d exceed the limit of %d", path, into.Len(), inner.Max)
+		f.fault(f.lines[path], "%.80s: %d entries exceed the limit of %d", path, into.Len(), inner.Max)
 	}
 }
 
@@ -138,7 +138,7 @@ func (f *reading) scalar(path string, node *yamlfile.Node, into reflect.Value, f
 	default:
 		n := f.number(path, node, field)
 		if into.OverflowUint(n) {
-			f.fault(node.Line, "%.80s: %d is too great", path, n)
+			f.fault(node.Line, "%.80s: %d is too large", path, n)
 		}
 		into.SetUint(n)
 	}

@@ -16,13 +16,16 @@ const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127
 // globalFlags may stand anywhere. Their environment is read from Streams, not by the library.
 func globalFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node takes any request; if one fails, licet asks the next (LICET_ENDPOINTS; default: those of your login or connection file, or else " + defaultEndpoints + ")"},
+		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node can handle any request; " +
+			"if one fails, licet tries the next (LICET_ENDPOINTS; default: from your login or connection file, or else " +
+			defaultEndpoints + ")"},
 		&cli.StringFlag{Name: "token-file", Usage: "`FILE` with your token (LICET_TOKEN_FILE, or the token itself in LICET_TOKEN)"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the certificate authorities (CAs) of https endpoints (LICET_CA; default: the system's)"},
-		&cli.StringFlag{Name: "client-cert", Usage: "`FILE` with your client certificate, if the nodes want one (LICET_CLIENT_CERT)"},
+		&cli.StringFlag{Name: "client-cert", Usage: "`FILE` with your client certificate, if the nodes require one (LICET_CLIENT_CERT)"},
 		&cli.StringFlag{Name: "client-key", Usage: "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)"},
-		&cli.StringFlag{Name: "timeout", Usage: "`DURATION` for a request with all its attempts, up to 1h (LICET_TIMEOUT; default 15s)"},
-		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FORM` of the output: short, wide, json, or for lists csv or FILE.xlsx (LICET_OUTPUT; default table, which is short on a terminal)"},
+		&cli.StringFlag{Name: "timeout", Usage: "maximum `DURATION` of a request, including retries, up to 1h (LICET_TIMEOUT; default 15s)"},
+		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FORM` of the output: short, wide, json, " +
+			"or for lists csv or FILE.xlsx (LICET_OUTPUT; default: table, which is the short form on a terminal)"},
 	}
 }
 
@@ -90,7 +93,7 @@ func (s *Session) checkGlobals() error {
 	case form != outputCSV && !(IsWorkbook(form) && s.IsSet("output")):
 		return s.Usagef("%s: %.40q is not table, short, wide, json, csv or a file that ends in "+workbookEnd, source, form)
 	case s.IsSet("output") && !s.lists():
-		return s.Usagef("--output: only lists can be csv")
+		return s.Usagef("--output: only lists can be printed as csv")
 	}
 	_, err := s.Timeout()
 	return err
@@ -99,8 +102,8 @@ func (s *Session) checkGlobals() error {
 // ReadFlags are those of verbs that read the state.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
-		&cli.BoolFlag{Name: "stale", Category: SharedFlags, Usage: "accept data that may be old; this works without a leader"},
-		&cli.StringFlag{Name: "min-index", Category: SharedFlags, Usage: "wait until the node has the state of Raft index `N`"})
+		&cli.BoolFlag{Name: "stale", Category: SharedFlags, Usage: "accept data that may be out of date; this works without a leader"},
+		&cli.StringFlag{Name: "min-index", Category: SharedFlags, Usage: "wait until the node has applied Raft index `N`"})
 }
 
 // ReadOptions are what ReadFlags say.
@@ -131,7 +134,10 @@ func DryRunFlag() cli.Flag {
 
 // RequestIDFlag is for writes that have no dry run.
 func RequestIDFlag() cli.Flag {
-	return &cli.StringFlag{Name: "request-id", Category: SharedFlags, Usage: "repeat the request `ID` whose outcome is unknown; the cluster carries it out only once"}
+	return &cli.StringFlag{
+		Name: "request-id", Category: SharedFlags,
+		Usage: "retry the request `ID`, whose outcome is unknown; the cluster applies it only once",
+	}
 }
 
 // WriteContext returns a context that carries what WriteFlags and ReplaceFlags say.
@@ -182,7 +188,7 @@ func Change[T any](s *Session, send func(context.Context, *client.Client) (*clie
 func WatchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
 		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
-		&cli.StringFlag{Name: "every", Category: SharedFlags, Usage: "with --watch: look every `DURATION`, 1s to 1h (default 2s)"})
+		&cli.StringFlag{Name: "every", Category: SharedFlags, Usage: "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)"})
 }
 
 // ViewFlags are those of verbs that show the state.

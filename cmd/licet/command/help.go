@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-const environmentHelp = `Environment (it overrides what licet login has saved, and a flag overrides both):
+const environmentHelp = `Environment variables (they override the saved login, and flags override both):
   LICET_CONNECTION   a connection file with addresses, CA and token; the other variables override it
   LICET_ENDPOINTS    comma-separated addresses of nodes
   LICET_TOKEN        your token
@@ -18,18 +18,18 @@ const environmentHelp = `Environment (it overrides what licet login has saved, a
   LICET_CA           a file with the certificate authorities of https endpoints
   LICET_CLIENT_CERT  a file with your client certificate
   LICET_CLIENT_KEY   a file with the private key of that certificate
-  LICET_TIMEOUT      the time for a request with all its attempts
+  LICET_TIMEOUT      the maximum duration of a request, including retries
   LICET_OUTPUT       short, wide, json, or csv for lists
   LICET_HANDLE       the secret handle of a lease or ticket
   LICET_KEY_PASSWORD the password of a vendor's private key
-  NO_COLOR           any text switches colours off
-licet run sets these for its program:
-  LICET_VALUE_NAME   each of the vendor's values for the product
-  LICET_SEAT         the numbers of the seats, in a pool of your own seats
-  LICET_SEAT_NAME    their names
-  LICET_SEAT_VALUE_NAME  each of their values, with a line for each seat
-  LICET_OF_PRODUCT_POOL  the pool of each product of the job. The variables above exist with this beginning, too
-  LICET_HELD         what a licet run within the job must not wait for
+  NO_COLOR           any value turns colours off
+licet run sets these variables for the program that it starts:
+  LICET_VALUE_NAME   each custom value that the contract has for the product
+  LICET_SEAT         in a resource pool: the numbers of the granted resources
+  LICET_SEAT_NAME    the names of the granted resources
+  LICET_SEAT_VALUE_NAME  each value of the granted resources, with one line for each resource
+  LICET_OF_PRODUCT_POOL  the pool of each product of the job. The variables above also exist with this prefix
+  LICET_HELD         the seats that the job already holds, so that a nested licet run does not wait for them
 `
 
 // SharedFlags is the help topic of the flags that many commands have. A flag's Category names its

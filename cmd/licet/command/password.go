@@ -17,8 +17,8 @@ func (s *Session) NewPassword() (string, error) {
 	if err != nil || s.Getenv(PasswordVariable) != "" {
 		return password, err
 	}
-	if again, err := s.AskPassword("The same again"); err != nil || again != password {
-		return "", errors.Join(err, s.Usagef("the two passwords differ"))
+	if again, err := s.AskPassword("Repeat the password"); err != nil || again != password {
+		return "", errors.Join(err, s.Usagef("the passwords do not match"))
 	}
 	return password, nil
 }
@@ -31,7 +31,8 @@ func (s *Session) AskPassword(what string) (string, error) {
 	password, err := s.AskSecret(what)
 	switch {
 	case errors.Is(err, ErrNoTerminal):
-		return "", Usagef("Run the command in a terminal, or put the password into "+PasswordVariable+".", "%s: a password is needed, and nobody can type it here", s.Name())
+		return "", Usagef("Run the command in a terminal, or set "+PasswordVariable+" to the password.",
+			"%s: a password is required, but there is no terminal to ask for it", s.Name())
 	case err == nil && password == "":
 		return "", s.Usagef("the password is empty")
 	}
@@ -39,7 +40,7 @@ func (s *Session) AskPassword(what string) (string, error) {
 }
 
 // ErrNoTerminal means that nobody can type an answer.
-var ErrNoTerminal = errors.New("the input is no terminal")
+var ErrNoTerminal = errors.New("the input is not a terminal")
 
 // AskSecret reads a line from the terminal without showing it.
 func (s *Session) AskSecret(what string) (string, error) {

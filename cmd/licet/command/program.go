@@ -135,7 +135,7 @@ func tame(c *cli.Command, name string) {
 }
 
 func onUsageError(c *cli.Context, err error, _ bool) error {
-	return Usagef("`licet help` shows how it is used.", "%v", err)
+	return Usagef("`licet help` shows the usage.", "%v", err)
 }
 
 func whichOf(name string, commands []*cli.Command) error {

@@ -23,8 +23,9 @@ func (s *Session) WithProof(proof, document string) string {
 	return strings.Join(lines, "\n")
 }
 
-// Unproven refuses --proof where there is none.
+// Unproven is the error for --proof if there is no proof.
 func Unproven(what string) error {
-	return Failf(ExitRefused, "Send the vendor this cluster's key, and ask for the contract with it: `licet cluster keys` shows the key.",
-		"nothing proves %s, because the vendor did not sign the contract for this cluster", what)
+	return Failf(ExitRefused,
+		"Send this cluster's key (`licet cluster keys`) to the vendor, and ask them to sign the contract for it.",
+		"there is no proof for %s, because the vendor did not sign the contract for this cluster", what)
 }

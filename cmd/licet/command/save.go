@@ -66,12 +66,12 @@ func (f *Saving) Discard() {
 	}
 }
 
-// Left says what a failure leaves behind.
+// Left describes the state of the file after a failure.
 func (f *Saving) Left() string {
 	if f.pending != nil {
-		return "What was there before is untouched."
+		return "Any existing file is unchanged."
 	}
-	return "What was written is not whole."
+	return "The output is incomplete."
 }
 
 // target is the path of the regular file, there or not, that a name stands for, or opens what is none.
@@ -197,7 +197,8 @@ func (s *Session) Absent(names ...string) error {
 		_, err := os.Lstat(name)
 		switch {
 		case err == nil:
-			return Usagef("Choose another directory, or move the file away.", "%s: %s exists already and is not overwritten", s.Name(), name)
+			return Usagef("Choose another directory, or move the file away.",
+				"%s: %s already exists and will not be overwritten", s.Name(), name)
 		case !errors.Is(err, fs.ErrNotExist): // such as a file where a directory should be
 			return s.Usagef("%v", PathError(err))
 		}

@@ -23,7 +23,7 @@ func (a *arranger) unknownCommand(word string) error {
 	if meant := a.meant(word, names); meant != "" {
 		return Usagef(a.hint(), "%s has no command %.40q; did you mean \"%s\"?", a.name(), word, meant)
 	}
-	return Usagef(a.hint(), "%s has no command %.40q; it has %s", a.name(), word, strings.Join(names, ", "))
+	return Usagef(a.hint(), "%s has no command %.40q; its commands are %s", a.name(), word, strings.Join(names, ", "))
 }
 
 // meant guesses the command for a synonym, a command of another group, or a typo. It may return "".

@@ -76,7 +76,8 @@ func (v Verb) Command() *cli.Command {
 // OfCustomer gives the verb the flag with which an operator means what a hosted customer has.
 func (v Verb) OfCustomer() Verb {
 	run := v.Run
-	v.Flags = append([]cli.Flag{&cli.StringFlag{Name: "customer", Usage: "the hosted `CUSTOMER` that you mean, as its contracts name it"}}, v.Flags...)
+	customer := &cli.StringFlag{Name: "customer", Usage: "act on the hosted `CUSTOMER`, named as in its contracts"}
+	v.Flags = append([]cli.Flag{customer}, v.Flags...)
 	v.Run = func(s *Session) error {
 		if s.IsSet("customer") && s.String("customer") == "" {
 			return s.Usagef("--customer is empty")

@@ -21,25 +21,27 @@ import (
 func Audit() *cli.Command {
 	return command.Group("audit", "search, export and verify the audit trail",
 		command.Verb{
-			Name: "list", Usage: "list the newest decisions, or search for some", Run: auditList,
+			Name: "list", Usage: "list the newest audit entries, or search them", Run: auditList,
 			Flags: command.ViewFlags(
-				&cli.StringFlag{Name: "limit", Usage: "show at most `N` rows, 1 to 1000"},
-				&cli.StringFlag{Name: "after", Usage: "only rows after row `N`"},
-				&cli.StringFlag{Name: "before", Usage: "only rows before row `N`"},
+				&cli.StringFlag{Name: "limit", Usage: "show at most `N` entries, 1 to 1000"},
+				&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
+				&cli.StringFlag{Name: "before", Usage: "only entries before entry `N`"},
 				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"},
-				&cli.StringFlag{Name: "user", Usage: "only rows about the seats and accounts of `USER`"},
-				&cli.StringFlag{Name: "pool", Usage: "only rows about `POOL` and its seats"},
-				&cli.StringFlag{Name: "lease", Usage: "only rows about lease `N`"},
-				&cli.StringFlag{Name: "actor", Usage: "only writes of `ACTOR`"},
-				&cli.StringFlag{Name: "kind", Usage: "only writes of `KIND`, such as create_instance"},
-				&cli.StringFlag{Name: "outcome", Usage: "only writes with `OUTCOME`: ok, or a code such as contract_exhausted"},
-				&cli.StringFlag{Name: "request-id", Usage: "only the write with request `ID`"}),
-			About: "Each write is a row: who asked for what, and the outcome. If the cluster has forgotten old rows, they come from the\n" +
-				"files of the node that answers. A note then says which rows it does not have.",
+				&cli.StringFlag{Name: "user", Usage: "only entries about the seats and named-user licenses of `USER`"},
+				&cli.StringFlag{Name: "pool", Usage: "only entries about `POOL` and its seats"},
+				&cli.StringFlag{Name: "lease", Usage: "only entries about lease `N`"},
+				&cli.StringFlag{Name: "actor", Usage: "only changes made by `ACTOR`"},
+				&cli.StringFlag{Name: "kind", Usage: "only changes of `KIND`, such as create_instance"},
+				&cli.StringFlag{Name: "outcome", Usage: "only changes with `OUTCOME`: ok, or a code such as contract_exhausted"},
+				&cli.StringFlag{Name: "request-id", Usage: "only the change with request `ID`"}),
+			About: "Each change has an audit entry that says who requested what, and the outcome. Older entries, which the\n" +
+				"cluster no longer keeps in its state, come from the files of the node that responds. A note lists any\n" +
+				"entries that this node does not have.",
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a decision, and the reason of a refusal", Args: []string{"SEQ|REQUEST-ID"}, Flags: command.ReadFlags(), Run: auditShow,
-			About: "SEQ is the number of a row. Everything else is a request id.",
+			Name: "show", Usage: "show an audit entry, with the reason for a denial",
+			Args: []string{"SEQ|REQUEST-ID"}, Flags: command.ReadFlags(), Run: auditShow,
+			About: "SEQ is the number of an audit entry. Any other value is treated as a request id.",
 		}.Command(),
 		auditVerifyVerb().Command(),
 		auditExportVerb().Command(),
@@ -103,7 +105,8 @@ func auditPage(s *command.Session) (page client.AuditPage, err error) {
 
 func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
 	for _, m := range a.Value.Missing {
-		notes = append(notes, fmt.Sprintf("node %s does not have the rows %d to %d; unless they were deleted for their age, another node may", a.Node, m.From, m.To))
+		notes = append(notes, fmt.Sprintf("node %s does not have entries %d to %d; "+
+			"another node may have them, unless they were deleted because of their age", a.Node, m.From, m.To))
 	}
 	return notes
 }
@@ -111,23 +114,23 @@ func missingRows(a *client.Answer[apiv1.AuditList]) (notes []string) {
 // auditNotes says where rows came from, and how to see more.
 func auditNotes(s *command.Session, a *client.Answer[apiv1.AuditList], page client.AuditPage) {
 	if len(a.Value.Rows) == 0 && page.Kind+page.Outcome != "" {
-		s.Note("no row matches; `licet audit list` shows how kinds and outcomes are spelled")
+		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
 	if len(a.Value.Rows) > 0 && a.Value.Rows[0].Source == apiv1.AuditSourceFile {
-		s.Note("rows before %d come from the files of node %s", a.Value.Oldest, a.Node)
+		s.Note("entries before %d come from the files of node %s", a.Value.Oldest, a.Node)
 	}
 	forward := s.IsSet("after") || s.IsSet("from")
 	if a.Value.Previous > 0 && !forward {
-		s.Note("--before %d shows older rows", a.Value.Previous)
+		s.Note("--before %d shows older entries", a.Value.Previous)
 	}
 	if a.Value.Next > 0 && forward {
-		s.Note("--after %d shows newer rows", a.Value.Next)
+		s.Note("--after %d shows newer entries", a.Value.Next)
 	}
 }
 
 // ShowAuditList shows rows of the audit trail as a table.
 func ShowAuditList(p *command.Page, x apiv1.AuditList) {
-	header := []string{"ROW", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
+	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
 	var rows [][]string
 	for _, row := range x.Rows {
 		rows = append(rows, []string{
@@ -155,7 +158,7 @@ func showShortAudit(p *command.Page, rows [][]string) {
 	for i, row := range rows {
 		rows[i] = []string{row[0], row[1], row[2], row[3], row[5], cmp.Or(row[7], row[4])}
 	}
-	p.Table([]string{"ROW", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
+	p.Table([]string{"ENTRY", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
 }
 
 func auditShow(s *command.Session) error {
@@ -164,7 +167,7 @@ func auditShow(s *command.Session) error {
 			return c.AuditRow(s.Ctx(), seq, o...)
 		}
 		if err := client.CheckRequestID(s.Args[0]); err != nil {
-			return nil, s.Usagef("SEQ|REQUEST-ID: this is neither the number of a row nor a request id: %v", err)
+			return nil, s.Usagef("SEQ|REQUEST-ID: this is neither an entry number nor a request id: %v", err)
 		}
 		seq, err := findRequest(s.Ctx(), c, s.Args[0], o)
 		if err != nil {
@@ -185,15 +188,18 @@ func findRequest(ctx context.Context, c *client.Client, id string, o []client.Re
 		return 0, err
 	}
 	if len(a.Value.Rows) == 0 {
-		said := append([]string{fmt.Sprintf("node %s knows no write with request id %s", a.Node, id)}, missingRows(a)...)
-		return 0, command.Failf(command.ExitNotFound, "Ask the other nodes. Each has its own files with old rows.", "%s", strings.Join(said, "; "))
+		said := append([]string{fmt.Sprintf("node %s has no audit entry with request id %s", a.Node, id)}, missingRows(a)...)
+		return 0, command.Failf(command.ExitNotFound, "Try the other nodes, because each keeps its own files of older entries.",
+			"%s", strings.Join(said, "; "))
 	}
 	return a.Value.Rows[0].Seq, nil
 }
 
 func showAuditRow(p *command.Page, x apiv1.AuditRow) {
-	p.Fields("row", noun.Number(x.Seq), "time", noun.When(x.Time), "index", noun.Number(x.Index), "actor", noun.Actor(x), "token", noun.ActorToken(x), "request id", x.RequestID,
-		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "repeats", noun.Repeated(x), "chain", x.Chain, "source", string(x.Source))
+	p.Fields("row|entry", noun.Number(x.Seq), "time", noun.When(x.Time), "index", noun.Number(x.Index),
+		"actor", noun.Actor(x), "token", noun.ActorToken(x), "request id", x.RequestID,
+		"kind", x.Kind, "subject", string(x.Subject), "outcome", x.Outcome, "repeats", noun.Repeated(x),
+		"chain|chain hash", x.Chain, "source", string(x.Source))
 	if x.Detail == "" {
 		showStory(p, x)
 		return
@@ -217,13 +223,15 @@ func showStory(p *command.Page, x apiv1.AuditRow) {
 	}
 	if len(changes) > 0 {
 		p.Line("")
-		p.Table([]string{"CHANGED", "BEFORE", "AFTER"}, changes)
+		p.Table([]string{"CHANGED|FIELD", "BEFORE", "AFTER"}, changes)
 	}
 	if len(seats) > 0 {
 		p.Line("")
-		p.Table([]string{"SEAT", "USER", "CLIENT", "POOL", "PRODUCT", "COST CENTRE", "IN USE", "WHAT HAPPENED"}, seats)
+		p.Table([]string{
+			"SEAT", "USER", "CLIENT|HOST", "POOL", "PRODUCT", "COST CENTRE", "IN USE", "WHAT HAPPENED",
+		}, seats)
 	}
 	if x.SeatsOmitted > 0 {
-		p.Line("\n%s did not fit into the row.", noun.Count(x.SeatsOmitted, "more change"))
+		p.Line("\n%s did not fit into the audit entry.", noun.Count(x.SeatsOmitted, "more change"))
 	}
 }

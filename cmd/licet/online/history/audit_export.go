@@ -26,14 +26,14 @@ func auditExportVerb() command.Verb {
 	return command.Verb{
 		Name: "export", Usage: "write the audit trail to a file, as JSON lines", Run: auditExport,
 		Flags: command.ReadFlags(
-			&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
-			&cli.StringFlag{Name: "after", Usage: "only rows after row `N`"},
-			&cli.StringFlag{Name: "from", Usage: "only rows from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"},
-			&cli.StringFlag{Name: "to", Usage: "only rows before `TIME`, or up to the end of a date"},
+			&cli.StringFlag{Name: "dir", Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"},
+			&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
+			&cli.StringFlag{Name: "from", Usage: "only entries from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"},
+			&cli.StringFlag{Name: "to", Usage: "only entries before `TIME`, or up to the end of a date"},
 			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
-		About: "Each line is one decision: seq, time, index, actor, request_id, kind, outcome, the numbers of a refusal (facts), the\n" +
-			"request without secrets (subject), the hash (chain), and the original (row). The export ends with the newest row at\n" +
-			"its start.\n" +
+		About: "Each line is one audit entry: seq, time, index, actor, request_id, kind, outcome, the numbers behind a denial\n" +
+			"(facts), the request without secrets (subject), the hash (chain), and the original entry (row). The export\n" +
+			"ends with the entry that was the newest when it started.\n" +
 			"`licet audit verify --file FILE` checks the file.",
 	}
 }
@@ -115,7 +115,8 @@ func auditExport(s *command.Session) error {
 	}
 	switch {
 	case sink.Err != nil:
-		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another place.", "the rows could not be written: %v", command.PathError(sink.Err))
+		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
+			"the entries could not be written: %v", command.PathError(sink.Err))
 	case err != nil && dir != "":
 		return command.Failf(command.ExitInternal, "", "the files can't be read: %v", command.PathError(err))
 	case err != nil:
@@ -128,12 +129,13 @@ func auditExport(s *command.Session) error {
 // tell says what was exported, and what could not be.
 func (e *export) tell(s *command.Session) {
 	if e.first == 0 {
-		s.Note("there are no such rows")
+		s.Note("no entries match")
 	} else {
-		s.Note("rows %d to %d were exported", e.first, e.last)
+		s.Note("exported entries %d to %d", e.first, e.last)
 	}
 	if e.missing > 0 {
-		s.Note("%d rows from before %s are missing; unless they were deleted for their age, another node may have them", e.missing, noun.When(e.completeFrom))
+		s.Note("%d entries from before %s are missing; "+
+			"another node may have them, unless they were deleted because of their age", e.missing, noun.When(e.completeFrom))
 	}
 }
 
@@ -155,7 +157,7 @@ func newExport(s *command.Session) (e *export, after uint64, err error) {
 			return nil, 0, err
 		}
 		if !e.from.Before(e.to) {
-			return nil, 0, s.Usagef("--from, --to: the first must be before the second")
+			return nil, 0, s.Usagef("--from must be before --to")
 		}
 	}
 	return e, after, nil
@@ -226,7 +228,8 @@ func visitPage(a *client.Answer[apiv1.AuditList], before *audit.Hash, after, las
 		row := &a.Value.Rows[i]
 		w, err := wholeRow(row)
 		if err != nil {
-			return nil, 0, false, command.Failf(command.ExitInternal, "Check that client and nodes have compatible versions.", "row %d, of node %s: %v", row.Seq, a.Node, err)
+			return nil, 0, false, command.Failf(command.ExitInternal, "Check that the client and the nodes have compatible versions.",
+				"entry %d from node %s: %v", row.Seq, a.Node, err)
 		}
 		if w.Seq > last || !visit(w, chainAfter(before, after, w)) {
 			return nil, 0, false, nil
@@ -263,14 +266,14 @@ func chainBefore(s *command.Session, c *client.Client, row uint64) *audit.Hash {
 // wholeRow is a row as the chain has it; what is told beside it must be the same.
 func wholeRow(row *apiv1.AuditRow) (*fsm.Write, error) {
 	if len(row.Row) == 0 {
-		return nil, errors.New("the node does not give whole rows; its version is older")
+		return nil, errors.New("the node's version is too old to return complete entries")
 	}
 	w, err := audit.DecodeRow(row.Row)
 	switch {
 	case err != nil:
 		return nil, err
 	case w.Seq != row.Seq || row.Folded >= w.Seq:
-		return nil, errors.New("it holds another row")
+		return nil, errors.New("its content belongs to a different entry")
 	case row.Folded == 0 && row.Repeats == 0:
 		return w, nil
 	}

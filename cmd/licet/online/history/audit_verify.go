@@ -21,26 +21,29 @@ func auditVerifyVerb() command.Verb {
 	return command.Verb{
 		Name: "verify", Usage: "check that nobody altered the audit trail", Run: auditVerify,
 		Flags: []cli.Flag{
-			&cli.StringSliceFlag{Name: "dir", Usage: "data `DIRECTORY` of a node, or a copy of its directory audit; repeat the flag to compare several"},
-			&cli.StringSliceFlag{Name: "file", Usage: "`FILE` with exported or copied rows; repeat the flag for files that follow each other"},
+			&cli.StringSliceFlag{
+				Name: "dir", Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; repeat the flag to compare several",
+			},
+			&cli.StringSliceFlag{Name: "file", Usage: "`FILE` with exported or copied entries; repeat the flag for consecutive files"},
 			&cli.StringFlag{Name: "public-key", Usage: "check the nodes' signatures, with the keys in `FILE` (`licet cluster keys --out FILE`)"},
 			&cli.StringFlag{Name: "checkpoints", Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere"},
 			&cli.BoolFlag{Name: "server", Usage: "also compare with the nodes in --endpoints"},
 		},
-		About: "Every row has the hash of all rows before it. The command follows this chain through the files of nodes (--dir), which\n" +
-			"may run meanwhile, or through exported files and running copies (--file). It names every row that is altered, missing\n" +
-			"or out of order.\n" +
-			"Somebody who can write the files could also build a new chain, or cut off the newest rows. Against that, each node\n" +
-			"signs its chain every hour and when it stops, into audit/checkpoints. --public-key checks these signatures. Somebody\n" +
-			"who controls a node can sign, too, so keep copies of the checkpoints elsewhere. --server finds rows that were cut off.\n" +
-			"From syslog, write only the text of the messages into the file, each once.\n" +
+		About: "Every audit entry contains a hash of all entries before it. The command follows this hash chain through the\n" +
+			"files of nodes (--dir), which may keep running, or through exported files and continuous copies (--file).\n" +
+			"It lists every entry that is altered, missing or out of order.\n" +
+			"Somebody with write access to the files could also build a new chain, or remove the newest entries. To detect\n" +
+			"this, each node signs its chain every hour and when it stops, and stores the signature in audit/checkpoints.\n" +
+			"--public-key checks these signatures. Somebody who controls a node can sign too, so keep copies of the\n" +
+			"checkpoints elsewhere. --server detects entries that were removed from the end.\n" +
+			"To verify a copy from syslog, write only the text of each message into the file, without duplicates.\n" +
 			"Exit codes:\n" +
-			"  0  whole: every row follows from the one before\n" +
-			"  3  damaged: a row is altered, missing, repeated, out of order, or differs between nodes or from a checkpoint\n" +
-			"  4  incomplete: nothing is wrong, but a node took a snapshot instead of some rows, or the last row is unfinished\n" +
-			"  6  unverified: nothing is wrong, but a node of --endpoints did not answer\n" +
-			"After a crash, a node rewrites an unfinished last row by itself. If more is wrong, it first keeps a copy of the file,\n" +
-			"whose name ends in .damaged.",
+			"  0  whole: the chain is intact\n" +
+			"  3  damaged: an entry is altered, missing, repeated, out of order, or differs between nodes or from a checkpoint\n" +
+			"  4  incomplete: no damage, but a node skipped entries by installing a snapshot, or the last entry is unfinished\n" +
+			"  6  unverified: no damage, but a node in --endpoints did not respond\n" +
+			"After a crash, a node rewrites an unfinished last entry automatically. If there is more damage, it first saves\n" +
+			"a copy of the file with the suffix .damaged.",
 	}
 }
 
@@ -117,11 +120,11 @@ func readAnchors(s *command.Session) (*audit.Anchors, error) {
 	file, kept := s.String("public-key"), s.String("checkpoints")
 	switch {
 	case file == "" && kept != "":
-		return nil, s.Usagef("--checkpoints takes --public-key, too")
+		return nil, s.Usagef("--checkpoints requires --public-key")
 	case file == "":
 		return nil, nil
 	case len(s.StringSlice("dir"))+len(s.StringSlice("file")) == 0:
-		return nil, s.Usagef("--public-key: there are no files to hold against checkpoints without --dir or --file")
+		return nil, s.Usagef("--public-key requires --dir or --file, because it checks files against checkpoints")
 	}
 	text, err := s.ReadPEM("--public-key", file)
 	if err != nil {
@@ -157,7 +160,7 @@ func trailIn(dir string) (string, error) {
 		err = readErr
 	}
 	if err == nil && !found {
-		err = fmt.Errorf("%s holds no files of an audit trail", dir)
+		err = fmt.Errorf("%s contains no audit trail files", dir)
 	}
 	return dir, err
 }
@@ -255,7 +258,8 @@ func (v *verdictOfTrail) compareNodes(s *command.Session, first, n *nodeChain) {
 	case known && alsoKnown:
 		v.conflict(row, "node "+first.Node, one, "node "+n.Node, other)
 	case first.Problem == "" && n.Problem == "":
-		n.Problem = fmt.Sprintf("It can't be compared with node %s: row %d, the last of one, is no longer on the other.", first.Node, row)
+		n.Problem = fmt.Sprintf("It can't be compared with node %s: "+
+			"entry %d, the newest on one of the two nodes, is no longer on the other.", first.Node, row)
 	}
 }
 
@@ -277,7 +281,7 @@ func (v *verdictOfTrail) compareFiles(s *command.Session, first *nodeChain, r *a
 	case known:
 		v.conflict(row, r.Dir, hex.EncodeToString(ours[:]), "node "+first.Node, theirs)
 	case !gap && first.Problem == "":
-		first.Problem = fmt.Sprintf("It can't be compared with %s: it no longer has row %d.", r.Dir, row)
+		first.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", r.Dir, row)
 	}
 	return nil
 }
@@ -294,7 +298,9 @@ func (v *verdictOfTrail) unverified() (list []string) {
 
 func (v *verdictOfTrail) conflict(row uint64, a, chainA, b, chainB string) {
 	if chainA != chainB {
-		v.Conflicts = append(v.Conflicts, audit.Fault{Row: row, Text: fmt.Sprintf("up to row %d %s and %s hold different rows: their chains are %.16s… and %.16s…", row, a, b, chainA, chainB)})
+		text := fmt.Sprintf("%s and %s have different entries up to entry %d: their chain hashes are %.16s… and %.16s…",
+			a, b, row, chainA, chainB)
+		v.Conflicts = append(v.Conflicts, audit.Fault{Row: row, Text: text})
 	}
 }
 
@@ -313,12 +319,16 @@ func sayVerdict(s *command.Session, v *verdictOfTrail) error {
 	}
 	switch v.State {
 	case "damaged":
-		return command.Failf(command.ExitRefused, "Keep a copy of the files. Other nodes' directories show which rows are right: name them with further --dir.", "the audit trail is damaged")
+		return command.Failf(command.ExitRefused,
+			"Keep a copy of the files. To see which entries are correct, add the other nodes' directories with --dir.",
+			"the audit trail is damaged")
 	case "unverified":
-		return command.Failf(command.ExitUnreachable, "Try again when they answer, or name with --endpoints those that are to be asked.",
-			"not all was verified: %s did not say what they have", strings.Join(v.unverified(), ", "))
+		return command.Failf(command.ExitUnreachable, "Try again when those nodes respond, or choose nodes with --endpoints.",
+			"the verification is incomplete: %s could not be checked", strings.Join(v.unverified(), ", "))
 	case "incomplete":
-		return command.Failf(command.ExitNotFound, "Name the directories of the other nodes with further --dir: they fill the gaps, if they have the rows.", "the audit trail is right as far as it goes, but rows are not there")
+		return command.Failf(command.ExitNotFound,
+			"Add the other nodes' directories with --dir. They fill the gaps if they have the missing entries.",
+			"the audit trail has no damage, but some entries are missing")
 	}
 	return nil
 }
@@ -329,19 +339,20 @@ func showTrailVerdict(p *command.Page, v *verdictOfTrail) {
 		rows = append(rows, []string{r.Dir, r.Node, noun.Number(r.First), noun.Number(r.Last), noun.Number(r.Rows), noun.Number(uint64(len(r.Gaps))), noun.Number(uint64(len(r.Damage) + r.MoreDamage))}) //nolint:gosec // G115: a count or a length is not negative
 	}
 	if len(rows) > 0 {
-		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS", "GAPS", "DAMAGE"}, rows)
+		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS", "DAMAGE"}, rows)
 	}
 	rows = nil
 	for _, n := range v.Nodes {
 		rows = append(rows, []string{n.Endpoint, n.Node, noun.Number(n.Last), n.Chain, n.Problem})
 	}
 	if len(rows) > 0 {
-		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN", "PROBLEM"}, rows)
+		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, rows)
 	}
 	for _, r := range v.Reports {
 		showReport(p, r)
 		if !v.anchored && r.Erased+r.Cut > 0 {
-			p.Line("note: %s: only --public-key proves that it was the cluster that deleted or erased", command.Clean(r.Dir))
+			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
+				command.Clean(r.Dir))
 		}
 		showFolded(p, r, v.anchored)
 		if v.anchored {
@@ -363,19 +374,28 @@ func showFolded(p *command.Page, r *audit.Report, anchored bool) {
 	}
 	proof := ""
 	if r.Copied() {
-		proof = "; a checkpoint proves nothing before them, so compare the copy with a node's files (--dir)"
+		proof = "; a checkpoint proves nothing about earlier entries, so compare the copy with a node's files (--dir)"
 	} else if !anchored {
-		proof = "; only --public-key proves that it was the cluster that folded them"
+		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
-	p.Line("note: %s: %s of heartbeats and repeated refusals are folded%s", command.Clean(r.Dir), noun.Count(r.Folded, "row"), proof)
+	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
+		command.Clean(r.Dir), entries(r.Folded), proof)
+}
+
+// entries is a number of audit entries.
+func entries(n uint64) string {
+	if n == 1 {
+		return "1 entry"
+	}
+	return noun.Number(n) + " entries"
 }
 
 func showSigned(p *command.Page, r *audit.Report) {
 	if r.Signed == nil {
-		p.Line("note: %s: no checkpoint certifies its rows", command.Clean(r.Dir))
+		p.Line("note: %s: no checkpoint covers its entries", command.Clean(r.Dir))
 		return
 	}
-	p.Line("signed: %s: up to row %d, by node %s at %s (checkpoints: %d)",
+	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
 		command.Clean(r.Dir), r.Signed.Row, r.Signed.Node, noun.When(r.Signed.Issued), r.Signed.Checkpoints)
 }
 
@@ -390,13 +410,14 @@ func showReport(p *command.Page, r *audit.Report) {
 		p.Line("gap: %s: the node never had the %s", command.Clean(r.Dir), g)
 	}
 	if r.Cut > 0 {
-		p.Line("note: %s: the rows up to %d were deleted, as their time was over", command.Clean(r.Dir), r.Cut)
+		p.Line("note: %s: entries up to %d were deleted at the end of their retention period", command.Clean(r.Dir), r.Cut)
 	}
 	if r.Erased > 0 {
-		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), noun.Count(r.Erased, "row"))
+		p.Line("note: %s: names were erased from %s", command.Clean(r.Dir), entries(r.Erased))
 	}
 	if r.Unfinished > 0 {
-		p.Line("note: %s: row %d is unfinished; the node completes it when it goes on", command.Clean(r.Dir), r.Unfinished)
+		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
+			command.Clean(r.Dir), r.Unfinished)
 	}
 	for _, name := range r.Aside {
 		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Clean(r.Dir), command.Clean(name))

@@ -49,10 +49,10 @@ func TestAuditVerifyServer(t *testing.T) {
 		{"the same end", chainFake(t, "lyon", 9, "99", nil), "whole", "", command.ExitOK},
 		{"behind", chainFake(t, "lyon", 7, "77", nil), "whole", "", command.ExitOK},
 		{"nothing yet", chainFake(t, "lyon", 0, "00", nil), "whole", "", command.ExitOK},
-		{"other rows", chainFake(t, "lyon", 7, "66", nil), "damaged", "up to row 7 node paris and node lyon hold different rows", command.ExitRefused},
-		{"no answer", silent.URL, "unverified", silent.URL + " did not say what they have", command.ExitUnreachable},
-		{"a node that dies meanwhile", chainFake(t, "lyon", 5, "55", nil), "unverified", paris + " did not say what they have", command.ExitUnreachable},
-		{"a row that is gone", chainFake(t, "lyon", 6, "66", nil), "unverified", "row 6, the last of one, is no longer on the other", command.ExitUnreachable},
+		{"other rows", chainFake(t, "lyon", 7, "66", nil), "damaged", "node paris and node lyon have different entries up to entry 7", command.ExitRefused},
+		{"no answer", silent.URL, "unverified", silent.URL + " could not be checked", command.ExitUnreachable},
+		{"a node that dies meanwhile", chainFake(t, "lyon", 5, "55", nil), "unverified", paris + " could not be checked", command.ExitUnreachable},
+		{"a row that is gone", chainFake(t, "lyon", 6, "66", nil), "unverified", "entry 6, the newest on one of the two nodes, is no longer on the other", command.ExitUnreachable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			environ := []string{"LICET_ENDPOINTS=" + paris + "," + c.other, "LICET_TIMEOUT=300ms"}

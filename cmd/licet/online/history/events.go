@@ -14,18 +14,18 @@ import (
 // Events is `licet audit events`.
 func Events() *cli.Command {
 	return command.Verb{
-		Name: "events", Usage: "show decisions as they happen", Run: showEvents,
+		Name: "events", Usage: "show audit entries as they happen", Run: showEvents,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "pool", Usage: "only events of `POOL`"},
-			&cli.StringFlag{Name: "user", Usage: "only seats of `USER`"},
+			&cli.StringFlag{Name: "user", Usage: "only events about the seats of `USER`"},
 			&cli.StringFlag{Name: "ticket", Usage: "only ticket `N`"},
-			&cli.StringFlag{Name: "actor", Usage: "only writes of `ACTOR`"},
-			&cli.StringFlag{Name: "kind", Usage: "only writes of `KIND`, such as create_instance"},
-			&cli.StringFlag{Name: "outcome", Usage: "only writes with `OUTCOME`: ok, or a code such as pool_full"},
+			&cli.StringFlag{Name: "actor", Usage: "only changes made by `ACTOR`"},
+			&cli.StringFlag{Name: "kind", Usage: "only changes of `KIND`, such as create_instance"},
+			&cli.StringFlag{Name: "outcome", Usage: "only changes with `OUTCOME`: ok, or a code such as pool_full"},
 			&cli.StringFlag{Name: "since", Usage: "begin after event `N`, 0 for the first (default: now)"},
 		},
-		About: "Each event is a row of `licet audit list`. You get every event once and in order, even if nodes fail. Stop with\n" +
-			"Ctrl-C.\n" +
+		About: "Each event is an entry of `licet audit list`. You get every event once and in order, even if nodes fail.\n" +
+			"Press Ctrl-C to stop.\n" +
 			"With -o json, each line is one event; docs/developers.md explains the fields.",
 	}.Command()
 }

@@ -23,17 +23,19 @@ const erasePatience = 10 * time.Minute
 func Person() *cli.Command {
 	return command.Group("person", "show or erase what is stored about a person",
 		command.Verb{
-			Name: "show", Usage: "collect all that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
+			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"}, Run: personShow,
 			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. docs/privacy.md explains it.",
 		}.OfCustomer().Command(),
 		command.Verb{
-			Name: "forget", Usage: "erase a person's name on all nodes", Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: personForget,
-			About: "This deletes the person's accounts, and takes their name, former names, machines and tokens out of lists, notices\n" +
-				"and the audit trail. You can't undo it; try --dry-run first. Run it for each further name that it lists.\n" +
-				"The command waits for the nodes in --endpoints, and lists the backups that may still hold the name.\n" +
-				"Machines stay in groups and pools; it says where.\n" +
-				"With --customer, or a customer's own token, only that customer's person goes.",
+			Name: "forget", Usage: "erase a person's data on all nodes", Args: []string{"NAME"},
+			Flags: command.WriteFlags(), Run: personForget,
+			About: "This deletes the person as a named user, and erases their name, former names, hosts and tokens from lists,\n" +
+				"notifications and the audit trail. You can't undo it, so try --dry-run first. If the command lists other\n" +
+				"names of the person, run it again for each.\n" +
+				"The command waits for the nodes in --endpoints, and lists the backups that may still contain the name.\n" +
+				"The person's hosts stay in groups and pools, and the command says where.\n" +
+				"With --customer, or with a customer's own token, only that customer's data about the person is erased.",
 		}.OfCustomer().Command(),
 	)
 }
@@ -59,7 +61,7 @@ func personShow(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]string{"file": name}, func(p *command.Page) {
-		p.Line("What is stored about %s is in %s.", command.Clean(s.Args[0]), command.Clean(name))
+		p.Line("Saved the data about %s to %s.", command.Clean(s.Args[0]), command.Clean(name))
 	})
 }
 
@@ -76,36 +78,42 @@ func personForget(s *command.Session) error {
 		return err
 	}
 	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.PersonForgotten) {
-		p.Fields("forgotten", s.Args[0], "customer", x.Customer, "also erased", strings.Join(x.AlsoErased, ", "), "records", noun.Number(x.Records)+", besides the audit trail", "disks cleared", strings.Join(cleared, ", "))
+		p.Fields("forgotten|erased", s.Args[0], "customer", x.Customer, "also erased", strings.Join(x.AlsoErased, ", "),
+			"records", noun.Number(x.Records)+", besides the audit trail",
+			"disks cleared|erased from nodes", strings.Join(cleared, ", "))
 		if len(x.Customers) > 0 {
-			p.Line("\n%s With --customer, only one customer's goes.", command.Clean(noun.Namesakes(x.Customers)))
+			p.Line("\n%s Use --customer to erase it for only one.", command.Clean(noun.Namesakes(x.Customers)))
 		}
 		if len(x.OtherNames) > 0 {
-			p.Line("\nThe person's accounts have further names. Forget each of them, too, unless it is somebody else's: %s", command.Clean(strings.Join(x.OtherNames, ", ")))
+			p.Line("\nThe person is also known by other names. Run this command for each, unless it is somebody else's: %s",
+				command.Clean(strings.Join(x.OtherNames, ", ")))
 		}
 		if len(x.NotErased) > 0 {
-			p.Line("\nThe upgrade is not final yet, so these stay in free text. Forget each like a name: %s", command.Clean(strings.Join(x.NotErased, ", ")))
+			p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
+				command.Clean(strings.Join(x.NotErased, ", ")))
 		}
 		for _, kept := range x.KeptMachines {
 			p.Line("\n%s", command.Clean(noun.KeptMachine(kept)))
 		}
 		if x.UnsearchedFrom > 0 {
-			p.Line("\nThe time ran out before row %d. Former names and machines that only later rows know stay; forget each like a name.", x.UnsearchedFrom)
+			p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
+				"remain, so run this command for each of them.", x.UnsearchedFrom)
 		}
 		if x.Records == 0 {
-			p.Line("\nNo account, list or token had this name. If you expected one, check the spelling.")
+			p.Line("\nNo named user, list or token had this name. If you expected one, check the spelling.")
 		}
 		printCopies(p, x)
 	})
 }
 
-// printCopies says where the name outlasts the command.
+// printCopies says where the name remains after the command.
 func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 	if x.BackupsWithheld {
 		p.Line("\n%s", noun.HostsBackups)
 		return
 	}
-	p.Line("\nAny other node clears its disk by itself, as soon as it runs. Exports and copies of the audit trail keep the name.")
+	p.Line("\nAny other node erases the name from its disk automatically, as soon as it is running. " +
+		"Exports and copies of the audit trail still contain the name.")
 	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackups)
 	var rows [][]string
 	for _, b := range x.Backups {
@@ -115,7 +123,7 @@ func printCopies(p *command.Page, x apiv1.PersonForgotten) {
 		p.Line("The cluster knows of no other backup.")
 		return
 	}
-	p.Line("These backups may still hold it. Take a new one, and delete them:\n")
+	p.Line("These backups may still contain the name. Take a new backup, and then delete them:\n")
 	p.Table([]string{"BACKUP", "TAKEN BY", "FROM NODE"}, rows)
 }
 

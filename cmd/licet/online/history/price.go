@@ -16,13 +16,13 @@ import (
 
 // Price is `licet settings price`.
 func Price() *cli.Command {
-	return command.Group("price", "record what seats cost, for the amounts in reports",
+	return command.Group("price", "record seat prices, so that reports can show costs",
 		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
 		command.Verb{
-			Name: "set", Usage: "note what a seat of a product costs for a year", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet, New: true,
-			Flags: command.WriteFlags(&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several have one of that name"}),
-			About: "PRICE is a number such as 4200 or 4200.50, in the setting currency. 0 removes it. If products take units, give\n" +
-				"the price of a unit to the product that grants them.",
+			Name: "set", Usage: "set the yearly price of a seat of a product", Args: []string{"PRODUCT", "PRICE"}, Run: priceSet, New: true,
+			Flags: command.WriteFlags(&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several vendors use that name"}),
+			About: "PRICE is a number such as 4200 or 4200.50, in the currency of the setting `currency`. 0 removes the price.\n" +
+				"If products cost units, set the price of one unit on the product that provides the units.",
 		}.Command(),
 	)
 }

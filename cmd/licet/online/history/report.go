@@ -25,48 +25,60 @@ func Report() *cli.Command {
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: hour or day, in UTC (default: day)"},
 				&cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool, product or site; total adds up all pools (default: pool)"}),
 			About: "PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
-				"average over the time.",
+				"average over the whole day or hour.",
 		}.Command(),
 		command.Verb{
-			Name: "denials", Usage: "show why checkouts were denied, and how many users never got a seat", Run: reporting(reportDenials),
+			Name: "denials", Usage: "show why checkouts were denied, and how many requests went unserved", Run: reporting(reportDenials),
 			Flags: ReportFlags(true,
 				&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; this implies --names"},
-				&cli.StringFlag{Name: "within", Usage: "a user who gets the seat within `DURATION` was not really denied (default: 10m)"},
+				&cli.StringFlag{Name: "within", Usage: "not a true denial if the user gets a seat within `DURATION` (default: 10m)"},
 				&cli.StringFlag{Name: "by", Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"}, namesFlag()),
-			About: "If a user asks again in time, it counts as the same need. TRUE: the need was missed, because it got no seat in time.\n" +
-				"LATER: it got one in time. OPEN: it is too early to know. JOBS wait by design. Requests that waited in the queue have\n" +
-				"the reason queued. SCARCE: seats were lacking. Otherwise SETTING names the pool's rule that was the cause, if one was.",
+			About: "A user's retries count as one request if they follow each other within the time of --within.\n" +
+				"Checkouts that waited in the queue are listed with the reason queued. The columns, with their CSV names:\n" +
+				"  DENIALS (REQUESTS)      every checkout that got no seat at once, including retries\n" +
+				"  TRUE DENIALS (TRUE)     requests that got no seat in time\n" +
+				"  SERVED LATER (LATER)    requests that got a seat in time\n" +
+				"  UNDECIDED (OPEN)        requests that are too recent to tell\n" +
+				"  SEAT SHORTAGE (SCARCE)  whether the cause was a lack of seats\n" +
+				"  JOBS                    requests of batch jobs, which are expected to wait\n" +
+				"  SETTING                 the pool's setting that caused the denials, if any",
 		}.Command(),
 		command.Verb{
 			Name: "holders", Usage: "show who has seats, and which seats seem idle", Run: reporting(reportHolders),
 			Flags: ReportFlags(false,
 				&cli.StringFlag{Name: "idle", Usage: "a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)"},
 				&cli.BoolFlag{Name: "idle-only", Usage: "only seats that seem idle"}, namesFlag()),
-			About: "IDLE gives the signs that nobody works with a seat: unused (its program says so, for longer than the pool's idle_after),\n" +
-				"unbroken (held for a long time), elsewhere (the user took a seat on another client later), lingers (returned, but kept\n" +
-				"for a while).",
+			About: "WHY IDLE (IDLE in CSV) shows why a seat seems idle:\n" +
+				"  unused     its program has reported being idle for longer than the pool's idle_after\n" +
+				"  unbroken   it has been held without a break for longer than --idle\n" +
+				"  elsewhere  the user has since checked out a seat on another host\n" +
+				"  lingers    it was checked in, but is still kept for the user",
 		}.Command(),
 		command.Verb{
 			Name: "forecast", Usage: "predict when pools run out of seats", Run: reporting(reportForecast),
 			Flags: ReportFlags(true, &cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"}),
-			About: "The forecast compares the peaks of the same weekdays, and needs three weeks of data. EARLIEST and LATEST show how\n" +
-				"uncertain it is.",
+			About: "The forecast compares the peaks of the same weekdays, and needs three weeks of data. RECENT PEAK and\n" +
+				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
 		command.Verb{
 			Name: "what-if", Usage: "show how many denials more or fewer seats would have caused", Run: reporting(reportWhatIf),
 			Flags: ReportFlags(true,
 				&cli.StringFlag{Name: "seats", Usage: "try `N` more seats, or fewer if N is negative; separate several with commas (default: " + usualMore + ")"},
-				&cli.StringFlag{Name: "within", Usage: "a user who asks again within `DURATION` has the same need (default: 10m)"}),
-			About: "The command replays the recorded demand of --pool under its present rules, with other numbers of seats. With\n" +
-				"--product, it changes the seats of that product, and counts only its needs. UNMET needs are missed for want of seats.\n" +
-				"MORE 0 has today's seats all the time. If the pool has not changed, that agrees with `licet report denials`.",
+				&cli.StringFlag{Name: "within", Usage: "count a user's retries within `DURATION` as one request (default: 10m)"}),
+			About: "The command simulates the recorded demand of --pool under the pool's current rules, with different numbers\n" +
+				"of seats. With --product, it changes the seats of that product, and counts only requests for that product.\n" +
+				"UNSERVED (UNMET in CSV) counts the requests that got no seat in time because of a lack of seats.\n" +
+				"The row +0 uses today's seats for the whole period. If the pool has not changed, it agrees with\n" +
+				"`licet report denials`.",
 		}.Command(),
 		verdictCommand(), renewalCommand(), weekCommand(), seatHoursCommand(),
 	)
 }
 
 func namesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "names", Usage: "show names in place of pseudonyms; this needs the right, and leaves a row in the audit trail"}
+	return &cli.BoolFlag{
+		Name: "names", Usage: "show names instead of pseudonyms; this needs permission, and is recorded in the audit trail",
+	}
 }
 
 // ReportFlags are those that the reports have in common.
@@ -77,7 +89,10 @@ func ReportFlags(pictured bool, more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "vendor", Usage: "only the pools of `VENDOR`"},
 		&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: the oldest data; for recommend, what-if and forecast, a year before the end)"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: the newest data)"},
-		&cli.StringFlag{Name: "dir", Category: "report-flags", Usage: "read a node's data `DIRECTORY`, or a copy of its directory audit, instead of the cluster"},
+		&cli.StringFlag{
+			Name: "dir", Category: "report-flags",
+			Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
+		},
 		&cli.StringFlag{Name: "file", Category: "report-flags", Usage: "read `FILE` from `licet audit export`, instead of the cluster"},
 	}, more...)
 	if pictured {
@@ -146,7 +161,7 @@ func draw(s *command.Session, picture chart.Picture, notes []string) error {
 		return err
 	}
 	if picture.Empty() {
-		s.Note("the report has nothing to draw")
+		s.Note("the report has no data for a chart")
 		return nil
 	}
 	file, err := command.SaveTo(s.Ctx(), s.String("picture"), command.PublicMode)
@@ -157,7 +172,8 @@ func draw(s *command.Session, picture chart.Picture, notes []string) error {
 		}
 	}
 	if err != nil {
-		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another place.", "licet could not write the picture: %v", command.PathError(err))
+		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
+			"licet could not write the chart: %v", command.PathError(err))
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func questionOf(s *command.Session) (q reports.Question, err error) {
 	q.Zone, errs[6] = zoneOf(s)
 	if s.IsSet("user") {
 		if s.String("user") == "" || s.IsSet("by") && q.By != "user" {
-			return q, s.Usagef("--user needs a name, and goes only with --by user")
+			return q, s.Usagef("--user needs a name, and can only be combined with --by user")
 		}
 		q.By, q.Names = "user", true
 	}
@@ -98,11 +98,11 @@ var reportFaults = map[string]struct {
 	exit int
 	next string
 }{
-	reports.NoRows:     {command.ExitNotFound, "Name a later time, or other files."},
+	reports.NoRows:     {command.ExitNotFound, "Choose a later period, or other files."},
 	reports.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
-	reports.TooLong:    {command.ExitUsage, "Choose --by day, a pool, or a shorter time with --from and --to."},
-	reports.NoReplay:   {command.ExitRefused, "Choose another number of seats, pool or time."},
-	reports.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the trail is whole."},
+	reports.TooLong:    {command.ExitUsage, "Use --by day or --pool, or choose a shorter period with --from and --to."},
+	reports.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
+	reports.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
 
 // reporting is a verb that has the question of its flags answered, by files or by the cluster, and shows the answer.
@@ -115,11 +115,13 @@ func reporting(show func(*command.Session, reports.Question, *reports.Answer) er
 		a, err := answerTo(s, q)
 		switch fault, known := errors.AsType[*reports.Fault](err); {
 		case s.Ctx().Err() != nil:
-			return command.Failf(command.ExitInternal, "Ask for a shorter time with --from, or for one pool.", "the report was stopped")
+			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
+				"the report was interrupted")
 		case known:
 			return command.Failf(cmp.Or(reportFaults[fault.Code].exit, command.ExitInternal), reportFaults[fault.Code].next, "%v", fault)
 		case client.CodeOf(err) == apiv1.CodeRouteNotFound:
-			return command.Failf(command.ExitNotFound, "Ask a node that is upgraded, or use `licet audit export` and --file.", "this node's version makes no reports")
+			return command.Failf(command.ExitNotFound, "Use an upgraded node, or run `licet audit export` and use --file.",
+				"this node's version does not support reports")
 		case err != nil:
 			return err
 		}
@@ -145,7 +147,7 @@ func answerTo(s *command.Session, q reports.Question) (a *reports.Answer, err er
 		}
 		return reports.Source{Path: path, Yield: func(int) error { return s.Ctx().Err() }}.Answer(q)
 	}
-	shown, done := s.ProgressOf("history read", 0, func(n int64) string { return fmt.Sprint(n, " %") }), 0
+	shown, done := s.ProgressOf("reading history", 0, func(n int64) string { return fmt.Sprint(n, " %") }), 0
 	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		a, err = remote.Ask(s.Ctx(), c, q, func(percent int) {
 			// A report that is there at once needs no progress.
@@ -180,15 +182,16 @@ func printPage(s *command.Session, a *reports.Answer, value map[string]any, fill
 	})
 }
 
-// mustBeWhole refuses files that were altered or cut off: figures out of them would be wrong, and nobody would notice.
+// mustBeWhole rejects files that were altered or truncated: their statistics would be wrong, and nobody would notice.
 func mustBeWhole(path string) error {
 	sum, err := audit.Verify([]string{path}, nil)
 	switch {
 	case err != nil:
 		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v", command.PathError(err))
 	case sum.Damaged():
-		return command.Failf(command.ExitRefused, "`licet audit verify` shows all that is wrong. Use another node's files, or ask the cluster.",
-			"%s: the audit trail was altered or cut off: %s", path, sum.Reports[0].Damage[0])
+		return command.Failf(command.ExitRefused,
+			"`licet audit verify` lists all problems. Use another node's files, or run the report against the cluster.",
+			"%s: the audit trail was altered or truncated: %s", path, sum.Reports[0].Damage[0])
 	}
 	return nil
 }

@@ -19,22 +19,25 @@ import (
 func verdictCommand() *cli.Command {
 	return command.Verb{
 		Name: "recommend", Usage: "recommend for each product whether to buy seats, move them or give them up", Run: reporting(reportVerdict),
-		Flags: slices.DeleteFunc(ReportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list what each number of seats comes to, for each pool"}),
+		Flags: slices.DeleteFunc(
+			ReportFlags(false, &cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"}),
 			func(f cli.Flag) bool { return f.Names()[0] == "pool" }),
-		About: "The recommendation covers all pools of a product in the last 12 months, and needs three weeks of data. It replays each pool\n" +
-			"as what-if does, and advises the fewest seats that meet the settings missed_per_thousand and job_wait_minutes.\n" +
-			"It advises more only if seats lacked on three days. Seats move only within a contract. `licet settings price` adds amounts.",
+		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
+			"licet simulates each pool as `licet report what-if` does, and recommends the fewest seats that meet the\n" +
+			"target in the settings missed_per_thousand and job_wait_minutes. It recommends more seats only if there was\n" +
+			"a shortage on at least three days, and moves seats only within a contract. To see costs and savings, record\n" +
+			"prices with `licet settings price`.",
 	}.Command()
 }
 
 func renewalCommand() *cli.Command {
 	return command.Verb{
-		Name: "renewal", Usage: "write the console's page for a renewal, with its pictures", Args: []string{"FILE"}, Run: reportRenewal,
+		Name: "renewal", Usage: "save the console's renewal page, with its charts", Args: []string{"FILE"}, Run: reportRenewal,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "vendor", Usage: "only the products of `VENDOR`"},
 			&cli.StringFlag{Name: "contract", Usage: "only the products of `CONTRACT`"},
 		},
-		About: "FILE is one page of HTML that needs no other file. Open it in a browser to print it on A4, or to save it as PDF.",
+		About: "FILE is a self-contained HTML page. Open it in a browser to print it on A4, or to save it as PDF.",
 	}.Command()
 }
 
@@ -59,27 +62,28 @@ func reportRenewal(s *command.Session) error {
 		return err
 	}
 	return s.PrintOwn(map[string]any{"file": file}, func(p *command.Page) {
-		p.Line("The page is in %s. Open it in a browser to print it.", command.Clean(file))
+		p.Line("Saved the renewal page to %s. Open it in a browser to print it.", command.Clean(file))
 	})
 }
 
 func weekCommand() *cli.Command {
 	return command.Verb{
-		Name: "week", Usage: "show the use of seats by weekday and hour", Run: reporting(reportWeek),
+		Name: "week", Usage: "show seat usage by weekday and hour", Run: reporting(reportWeek),
 		Flags: ReportFlags(false, &cli.StringFlag{Name: "zone", Usage: "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)"}),
-		About: "The table has the average number of seats in use. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
+		About: "The table shows the average number of seats in use. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
 			"workbooks also have the peak and the number of denials. Dates in --from and --to are in UTC.",
 	}.Command()
 }
 
 func seatHoursCommand() *cli.Command {
 	return command.Verb{
-		Name: "seat-hours", Usage: "show who used each product for how long, for charging back", Run: reporting(reportSeatHours),
+		Name: "seat-hours", Usage: "show who used each product for how long, for chargeback", Run: reporting(reportSeatHours),
 		Flags: ReportFlags(false,
 			&cli.StringFlag{Name: "by", Usage: "one row for each product and `UNIT`: site, group, user or cost-centre (default: site)"}, namesFlag()),
-		About: "Offered and lingering seats count. Groups and cost centres are those that the checkout named, and a seat of several\n" +
-			"groups is split evenly. A project's token counts for the user who opened the project. PERCENT is the share of the\n" +
-			"product's seat hours, and AMOUNT the share of what each pool's seats cost, if they have a price.",
+		About: "Offered and lingering seats count as in use. Groups and cost centres come from the checkout, and a seat with\n" +
+			"several groups is split evenly among them. A project token is charged to the user who opened the project.\n" +
+			"PERCENT is the share of the product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the\n" +
+			"product has a price.",
 	}.Command()
 }
 

@@ -38,7 +38,8 @@ func TestReportsPage(t *testing.T) {
 				pictures = append(pictures, args[i])
 			}
 		}
-		got := run(t, nil, args...)
+		// The manual shows what a terminal shows.
+		got := run(t, []string{"LICET_OUTPUT=short"}, args...)
 		if got.Code != command.ExitOK || got.Err != "" {
 			t.Errorf("%s: %+v", parts[1], got)
 		}
@@ -72,7 +73,7 @@ func TestReportsRefuseWhatWasAltered(t *testing.T) {
 		if err := os.WriteFile(file, []byte(strings.Join(altered, "")), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := run(t, nil, "report", "usage", "--file", file); got.Code != command.ExitRefused || got.Out != "" || !strings.Contains(got.Err, "the audit trail was altered or cut off") {
+		if got := run(t, nil, "report", "usage", "--file", file); got.Code != command.ExitRefused || got.Out != "" || !strings.Contains(got.Err, "the audit trail was altered or truncated") {
 			t.Errorf("%s: %+v", what, got)
 		}
 	}
