@@ -2,50 +2,49 @@ routes:
   - route: GET /v1/instances/{serial}/accounts
     operationId: listAccounts
     kinds: [read, MayReadInstance, scoped]
-    summary: Lists accounts of an instance by name (rule A1).
+    summary: Lists the named users of an instance, sorted by name (rule A1).
     parameters: [Serial, Search, DormantDays, WaitingIn, AfterAccount, Limit]
     responses:
-      200: {description: A page of accounts., schema: AccountList}
+      200: {description: A page of users., schema: AccountList}
     problems: [instance_not_found, instance_reports, instance_removed]
 
   - route: POST /v1/instances/{serial}/accounts
     operationId: createAccount
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Creates an account (rules A1, A2).
-    description: The account is active and takes a seat, unless you create it blocked.
+    summary: Creates a named user.
+    description: The user is active and uses a named-user license, unless you create them as blocked (rules A1, A2).
     parameters: [Serial]
     body: {schema: AccountCreation}
     responses:
-      200: {description: What a dry run would create., schema: AccountChanged}
-      201: {description: The account., schema: AccountChanged, headers: [Location]}
+      200: {description: The user that a dry run would create., schema: AccountChanged}
+      201: {description: The new user., schema: AccountChanged, headers: [Location]}
     problems: [area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports, seat_limit_reached,
       instance_removed, customer_limit_reached]
     client: |
-      // CreateAccount creates an account. The account is active unless its State says otherwise (rules
-      // A1, A2).
+      // CreateAccount creates a named user. The user is active unless State says otherwise (rules A1, A2).
       CreateAccount(serial uint64, account apiv1.AccountCreation)
 
   - route: GET /v1/instances/{serial}/accounts/{account}
     operationId: getAccount
     kinds: [read, MayReadInstance, scoped]
-    summary: Returns an account.
+    summary: Returns a named user.
     parameters: [Serial, AccountName]
     responses:
-      200: {description: The account., schema: Account, headers: [ETag]}
+      200: {description: The user., schema: Account, headers: [ETag]}
     problems: [account_not_found, instance_not_found, instance_reports, instance_removed]
     client: Account(serial uint64, name string)
 
   - route: PATCH /v1/instances/{serial}/accounts/{account}
     operationId: changeAccount
     kinds: [replace, MayKeepAccounts, scoped]
-    summary: Blocks or unblocks an account, moves it to another area, renames it, or exempts it from being dormant (rules A1, A2, A4, A9).
+    summary: Blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
     description: >-
-      Blocking keeps the account and frees its seat. Unblocking an account or moving an active one takes a seat. A renamed account keeps its state
-      and seat.
+      Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another
+      area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9).
     parameters: [Serial, AccountName]
     body: {schema: AccountChange}
     responses:
-      200: {description: The account., schema: AccountChanged}
+      200: {description: The updated user., schema: AccountChanged}
     problems: [account_not_found, area_not_found, instance_not_found, account_exists, contract_ended, contract_not_started, instance_reports,
       seat_limit_reached, instance_removed]
     client: ChangeAccount(serial uint64, name string, change apiv1.AccountChange)
@@ -53,62 +52,64 @@ routes:
   - route: DELETE /v1/instances/{serial}/accounts/{account}
     operationId: deleteAccount
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Removes an account for good (rule A4).
+    summary: Deletes a named user permanently (rule A4).
     parameters: [Serial, AccountName]
     responses:
-      200: {description: The account as it was., schema: AccountChanged}
+      200: {description: The deleted user., schema: AccountChanged}
     problems: [account_not_found, instance_not_found, instance_reports, instance_removed]
     client: DeleteAccount(serial uint64, name string)
 
   - route: POST /v1/instances/{serial}/dormant/block
     operationId: blockDormant
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Blocks the accounts that have not logged in for some days (rule A9).
+    summary: Blocks the named users who haven't logged in for a given number of days.
     description: >-
-      They are marked `dormant`, and get their seat back at the next login if one is free. The first 1,000 are blocked at once, and the others
-      within moments.
+      The users are marked as `dormant`, and become active again at their next login if a license is free (rule A9). The
+      first 1,000 are blocked at once, and the rest shortly afterwards.
     parameters: [Serial]
     body: {schema: Dormancy}
     responses:
-      200: {description: The accounts that are blocked., schema: DormantAccounts}
+      200: {description: The users who were blocked., schema: DormantAccounts}
     problems: [instance_not_found, instance_reports, instance_removed]
     client: |
-      // BlockDormant blocks the accounts that DormantFor lists. Each gets its seat back at its next login
-      // if one is free (rule A9).
+      // BlockDormant blocks the named users that DormantFor lists. Each becomes active again at their next
+      // login if a license is free (rule A9).
       BlockDormant(serial uint64, days uint32)
 
   - route: PUT /v1/instances/{serial}/dormant/rule
     operationId: setDormancyRule
     kinds: [replace, MayKeepAccounts, scoped]
-    summary: Blocks dormant accounts now, and from now on whenever one is due (rule A9).
-    description: The instance shows the rule as `dormant_days`. Accounts become due at midnight (UTC), once the instance has told of a login.
+    summary: Sets a rule that blocks dormant users automatically, starting now.
+    description: >-
+      The instance shows the rule as `dormant_days`. Users become dormant at midnight UTC. The rule blocks nobody until
+      the instance has reported at least one login (rule A9).
     parameters: [Serial]
     body: {schema: Dormancy}
     responses:
-      200: {description: The accounts that are blocked now., schema: DormantAccounts}
+      200: {description: The users who were blocked now., schema: DormantAccounts}
     problems: [instance_not_found, instance_reports, instance_removed]
     client: |
-      // SetDormancyRule blocks dormant accounts as BlockDormant does, and keeps doing so whenever another
-      // account is due (rule A9).
+      // SetDormancyRule blocks dormant users as BlockDormant does, and from then on blocks each user who
+      // becomes dormant (rule A9).
       SetDormancyRule(serial uint64, days uint32)
 
   - route: DELETE /v1/instances/{serial}/dormant/rule
     operationId: removeDormancyRule
     kinds: [replace, MayKeepAccounts, scoped]
-    summary: Stops blocking dormant accounts (rule A9).
-    description: Those that are blocked stay so until their next login.
+    summary: Removes the rule that blocks dormant users automatically (rule A9).
+    description: Users who are already blocked stay blocked until their next login.
     parameters: [Serial]
     responses:
-      204: {description: The instance has no such rule.}
+      204: {description: The instance no longer has the rule.}
     problems: [instance_not_found, instance_reports, instance_removed]
     client: |
-      // RemoveDormancyRule undoes SetDormancyRule. Dormant accounts stay blocked until their next login.
+      // RemoveDormancyRule undoes SetDormancyRule. Dormant users stay blocked until their next login.
       RemoveDormancyRule(serial uint64)
 
   - route: GET /v1/instances/{serial}/totals
     operationId: getInstanceTotals
     kinds: [read, MayReadInstance, scoped]
-    summary: Returns maximum, active and blocked accounts of an instance by area (rule A5).
+    summary: Returns the maximum, active and blocked named users in each area of an instance (rule A5).
     parameters: [Serial]
     responses:
       200: {description: The totals., schema: Totals}
@@ -118,36 +119,40 @@ routes:
   - route: GET /v1/instances/{serial}/export
     operationId: exportAccounts
     kinds: [read, MayReadInstance, scoped]
-    summary: Returns all accounts of an instance as CSV (rule A5).
+    summary: Exports all named users of an instance as CSV (rule A5).
     description: >-
-      RFC 4180 with the columns name, area and account state (Yes is active, No is blocked), sorted by name. The file shows one moment, however long
-      it takes. A sync can name its entity tag.
+      The file follows RFC 4180 and is sorted by name. Its columns are `name`, `area` and `account state`, which is
+      `Yes` for an active user and `No` for a blocked one. The export is a consistent snapshot, however long the
+      download takes. You can pass its `ETag` to a sync in `If-Match`.
     parameters: [Serial]
     responses:
-      200: {description: The accounts., mediaType: text/csv, schema: {type: string}, headers: [ETag]}
+      200: {description: The users., mediaType: text/csv, schema: {type: string}, headers: [ETag]}
     problems: [instance_not_found, instance_reports, instance_removed]
 
   - route: POST /v1/instances/{serial}/imports
     operationId: importAccounts
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Creates the accounts of a CSV file, all or none (rule A2).
+    summary: Imports named users from a CSV file.
     description: >-
-      The file is a directory's export as it was saved, or has the columns name, area and account state (Yes or No). docs/directories.md lists
-      the formats. A refusal gives the line of each bad row, or names the parameter that settles it. If a file is too long for one request, stage it.
+      Either all users are created or none is (rule A2). The file can be an unmodified export from a directory, or have
+      the columns `name`, `area` and `account state` (`Yes` or `No`). docs/directories.md lists the formats. If the
+      import is rejected, the error gives the line number of each invalid row, or names the parameter that resolves the
+      problem. If the file is too large for one request, upload it in parts with `stageAccounts`.
     parameters: [Serial, ListArea, NameColumn, IDColumn, StateColumn]
     body: {mediaType: text/csv, schema: {type: string}}
     responses:
-      200: {description: What was created., schema: Imported}
+      200: {description: The number of users that were created., schema: Imported}
     problems: [instance_not_found, contract_ended, contract_not_started, import_refused, instance_reports, instance_removed, customer_limit_reached]
 
   - route: POST /v1/instances/{serial}/imports/staged
     operationId: importStaged
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Creates the accounts of a staged list, all or none (rule A2).
+    summary: Imports named users from a staged list.
+    description: Either all users are created or none is (rule A2). Upload the list with `stageAccounts` first.
     parameters: [Serial]
     body: {schema: StagedList}
     responses:
-      200: {description: What was created., schema: Imported}
+      200: {description: The number of users that were created., schema: Imported}
     problems: [instance_not_found, staging_not_found, contract_ended, contract_not_started, import_refused, instance_reports, staging_incomplete,
       staging_mismatch, instance_removed, customer_limit_reached]
     client: |
@@ -157,55 +162,59 @@ routes:
   - route: DELETE /v1/instances/{serial}/stagings/{staging}
     operationId: dropStaged
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Deletes a staged list that you don't need.
+    summary: Deletes a staged list that you no longer need.
     description: >-
-      After a dry run or a refusal, the list is still there, so you can send the request again. If you don't delete it, it takes space from other
-      lists for an hour.
+      A staged list is kept after a dry run, and after errors that you can correct, so that you can send the request
+      again. Unless you delete it, it takes up staging space for an hour.
     parameters: [Serial, Staging]
     responses:
-      204: {description: It is gone.}
+      204: {description: The list was deleted.}
     problems: [staging_not_found]
 
   - route: PUT /v1/instances/{serial}/stagings/{staging}/{part}
     operationId: stageAccounts
     kinds: [write, MayKeepAccounts, scoped]
-    summary: Stores one part of a list of accounts that is too long for one request.
-    description: If you send a part again, it replaces the former one. The list is deleted once it is used, or an hour after its last part.
+    summary: Uploads one part of a list of named users that is too large for one request.
+    description: >-
+      If you send a part again, it replaces the earlier upload. The staged list is deleted once it has been used, or an
+      hour after its last part was uploaded.
     parameters: [Serial, Staging, Part]
     body: {schema: AccountPart}
     responses:
-      200: {description: What is staged so far., schema: Staged}
+      200: {description: What has been staged so far., schema: Staged}
     problems: [instance_not_found, instance_reports, staging_limit_reached, instance_removed]
 
   - route: POST /v1/instances/{serial}/syncs
     operationId: syncAccounts
     kinds: [replace, MayKeepAccounts, scoped]
-    summary: Makes an instance's accounts match a directory's list, all at once (rule A3).
+    summary: Synchronises the named users of an instance with a list from a directory, in one atomic step.
     description: >-
-      It does not fail if seats are missing: accounts without a seat are created blocked. Later syncs activate them, first blocked first. Accounts
-      that are not listed stay as they are, unless you set `block_missing`.
+      A sync doesn't fail for lack of licenses. Users who get no license are created as blocked, and later syncs
+      activate them in the order in which they were blocked. Users who aren't in the list are left unchanged, unless you
+      set `block_missing` (rule A3).
     parameters: [Serial, BlockMissing, EmptiedAreas]
     body: {schema: SyncList}
     responses:
-      200: {description: The result for each account., schema: Synced}
+      200: {description: The result for each user., schema: Synced}
     problems: [area_not_found, instance_not_found, account_twice, contract_ended, contract_not_started, instance_reports, too_many_missing,
       instance_removed, customer_limit_reached]
 
   - route: POST /v1/instances/{serial}/syncs/staged
     operationId: syncStaged
     kinds: [replace, MayKeepAccounts, scoped]
-    summary: Makes an instance's accounts match a staged list, all at once (rule A3).
+    summary: Synchronises the named users of an instance with a staged list, in one atomic step (rule A3).
     parameters: [Serial, BlockMissing, EmptiedAreas]
     body: {schema: StagedList}
     responses:
-      200: {description: The result for each account., schema: Synced}
+      200: {description: The result for each user., schema: Synced}
     problems: [area_not_found, instance_not_found, staging_not_found, account_twice, contract_ended, contract_not_started, instance_reports,
       staging_incomplete, staging_mismatch, too_many_missing, instance_removed, customer_limit_reached]
 
   - route: GET /v1/contracts/{id}/totals
     operationId: getContractTotals
     kinds: [read, MayReadContracts, scoped]
-    summary: Returns maximum, active and blocked accounts over all instances of a contract by area (rule A5).
+    summary: >-
+      Returns the maximum, active and blocked named users in each area, across all instances of a contract (rule A5).
     parameters: [ContractID]
     responses:
       200: {description: The totals., schema: Totals}
@@ -215,31 +224,34 @@ routes:
   - route: POST /v1/instances/{serial}/logins
     operationId: logIn
     kinds: [read, MayLogIn, scoped]
-    summary: Answers whether somebody may log in (rule A8).
+    summary: Checks whether a named user may log in.
     description: >-
-      The answer considers the account, the instance and the contract. A no is an answer with status 200. The first yes of a day notes that day in
-      the account. A dormant account gets its seat back if one is free (rule A9).
+      The check covers the user, the instance and the contract (rule A8). A denied login is a normal response with
+      status 200. The first allowed login of each day is recorded as the user's last login. A dormant user becomes
+      active again if a license is free (rule A9).
     parameters: [Serial]
     body: {schema: LoginQuestion}
     responses:
-      200: {description: "Yes, or why not.", schema: Login}
+      200: {description: "Whether the user may log in, and if not, why.", schema: Login}
     problems: [instance_not_found, instance_reports]
     client: |
-      // LogIn asks whether an account may log in, and records the day of the login (rule A8). A denial is
-      // returned in the answer, not as an error. Applications should use a Roster instead.
+      // LogIn checks whether a named user may log in, and records the day of the login (rule A8). A denial
+      // is returned in the answer, not as an error. Applications should use a Roster instead.
       LogIn(serial uint64, name string)
 
   - route: GET /v1/instances/{serial}/permit
     operationId: getPermit
     kinds: [read, MayReadPermit, scoped]
-    summary: Returns the signed permit with which an application works offline (rule I7).
-    description: It holds for `offline_hours`, and never beyond the contract's end. If your token is the license key, the permit is for no accounts.
+    summary: Returns the signed offline permit, which lets an application work without the cluster (rule I7).
+    description: >-
+      The permit is valid for the time in the `offline_hours` setting, but never beyond the end of the contract. If you
+      authenticate with the license key, the permit covers no users.
     parameters: [Serial, ProofVersion]
     responses:
-      200: {description: The permit., schema: Permit}
+      200: {description: The offline permit., schema: Permit}
     problems: [instance_not_found, instance_removed]
     client: |
-      // Permit returns an instance's permit without verifying it (rule I7). A Roster or Headcount
+      // Permit returns an instance's offline permit without verifying it (rule I7). A Roster or Headcount
       // verifies, stores and renews the permit for you.
       Permit(serial uint64)
 
@@ -248,77 +260,86 @@ parameters:
     name: block_missing
     in: query
     description: >-
-      In each area that the list names, blocks the active and dormant accounts that are not listed. If they are more than this number, nothing is changed
-      (`too_many_missing`). They stay blocked with reason `directory` until a sync lists them again.
+      Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is
+      the maximum number of users to block. If more are missing, nothing is changed and the request fails with
+      `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 1000000000}
   ListArea:
     name: area
     in: query
-    description: The area of all accounts. You need it if the file has no column area and the instance has several areas.
+    description: >-
+      The area for all users in the file. It is required if the file has no `area` column and the instance has several
+      areas.
     schema: {type: string, minLength: 1, maxLength: 64}
     example: primary
   NameColumn:
     name: name_column
     in: query
-    description: The column with the accounts' names, by its title or its number from 1. Without it, licet chooses.
+    description: >-
+      The column that contains the user names, given by its heading or its number (starting at 1). By default, licet
+      detects it.
     schema: {type: string, minLength: 1, maxLength: 1000}
     example: mail
   IDColumn:
     name: id_column
     in: query
-    description: The column with permanent ids, or `none`. Without it, licet chooses.
+    description: The column that contains the users' permanent ids, or `none`. By default, licet detects it.
     schema: {type: string, minLength: 1, maxLength: 1000}
     example: Employee ID
   StateColumn:
     name: state_column
     in: query
     description: >-
-      The column with the accounts' states, or `none`. As `COLUMN=VALUE,VALUE` it also names the values of active accounts; all others are blocked.
-      Without it, licet chooses.
+      The column that contains the users' states, or `none`. Use the form `COLUMN=VALUE,VALUE` to also list the values
+      that mean active; users with any other value are blocked. By default, licet detects the column.
     schema: {type: string, minLength: 1, maxLength: 1000}
     example: Status=active,on leave
   DormantDays:
     name: dormant_days
     in: query
-    description: Lists only active accounts that have not logged in for so many whole days (UTC), and have had their seat for as long.
+    description: >-
+      Lists only active users who haven't logged in for this many full days (UTC), and who have been active for at least
+      as long.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 3650}
   WaitingIn:
     name: waiting_in
     in: query
-    description: Lists only the accounts that wait for a seat in this area, the longest waiting first (rule A3). The list has one page, so it takes no `after`.
+    description: >-
+      Lists only the users who are waiting for a license in this area, starting with the one who has waited longest
+      (rule A3). The result is a single page, so you can't combine this with `after`.
     schema: Name
   EmptiedAreas:
     name: areas
     in: query
     description: >-
-      Further areas, separated by commas, in which the directory has nobody active any more. `block_missing` applies to them too, and the list can
-      then be empty.
+      A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing`
+      applies to these areas too. With this parameter, the list of users may be empty.
     schema: {type: string, minLength: 1, maxLength: 4159}
     example: extranet,support
   AccountName:
     name: account
     in: path
     required: true
-    description: The account's name, in any spelling (rule N1).
+    description: The user's name. Differences in case and similar variations don't matter (rule N1).
     schema: AccountName
     example: ann@acme.example
   AfterAccount:
     name: after
     in: query
-    description: Lists the accounts after this name; use `next` of the previous page.
+    description: Starts the page after the user with this name. Use `next` from the previous page.
     schema: AccountName
   Staging:
     name: staging
     in: path
     required: true
-    description: Your name for the list.
+    description: A name that you choose for the staged list.
     schema: Name
     example: nightly-1742
   Part:
     name: part
     in: path
     required: true
-    description: The number of the part, from 1.
+    description: The number of the part, starting at 1.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 1000}
     example: 1
 
@@ -326,41 +347,61 @@ schemas:
   LoginQuestion:
     required: [name]
     properties:
-      name: {type: string, minLength: 1, maxLength: 254, description: The name as the person typed it.}
+      name: {type: string, minLength: 1, maxLength: 254, description: "The user name, as the user typed it."}
     example: {name: ann@acme.example}
 
   Login:
-    description: Whether somebody may log in (rule A8). Only a yes of `logIn` has `account` and `permit`.
+    description: >-
+      Whether a named user may log in (rule A8). `account` and `permit` are set only when `logIn` allows the login.
     required: [allowed]
     properties:
-      allowed: {type: boolean}
-      reason: {type: string, description: "Why not: instance_removed, contract_ended, contract_not_started, not_activated, account_not_found, blocked, waiting_for_seat, not_in_directory or dormant (the next `logIn` takes a free seat)."}
-      message: {type: string, description: "Why not, in words for the person."}
-      account: {type: string, description: "The account's name as it is stored. The permit is for this name alone."}
+      allowed: {type: boolean, description: True if the user may log in.}
+      reason:
+        type: string
+        description: >-
+          Why the login is denied: `instance_removed`, `contract_ended`, `contract_not_started`, `not_activated`,
+          `account_not_found`, `blocked`, `waiting_for_seat`, `not_in_directory` or `dormant`. A dormant user gets a
+          license at their next `logIn` if one is free.
+      message: {type: string, description: "Why the login is denied, as a message to show to the user."}
+      account: {type: string,
+        description: "The user's name as licet stores it. The offline permit is valid only for this name."}
       permit: SignedPermit
     example: {allowed: false, reason: waiting_for_seat, message: Your account is waiting for a free seat. Please ask your administrator.}
 
   SignedPermit:
-    description: A permit and what leads to its key. docs/formats.md explains the documents.
+    description: >-
+      A signed offline permit, with the documents that are needed to verify it. docs/formats.md describes the documents.
     required: [document]
     properties:
-      document: {type: string}
-      proof: {type: string, description: "Leads from the vendor's key to the document, if the contract is for this cluster (rule C6)."}
-      successors: {type: string, description: "Lead from the cluster's earlier keys to its current one, with spaces between them."}
+      document: {type: string, description: The signed offline permit.}
+      proof:
+        type: string
+        description: >-
+          The signed documents that link the permit to the vendor's key. Only set if the contract is bound to this
+          cluster (rule C6).
+      successors:
+        type: string
+        description: >-
+          The signed documents that link the cluster's earlier signing keys to its current key, separated by spaces.
 
   Permit:
+    description: An instance's offline permit, with the users that it covers.
     required: [permit, activate, messages]
     properties:
       permit: SignedPermit
-      accounts: {type: array, items: AccountName, description: "The active accounts. The permit has the sum of their names, in this order."}
-      activate: {type: boolean, description: The instance has not presented the license key in force yet.}
-      messages: {type: array, items: {type: string}, description: What to show the application's administrator.}
+      accounts: {type: array, items: AccountName,
+        description: "The active users. The permit contains a hash of their names, in this order."}
+      activate: {type: boolean,
+        description: "True if the instance hasn't been activated with its current license key yet."}
+      messages: {type: array, items: {type: string},
+        description: "Messages to show to the application's administrator."}
     example: {permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}, accounts: [ann], activate: false, messages: ["primary: 29 of 30 left."]}
 
   AccountName:
     description: >-
-      The name of an account, a user name or e-mail address: 1 to 254 bytes of printable UTF-8 without a slash that start with a letter, a digit or
-      _. Any spelling finds it (rule N1).
+      The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8,
+      starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and
+      similar variations (rule N1).
     type: string
     minLength: 1
     maxLength: 254
@@ -368,48 +409,70 @@ schemas:
     x-go-type: string
 
   AccountState:
-    description: Only active accounts count (rule A1).
+    description: The state of a named user. Only active users use a license (rule A1).
     type: string
     enum: [active, blocked]
 
   Account:
+    description: A named user of an instance.
     required: [serial, name, area, state, created, changed]
     properties:
       serial: {type: integer, format: uint64, minimum: 1, description: The instance's serial number.}
       name: AccountName
       area: Name
       state: AccountState
-      reason: {type: string, enum: [admin, limit, directory], description: "Why it is blocked: by an administrator, because no seat was free, or because a sync did not list it.", x-go-type: string}
-      dormant: {type: boolean, description: "With reason `admin`: it did not log in for too long, and is blocked only until its next login (rule A9)."}
-      exempt: {type: boolean, description: "It is not blocked as dormant (rule A9)."}
-      exempt_until: {type: string, format: date-time, description: "When the exemption ends; absent: never."}
+      reason:
+        type: string
+        enum: [admin, limit, directory]
+        description: >-
+          Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`:
+          they were missing from a sync.
+        x-go-type: string
+      dormant:
+        type: boolean
+        description: >-
+          True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin`
+          (rule A9).
+      exempt: {type: boolean, description: True if the user is exempt from being blocked as dormant (rule A9).}
+      exempt_until: {type: string, format: date-time,
+        description: When the exemption expires. Omitted if it never does.}
       created: {type: string, format: date-time}
-      changed: {type: string, format: date-time, description: "When it was last blocked, unblocked or moved."}
+      changed: {type: string, format: date-time, description: "When the user was last blocked, unblocked or moved."}
       login: Login
-      last_login: {type: string, format: date-time, description: "The start of the day (UTC) of its last login, if there was one. Like `login`, it is absent in answers to changes."}
+      last_login:
+        type: string
+        format: date-time
+        description: >-
+          The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in
+          responses to writes.
       revision: Revision
     example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
 
   Dormancy:
     required: [days]
     properties:
-      days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Whole days (UTC) without a login.}
+      days: {type: integer, format: uint32, minimum: 1, maximum: 3650,
+        description: The number of full days (UTC) without a login after which a user is dormant.}
     example: {days: 90}
 
   DormantAccounts:
     required: [accounts, total]
     properties:
-      accounts: {type: array, items: AccountName, description: "The first 1,000, the longest without a login first."}
-      total: {type: integer, format: uint64, minimum: 0}
-      no_logins: {type: boolean, description: "No account of the instance has a login on record, so all look dormant sooner or later."}
-      waits: {type: boolean, description: The rule blocks nobody until the instance has told of a login.}
+      accounts: {type: array, items: AccountName,
+        description: "The first 1,000 dormant users, starting with the one who has gone longest without a login."}
+      total: {type: integer, format: uint64, minimum: 0, description: The total number of dormant users.}
+      no_logins:
+        type: boolean
+        description: >-
+          True if no login has ever been recorded for the instance, so all of its users will eventually look dormant.
+      waits: {type: boolean, description: True if the rule blocks nobody until the instance reports a login.}
     example: {accounts: [ann@acme.example], total: 1}
 
   AccountList:
     required: [accounts]
     properties:
       accounts: {type: array, items: Account}
-      next: {type: string, description: The `after` of the next page; absent on the last one.}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
 
   AccountCreation:
     required: [name, area]
@@ -420,34 +483,42 @@ schemas:
     example: {name: ann@acme.example, area: primary}
 
   AccountChange:
-    description: Either a state, an area, a new name or an exemption.
+    description: A change to a named user. Set exactly one of `state`, `area`, `name` and `exempt`.
     minProperties: 1
     maxProperties: 3
     properties:
       state: AccountState
       area: Name
       name: AccountName
-      exempt: {type: boolean, pointer: true, description: "The account is not blocked as dormant. If it is so now, it gets a free seat. Once the exemption ends, its days without a login count anew (rule A9)."}
-      exempt_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the exemption ends; absent: never."}
+      exempt:
+        type: boolean
+        pointer: true
+        description: >-
+          Set to true to exempt the user from being blocked as dormant. A user who is dormant now becomes active if a
+          license is free. When the exemption ends, the days without a login are counted from zero again (rule A9).
+      exempt_until: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: "When the exemption expires. By default, it never does."}
       merge:
         description: >-
-          If another account has the new name, merges the two. The merged account is active if either was, and has one seat.
+          If another user already has the new name, merges the two users. The merged user is active if either of them
+          was, and uses one license.
         type: boolean
         default: false
     example: {state: blocked}
 
   AccountChanged:
+    description: The result of changing a named user, with the new totals of their area.
     required: [account, totals]
     properties:
       account: Account
       totals: AreaTotals
-      deleted: {type: boolean, description: The account is gone.}
+      deleted: {type: boolean, description: True if the user was deleted.}
     example:
       account: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
       totals: {maximum: 15, active: 12, blocked: 1}
 
   AreaTotals:
-    description: The accounts of one area.
+    description: The number of named users in one area.
     required: [maximum, active, blocked]
     properties:
       maximum: Count
@@ -457,7 +528,7 @@ schemas:
   Totals:
     required: [areas]
     properties:
-      areas: {type: object, additionalProperties: AreaTotals, description: By name.}
+      areas: {type: object, additionalProperties: AreaTotals, description: "The totals for each area, by area name."}
     example: {areas: {primary: {maximum: 15, active: 12, blocked: 1}}}
 
   ListedAccount:
@@ -465,7 +536,8 @@ schemas:
     properties:
       name: AccountName
       area: Name
-      external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name."}
+      external_id: {type: string, minLength: 1, maxLength: 254,
+        description: "The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed."}
 
   StagedAccount:
     required: [name, area]
@@ -473,13 +545,16 @@ schemas:
       name: AccountName
       area: Name
       state: AccountState
-      line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, description: "Its line in your file, for error messages.", x-go-type: uint32}
-      external_id: {type: string, minLength: 1, maxLength: 254, description: "The directory's permanent id of the person, by which a sync recognises a changed name."}
+      line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, x-go-type: uint32,
+        description: "The user's line number in your file, for error messages."}
+      external_id: {type: string, minLength: 1, maxLength: 254,
+        description: "The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed."}
 
   SyncList:
     required: [accounts]
     properties:
-      accounts: {type: array, maxItems: 50000, items: ListedAccount, description: "At least one, unless `areas` names areas."}
+      accounts: {type: array, maxItems: 50000, items: ListedAccount,
+        description: "The users in the directory. The list can be empty only if you set the `areas` parameter."}
     example: {accounts: [{name: ann@acme.example, area: primary}]}
 
   AccountPart:
@@ -489,12 +564,16 @@ schemas:
     example: {accounts: [{name: ann@acme.example, area: primary}]}
 
   StagedList:
+    description: A reference to a list that was uploaded with `stageAccounts`.
     required: [staging, parts, sha256]
     properties:
       staging: Name
-      parts: {type: integer, format: uint32, minimum: 1, maximum: 1000, x-go-type: uint32}
+      parts: {type: integer, format: uint32, minimum: 1, maximum: 1000, x-go-type: uint32,
+        description: The number of parts that you uploaded.}
       sha256:
-        description: "SHA-256 in hex over all accounts in order, each as name, TAB, area, TAB, Yes (active) or No, LF."
+        description: >-
+          The hex SHA-256 hash of all users in order. Each user is written as the name, a tab, the area, a tab, `Yes`
+          (active) or `No`, and a line feed.
         type: string
         minLength: 64
         maxLength: 64
@@ -506,24 +585,28 @@ schemas:
     required: [staging, parts, accounts, expires]
     properties:
       staging: Name
-      parts: {type: integer, format: uint32, minimum: 1}
-      accounts: {type: integer, format: uint32, minimum: 1, description: The number of accounts in all parts.}
-      expires: {type: string, format: date-time, description: When the list is deleted unless you send more.}
+      parts: {type: integer, format: uint32, minimum: 1, description: The number of parts uploaded so far.}
+      accounts: {type: integer, format: uint32, minimum: 1, description: The number of users in all parts.}
+      expires: {type: string, format: date-time, description: When the list is deleted unless you upload another part.}
     example: {staging: nightly-1742, parts: 1, accounts: 5000, expires: "2026-09-01T09:01:00Z"}
 
   Imported:
     required: [active, blocked]
     properties:
-      active: {type: integer, format: uint64, minimum: 0, description: How many were created active.}
-      blocked: {type: integer, format: uint64, minimum: 0}
-      columns: {type: string, description: "Which columns of the file were used, for people. Absent for a staged list."}
-      note: {type: string, description: "What was assumed about the file or left out of it, for people. Mostly absent."}
+      active: {type: integer, format: uint64, minimum: 0, description: The number of users who were created as active.}
+      blocked: {type: integer, format: uint64, minimum: 0,
+        description: The number of users who were created as blocked.}
+      columns: {type: string,
+        description: A readable description of which columns were used. Omitted for a staged list.}
+      note: {type: string,
+        description: A readable note on what licet assumed about the file or skipped in it. Usually omitted.}
     example: {active: 12, blocked: 1}
 
   SyncResult:
     description: >-
-      The result of a sync for an account. `still_blocked`: no seat is free; `admin_blocked`: an administrator blocked it; `not_moved`: no seat is
-      free in the other area, so the account stays active where it is.
+      The result of a sync for one user. `still_blocked` means that no license is free. `admin_blocked` means that an
+      administrator blocked the user. `not_moved` means that no license is free in the new area, so the user stays
+      active in the old one.
     type: string
     enum: [unchanged, created_active, created_blocked, activated, still_blocked, admin_blocked, moved, not_moved]
     x-go-type: string
@@ -531,17 +614,25 @@ schemas:
   Synced:
     required: [results, active, blocked, missing, missing_total]
     properties:
-      results: {type: array, items: SyncResult, description: In the order of the list.}
+      results: {type: array, items: SyncResult, description: "The result for each user, in the order of the list."}
       active: Quantities
       blocked: Quantities
-      missing: {type: array, items: AccountName, description: "Accounts that were blocked because the list lacks them: the first 1,000 by name."}
-      missing_total: {type: integer, format: uint64, minimum: 0}
+      missing:
+        type: array
+        items: AccountName
+        description: >-
+          The users who were blocked because they are missing from the list. Only the first 1,000 by name are included.
+      missing_total: {type: integer, format: uint64, minimum: 0,
+        description: The total number of users who were blocked because they are missing.}
       dormant:
-        description: The places in the list, from 0, of accounts that are `admin_blocked` only until their next login (rule A9).
+        description: >-
+          The zero-based positions in the list of the users who are `admin_blocked` only because they are dormant, until
+          their next login (rule A9).
         type: array
         items: {type: integer, format: uint32, minimum: 0}
       renamed:
-        description: The places in the list, from 0, of accounts that had another name before. Their results say what else happened.
+        description: >-
+          The zero-based positions in the list of the users who were renamed. `results` says what else happened to them.
         type: array
         items: {type: integer, format: uint32, minimum: 0}
     example: {results: [unchanged, created_blocked], active: {primary: 15}, blocked: {primary: 1}, missing: [], missing_total: 0}

@@ -2,11 +2,12 @@ routes:
   - route: POST /v1/activations
     operationId: activate
     kinds: [write, MayActivate]
-    summary: Activates an instance with its license key (rules I4, I5, I6).
+    summary: Activates an instance with its license key.
     description: >-
-      An instance that keeps its own accounts reports its active counts in `active`. Areas that you leave out keep their last count. The answer says
-      how many accounts must go in each area. Counts above the allocation are recorded; `area_over_allocation` comes only from a cluster that was
-      upgraded less than a day ago. You can use the license key itself as your bearer token.
+      An instance that manages its own users reports the number of active users per area in `active`. Areas that you
+      omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4,
+      I5, I6). Counts above the allocation are accepted and recorded; only a cluster that was upgraded less than a day
+      ago rejects them with `area_over_allocation`. You can use the license key itself as the bearer token.
     body: {schema: Activation}
     responses:
       200: {description: The instance., schema: Instance}
@@ -16,30 +17,32 @@ routes:
   - route: POST /v1/instances/{serial}/additions
     operationId: addReported
     kinds: [write, MayActivate, scoped]
-    summary: Asks whether an instance that keeps its own accounts may add one (rule I6).
-    description: A yes counts the account at once. Create it within a minute, then report your counts. Until then, a lower report does not free the seat.
+    summary: Requests a license for one more user, for an instance that manages its own users.
+    description: >-
+      If the request succeeds, licet counts the user at once. Create the user within a minute, and then report your
+      counts. During that minute, reporting a lower count doesn't free the license (rule I6).
     parameters: [Serial]
     body: {schema: Addition}
     responses:
-      200: {description: "Yes. The instance, with the account counted.", schema: Instance}
+      200: {description: "The user may be added. The instance's counts include the new user.", schema: Instance}
     problems: [area_not_found, instance_not_found, contract_ended, contract_not_started, report_missing, seat_limit_reached, instance_removed]
     client: |
-      // AddReported counts one more account for a reporting instance, if a seat is free (rule I6).
+      // AddReported counts one more user for an instance that manages its own, if a license is free (rule I6).
       // Applications should use a Headcount instead.
       AddReported(serial uint64, area string)
 
   - route: DELETE /v1/instances/{serial}/report
     operationId: forgetReport
     kinds: [write, MayActivate, scoped]
-    summary: Undoes the reports of an instance (rule I5).
-    description: The instance stays activated, and can have its accounts in the cluster.
+    summary: Clears the user counts that an instance has reported (rule I5).
+    description: The instance stays activated, and can then store its named users in licet instead.
     parameters: [Serial]
     responses:
       200: {description: The instance., schema: Instance}
     problems: [instance_not_found, report_missing, instance_removed]
     client: |
-      // ForgetReport undoes the reports of an instance, so that the cluster can manage its accounts (rule
-      // I5).
+      // ForgetReport clears the user counts that an instance has reported, so that licet can store its
+      // named users instead (rule I5).
       ForgetReport(serial uint64)
 
 schemas:

@@ -2,16 +2,19 @@ routes:
   - route: POST /v1/checkouts
     operationId: checkout
     kinds: [write, MayHaveSeats]
-    summary: Takes seats, or queues for them (rules K1 to K6, Q1).
+    summary: Checks out seats, or queues the request if none are free.
     description: >-
-      The answer has a secret `handle`. You need it to renew or return the lease, and to keep or claim the ticket. A repeat with the same
-      `Idempotency-Key` gets the same handle. A borrow also has a signed `token`. With `queue`, each request that must wait gets a ticket of its
-      own (rule Q5). Without `pool`, licet chooses one, and the answer names it (rule K8).
+      The response contains a secret `handle`, which you need to renew or check in the lease, or to keep alive or claim
+      the ticket. A retry with the same `Idempotency-Key` returns the same handle. A borrowed seat also comes with a
+      signed `token` (rules K1 to K6). If you set `queue`, each request that has to wait gets its own ticket (rules Q1,
+      Q5). If you omit `pool`, licet chooses a pool and names it in the response (rule K8).
     parameters: [DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut]
     body: {schema: Checkout}
     responses:
-      200: {description: "What a dry run would grant or queue, without `handle` and `token`.", schema: CheckoutDone}
-      201: {description: The lease., schema: CheckoutDone, headers: [Licet-Proof, Location]}
+      200:
+        description: The lease or ticket that a dry run would create, without `handle` and `token`.
+        schema: CheckoutDone
+      201: {description: The new lease., schema: CheckoutDone, headers: [Licet-Proof, Location]}
       202: {description: "A ticket, because no seats are free and you set `queue`.", schema: CheckoutDone, headers: [Licet-Proof, Location]}
     problems: [head_start_too_long, lease_not_replaced, user_barred, borrow_barred, limit_reached, limit_too_small, no_pool, pool_not_found, product_ambiguous, product_not_in_pool, borrow_beyond_terms, borrow_forbidden,
       borrow_needs_lock, borrow_not_movable,
@@ -23,10 +26,15 @@ routes:
   - route: POST /v1/checkouts/explain
     operationId: explainCheckout
     kinds: [read, MayReadSeats]
-    summary: Checks all conditions of a checkout and shows the result of each (rule K7).
-    description: It changes nothing. A checkout would be denied for the first condition that fails. Without `pool`, it shows the answer of each pool.
+    summary: Explains whether a checkout would be granted, condition by condition.
+    description: >-
+      This request changes nothing (rule K7). A real checkout would be denied because of the first condition that fails.
+      If you omit `pool`, the response has the result for each pool that licet would try.
     parameters:
-      - {name: address, in: query, description: "The IP address to suppose instead of the caller's (rule W1).", schema: {type: string, minLength: 2, maxLength: 45}}
+      - name: address
+        in: query
+        description: The IP address to check network rules against. Defaults to the caller's address (rule W1).
+        schema: {type: string, minLength: 2, maxLength: 45}
     body: {schema: Checkout}
     responses:
       200: {description: "The conditions, in the order in which they are checked.", schema: Explanation}
@@ -35,8 +43,10 @@ routes:
   - route: POST /v1/bulk
     operationId: bulk
     kinds: [write, MayHaveSeats]
-    summary: Handles up to 1,000 checkouts, renewals and check-ins, one after the other and independently.
-    description: They are one write, so a repeat returns the same results. If an item is refused, its result says why.
+    summary: Runs up to 1,000 checkouts, renewals and check-ins in one request.
+    description: >-
+      The items run in order, and each one succeeds or fails independently. If an item fails, its result says why. The
+      whole request is a single write, so a retry returns the same results.
     body: {schema: Bulk}
     responses:
       200: {description: "A result for each item, in the same order.", schema: BulkDone}
@@ -46,27 +56,31 @@ parameters:
   Prove:
     name: Licet-Prove
     in: header
-    description: "`true` asks for `Licet-Proof`. A checkout then gets seats that can be proven, if its pool has a contract that is signed for this cluster."
+    description: >-
+      Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for
+      this cluster, a checkout then gets its seats from such a contract.
     schema: {type: boolean, default: false}
   ProofVersion:
     name: Licet-Proof-Version
     in: header
-    description: With `2`, a proof also has the statements that lead to an added vendor key, and a borrow has its grant and `signed_validity`.
+    description: >-
+      The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that
+      lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 4294967295, default: 1}
   Seen:
     name: Licet-Seen
     in: header
     description: >-
-      The highest `Licet-Index` of your earlier writes. If the cluster has not come that far, it went on from an older copy of its data, and
-      writes that down.
+      The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must
+      have been restarted from an older copy of its data, and it records that fact.
     schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     example: 1742
 
 headers:
   Licet-Proof:
     description: >-
-      Signed documents that lead from the vendor to this answer (rule C6). Present if you set `Licet-Prove`, and the vendor signed the
-      contract for this cluster.
+      A chain of signed documents that links this response to the vendor's key (rule C6). It is set if you sent
+      `Licet-Prove` and the vendor signed the contract for this cluster.
     schema: {type: string, minLength: 1}
 
 schemas:
@@ -74,33 +88,132 @@ schemas:
     description: A request for seats (rule K1).
     required: [product, user, client]
     properties:
-      pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Absent: licet chooses among the pools that the token and the user may use (rule K8). During an upgrade that is refused as `unsupported` until the cluster has adopted this version's rules."}
+      pool:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use
+          (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
       product: Name
-      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Whose product is meant, if the request names no pool and several vendors have one of this name."}
-      vendor_keys: {type: array, maxItems: 64, description: "The ids of the vendor keys that the program trusts. licet chooses only among the pools of their vendors, and among the contracts whose seats they can prove, if there are any.", items: KeyID, x-go-type: "[]string"}
+      vendor:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this
+          name.
+      vendor_keys:
+        type: array
+        maxItems: 64
+        description: >-
+          The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If
+          these keys can verify the proofs of some contracts, licet uses only those contracts.
+        items: KeyID
+        x-go-type: "[]string"
       user: User
       client: ClientName
-      count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats, all or none (rule K5); default 1."}
-      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "In seconds; the pool's default if it is absent."}
-      project: {type: string, minLength: 1, maxLength: 254, description: "The project, for products with mono or team tokens (rule T1)."}
-      groups: {type: array, maxItems: 64, description: "The groups that the user is in. Only a pool with `trust_caller_groups` believes it (rule W2).", items: Name, x-go-type: "[]string"}
-      cost_centre: {type: string, minLength: 1, maxLength: 64, description: "Who pays for the seats, for reports. During an upgrade it is refused as `unsupported` until the cluster has adopted this version's rules."}
-      seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of the one own seat that will do (rule V6). During an upgrade it is refused like `cost_centre`."}
-      job: {type: string, minLength: 1, maxLength: 254, description: "What lists call the job, such as the address of its page. During an upgrade it is refused like `cost_centre`."}
-      borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "Borrows the seats for this many days (rule K4). 3650 asks for as many as the pool and the contract allow."}
+      count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000,
+        description: The number of seats. The request gets all of them or none (rule K5). Defaults to 1.}
+      ttl:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 2592000
+        description: >-
+          The lease time in seconds. The lease expires unless you renew it within this time. Defaults to the pool's
+          `ttl_default`.
+      project:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          The project to connect to, for products that are licensed with `mono` or `team` project tokens (rule T1).
+      groups:
+        type: array
+        maxItems: 64
+        description: >-
+          The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
+        items: Name
+        x-go-type: "[]string"
+      cost_centre:
+        type: string
+        minLength: 1
+        maxLength: 64
+        description: >-
+          The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported`
+          until the upgrade is finalised.
+      seat:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade,
+          this field fails with `unsupported` until the upgrade is finalised.
+      job:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails
+          with `unsupported` until the upgrade is finalised.
+      borrow_days:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 3650
+        description: >-
+          Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and
+          the contract allow.
       replaces: Replaced
-      fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrow is locked to it, and replaces the borrow that the user already has here (rules K11, K12). During an upgrade it is refused like `cost_centre`."}
-      portable: {type: boolean, default: false, description: "The borrow is for another machine than that of `fingerprint`. It is locked only if the contract demands that."}
-      move: {type: boolean, default: false, description: "Takes the place of the user's oldest borrow on another machine, which counts as an early return (rule K13). It needs `fingerprint`."}
-      queue: {type: boolean, default: false, description: Waits in the queue if no seats are free (rule Q1).}
-      head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "A priority: the request stands in the queue as if it had come this many seconds earlier. The pool or the token must allow it (rule Q8)."}
-      released: {type: string, format: date-time, description: "When the program that asks was released, for contracts that cover releases up to a day (rule C7).", minLength: 20, maxLength: 35}
+      fingerprint:
+        type: string
+        minLength: 64
+        maxLength: 64
+        pattern: "^[0-9a-f]{64}$"
+        description: >-
+          A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the
+          user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until
+          the upgrade is finalised.
+      portable:
+        type: boolean
+        default: false
+        description: >-
+          Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then
+          locked only if the contract requires a lock.
+      move:
+        type: boolean
+        default: false
+        description: >-
+          Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return
+          (rule K13). Requires `fingerprint`.
+      queue: {type: boolean, default: false,
+        description: "Queues the request if no seats are free, instead of denying it (rule Q1)."}
+      head_start:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 2592000
+        description: >-
+          The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The
+          `max_head_start` of the pool or the token must allow it (rule Q8).
+      released:
+        type: string
+        format: date-time
+        description: >-
+          The release date of the program. licet checks it if the contract covers only releases up to a certain date
+          (rule C7).
+        minLength: 20
+        maxLength: 35
     example: {pool: design, product: cad, user: ann@acme.example, client: ws-17}
 
   Replaced:
     description: >-
-      A lease whose place the new one takes, ahead of the queue (rule K9). It must be for the same user, machine and product. If the checkout
-      is refused, or has to wait, that lease stays.
+      An existing lease that the new lease replaces, taking over its seats without queueing (rule K9). It must be for
+      the same user, machine and product. If the checkout is denied or queued, the existing lease continues.
     required: [lease, handle]
     properties:
       lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
@@ -108,7 +221,9 @@ schemas:
     example: {lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}
 
   User:
-    description: The user of the seats, in any spelling (rule N1); an e-mail address if restrictions or reservations name domains or addresses.
+    description: >-
+      The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an
+      e-mail address if the pool's restrictions or reservations list domains or addresses.
     type: string
     minLength: 1
     maxLength: 254
@@ -122,55 +237,70 @@ schemas:
     x-go-type: string
 
   Handle:
-    description: The secret that came with a lease or ticket (rule K6).
+    description: The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
     type: string
     minLength: 1
     maxLength: 128
     x-go-type: string
 
   CheckoutDone:
-    description: Either a lease or a ticket.
+    description: "The result of a checkout: a lease if the seats were granted, or a ticket if the request was queued."
     properties:
       lease: Lease
       ticket: Ticket
-      asked: {type: string, description: "The hash of the request as the node received it, if you set `Licet-Prove` (rule C6). docs/formats.md has its form."}
+      asked:
+        type: string
+        description: >-
+          The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/formats.md
+          describes how it is computed.
     example: {lease: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}
 
   Explanation:
+    description: Whether a checkout would be granted, and the result of each condition.
     required: [granted, conditions]
     properties:
-      granted: {type: boolean, description: The checkout would be granted now.}
+      granted: {type: boolean, description: True if the checkout would be granted now.}
       conditions: {type: array, items: Condition}
-      pool: {type: string, description: "If the request names no pool: the one that would serve it, or whose refusal it would get. `conditions` are this pool's."}
-      pools: {type: array, items: PoolAnswer, description: "If the request names no pool: the answer of each, in the order in which licet tries them."}
+      pool:
+        type: string
+        description: >-
+          If the request names no pool, the pool that would grant it, or whose denial it would get. `conditions` refers
+          to this pool.
+      pools: {type: array, items: PoolAnswer,
+        description: "If the request names no pool, the result for each pool, in the order in which licet tries them."}
     example:
       granted: false
       conditions: [{name: pool, outcome: holds}, {name: active, outcome: fails, code: pool_inactive, detail: "Pool design is not active.", facts: {pool: design}}, {name: seats, outcome: not_checked}]
 
   PoolAnswer:
+    description: The result of a checkout in one pool.
     required: [pool, granted, conditions]
     properties:
       pool: Name
-      granted: {type: boolean, description: This pool has the seats for the request.}
+      granted: {type: boolean, description: True if this pool would grant the request.}
       conditions: {type: array, items: Condition}
 
   ConditionOutcome:
-    description: "`not_checked`: the condition has no meaning because an earlier one failed."
+    description: >-
+      The result of a condition. `holds`: it is met. `fails`: it is not met. `not_checked`: it was skipped because an
+      earlier condition failed.
     type: string
     enum: [holds, fails, not_checked]
 
   Condition:
+    description: One condition that a checkout must meet.
     required: [name, outcome]
     properties:
       name: {type: string}
       outcome: ConditionOutcome
-      code: {type: string, description: The code of the denial., pattern: "^[a-z][a-z_]*$", x-go-type: Code}
-      detail: {type: string}
-      next: {type: string}
+      code: {type: string, pattern: "^[a-z][a-z_]*$", x-go-type: Code,
+        description: "If the condition fails, the error code of the denial."}
+      detail: {type: string, description: Why the condition fails.}
+      next: {type: string, description: What you can do about it.}
       facts: {type: object, additionalProperties: {oneOf: [{type: integer, format: int64}, {type: string}]}, x-go-type: "map[string]Fact"}
 
   BulkItem:
-    description: Exactly one of the three.
+    description: One operation of a bulk request. Set exactly one of the fields.
     minProperties: 1
     maxProperties: 1
     properties:
@@ -185,7 +315,7 @@ schemas:
     example: {items: [{check_in: {lease: 41, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}}, {checkout: {pool: design, product: cad, user: ann@acme.example, client: ws-17}}]}
 
   BulkResult:
-    description: The result of an item; exactly one of these.
+    description: The result of one operation of a bulk request. Exactly one of the fields is set.
     minProperties: 1
     maxProperties: 1
     properties:

@@ -3,7 +3,7 @@ routes:
     operationId: listMembers
     kinds: [cluster, MayRead]
     summary: Lists the members of the cluster.
-    description: The node that you ask asks all members.
+    description: The node that receives the request queries all members.
     responses:
       200: {description: The members., schema: MemberList}
     problems: [unsupported]
@@ -12,10 +12,12 @@ routes:
   - route: GET /v1/cluster/endpoints
     operationId: listEndpoints
     kinds: [cluster, MayMakeTokens]
-    summary: Lists the addresses that belong in a connection file.
-    description: It is for a customer's administrator, who may not see the members. A member that doesn't answer may be missing.
+    summary: Lists the API addresses of the members, for use in a connection file.
+    description: >-
+      This route is for a customer's administrator, who may not list the members. A member that doesn't respond may be
+      missing from the list.
     responses:
-      200: {description: Where the members serve this interface., schema: EndpointList}
+      200: {description: The addresses at which the members serve the API., schema: EndpointList}
     problems: [unsupported]
     client: |
       // MemberEndpoints lists where the members serve the API. Unlike Members, it also serves a customer's administrator.
@@ -26,11 +28,12 @@ routes:
     kinds: [cluster, MayAdminister]
     summary: Removes a member from the cluster.
     description: >-
-      Use it for a node that is gone for good; a node that still runs leaves with `POST /v1/cluster/leave`. It can come back only with `POST
-      /v1/cluster/members/{id}/replace` or a join token from an operator.
+      Use this for a node that is permanently gone. To remove a node that is still running, send it
+      `POST /v1/cluster/leave` instead. A removed node can rejoin only through `POST /v1/cluster/members/{id}/replace`,
+      or with a join token from an operator.
     parameters: [MemberID]
     responses:
-      204: {description: Done.}
+      204: {description: The member was removed.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
     client: |
       // RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
@@ -40,13 +43,14 @@ routes:
   - route: POST /v1/cluster/members/{id}/replace
     operationId: replaceMember
     kinds: [cluster, MayAdminister]
-    summary: Brings a node that lost its data back under its name.
+    summary: Lets a node that has lost its data rejoin the cluster under its old id.
     description: >-
-      For 30 s, the leader accepts a node without data that has the certificate of this name. The node replaces the present or former member. Send
-      the request again until `GET /v1/cluster/members` shows the member with data.
+      For the next 30 seconds, the leader accepts an empty node that presents a certificate for this id. That node
+      replaces the current or former member. Repeat the request until `GET /v1/cluster/members` shows that the member
+      has data.
     parameters: [MemberID]
     responses:
-      204: {description: Done.}
+      204: {description: The leader now accepts the replacement.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
     client: |
       // ReplaceMember lets an empty node take the place of a current or former member. The node must
@@ -57,34 +61,38 @@ routes:
   - route: POST /v1/cluster/transfer
     operationId: transferLeadership
     kinds: [cluster, MayAdminister]
-    summary: Moves leadership to another voter.
+    summary: Transfers leadership to another voting member.
     description: >-
-      Without a body or `to`, the leader chooses a voter that it can reach: from the most preferred site, then the most up to date.
+      If you omit the body or `to`, the leader chooses among the voters that it can reach. It picks the most preferred
+      site, and then the most up-to-date voter there.
     body: {schema: Transfer, optional: true}
     responses:
-      204: {description: Done.}
+      204: {description: Leadership was transferred.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
 
   - route: POST /v1/cluster/clock
     operationId: setClock
     kinds: [write, MayAdminister]
-    summary: Sets the cluster's time to the clocks of its nodes.
+    summary: Sets the cluster's time to match the clocks of its nodes.
     description: >-
-      The time goes back if it is at least a minute ahead of the leader's clock (rule D5). Contracts and pools that only the wrong time ended
-      serve again, and the pages of usage tell of it. With `forward`, the cluster follows a jump of the clocks that it holds back (rule D3).
+      If the cluster's time is at least a minute ahead of the leader's clock, it is set back (rule D5). Contracts and
+      pools that expired only because of the wrong time work again, and the signed usage reports record the change. With
+      `forward`, the cluster instead accepts a forward jump of the clocks that it has been holding back (rule D3).
     body: {schema: ClockChange, optional: true}
     responses:
-      200: {description: The time before and after., schema: ClockSet}
+      200: {description: "The cluster's time before and after the change.", schema: ClockSet}
     client: |
-      // SetClusterTime sets the time back to the clocks of the nodes or, with Forward, has the cluster
-      // follow a jump of those clocks that it holds back (rule D5). It takes an operator.
+      // SetClusterTime sets the cluster's time back to match the clocks of its nodes (rule D5). With
+      // Forward, it accepts a clock jump that the cluster has been holding back. It needs the operator role.
       SetClusterTime(change apiv1.ClockChange)
 
   - route: GET /v1/cluster/gossip-key
     operationId: listGossipKeys
     kinds: [local, MayRead]
-    summary: Lists the gossip keys of each member.
-    description: The node that you ask asks the others. Each key appears as the first digits of its hash; the keys themselves never leave the nodes.
+    summary: Lists the gossip encryption keys of each member.
+    description: >-
+      The node that receives the request queries the other members. Each key is identified by a prefix of its hash. The
+      keys themselves never leave the nodes.
     parameters: [Timeout]
     responses:
       200: {description: The members and their keys., schema: GossipKeyList}
@@ -96,10 +104,12 @@ routes:
   - route: POST /v1/cluster/gossip-key/rotate
     operationId: rotateGossipKey
     kinds: [cluster, MayAdminister]
-    summary: Replaces the gossip key of all members.
+    summary: Rotates the gossip encryption key on all members.
     description: >-
-      All nodes accept the new key before any uses it, and all use it before any forgets the old one. Members that do not answer get it when they
-      are back. If a member answers but can't take a step, you get `rotation_incomplete`. Gossip goes on; send the same request again to continue.
+      All nodes accept the new key before any node uses it, and all nodes use it before any node discards the old one.
+      Members that are unreachable get the key when they return. If a reachable member can't complete a step, the
+      request fails with `rotation_incomplete`. Gossip keeps working, and you can send the same request again to
+      continue the rotation.
     responses:
       200: {description: The new key., schema: GossipKeyRotation}
     problems: [gossip_plain, rotation_incomplete, unsupported, outcome_unknown]
@@ -107,8 +117,10 @@ routes:
   - route: GET /v1/cluster/signing-key
     operationId: listSigningKeys
     kinds: [local, MayRead]
-    summary: Shows the cluster's signing keys, and which members can sign with the current one.
-    description: The node that you ask asks the others. Private keys leave the nodes only in a backup that you request with them.
+    summary: Lists the cluster's signing keys, and which members can sign with the current one.
+    description: >-
+      The node that receives the request queries the other members. A private key leaves the nodes only in a backup that
+      you request with `signing_key`.
     parameters: [Timeout]
     responses:
       200: {description: The keys and the members., schema: SigningKeyList}
@@ -118,11 +130,11 @@ routes:
   - route: POST /v1/cluster/signing-key/rotate
     operationId: rotateSigningKey
     kinds: [cluster, MayAdminister]
-    summary: Gives the cluster a new signing key.
+    summary: Rotates the cluster's signing key.
     description: >-
-      All members that answer store the private half before the cluster signs with it; the others get it when they are back. Existing signatures
-      stay valid. If a member answers but can't store the key, you get `rotation_incomplete`. The cluster then keeps the former key; send the same
-      request to try again.
+      All reachable members store the new private key before the cluster signs with it. The other members get it when
+      they return. Existing signatures stay valid. If a reachable member can't store the key, the request fails with
+      `rotation_incomplete` and the cluster keeps using the old key. Send the same request to try again.
     responses:
       200: {description: The new key., schema: SigningKeyRotation}
     problems: [rotation_incomplete, signing_key_limit_reached, unsupported, clock_skew, outcome_unknown]
@@ -132,8 +144,8 @@ routes:
     kinds: [write, MayAdminister]
     summary: Retires a former signing key of the cluster.
     description: >-
-      From then on, the cluster refuses license keys, borrow tokens, join tokens and backups that this key signed, and no longer lists it among the
-      public keys. You can't retire the current key.
+      From then on, the cluster rejects the license keys, borrow tokens, join tokens and backups that this key signed,
+      and no longer lists it as a public key. You can't retire the current key.
     parameters: [SigningKeyID]
     responses:
       200: {description: The key that was retired., schema: SigningKey}
@@ -145,33 +157,36 @@ routes:
   - route: POST /v1/cluster/join-tokens
     operationId: createJoinToken
     kinds: [local, MayAdminister]
-    summary: Makes a token that lets one node join.
+    summary: Creates a token that lets one node join the cluster.
     description: >-
-      If `cluster.require_join_token` is set, nodes need one besides their certificate. It is valid for the node that it names until it expires, and
-      is stored nowhere.
+      If `cluster.require_join_token` is set, a node needs a join token in addition to its certificate. The token is
+      valid only for the node that it names, until it expires. The cluster doesn't store it.
     parameters: [Timeout]
     body: {schema: JoinTokenRequest}
     responses:
-      200: {description: The token. It is a secret., schema: JoinToken}
+      200: {description: The join token. Keep it secret., schema: JoinToken}
     problems: [member_refused, not_ready, shutting_down]
 
   - route: POST /v1/cluster/leave
     operationId: leaveCluster
     kinds: [cluster, MayAdminister]
-    summary: Takes this node out of the cluster.
-    description: If the node leads, it hands leadership over first. It is removed from the voters, and then stops serving.
+    summary: Removes the node that receives the request from the cluster.
+    description: >-
+      If the node is the leader, it transfers leadership first. It is then removed from the voters, and stops serving
+      requests.
     responses:
-      204: {description: Done.}
+      204: {description: The node has left the cluster.}
     problems: [member_refused, unsupported, outcome_unknown]
 
   - route: GET /v1/backup
     operationId: getBackup
     kinds: [read, MayRead]
-    summary: Returns a backup of the cluster's state.
+    summary: Downloads a backup of the cluster's state.
     description: >-
-      The backup shows one moment, however long it takes, and is signed with the cluster's signing key. It contains the private key only if an
-      operator asks for it; the audit trail records that, so the request can fail like a write. The answer is complete only if its end arrived. A
-      restore notices if a backup was cut off or altered. An auditor's backup lacks the addresses of webhooks.
+      The backup is a consistent snapshot, however long the download takes, and is signed with the cluster's signing
+      key. It contains the private key only if an operator requests it. The audit trail records such a request, so it
+      can fail like a write. Make sure that the download completes: a restore detects a backup that was truncated or
+      altered. A backup downloaded by an auditor doesn't contain webhook URLs.
     parameters: [WithSigningKey]
     responses:
       200: {description: The backup., mediaType: application/vnd.licet.backup, schema: {type: string, format: binary}}
@@ -180,24 +195,26 @@ routes:
   - route: POST /v1/restore
     operationId: restoreBackup
     kinds: [cluster, MayAdminister, streams]
-    summary: Replaces the cluster's data with a backup.
+    summary: Restores a backup, replacing the cluster's data.
     description: >-
-      Only the leader accepts this. Contracts, instances, accounts, pools, leases, tickets and settings come from the backup. The cluster keeps its
-      id, keys, clock, numbering and audit trail, and forgets all request ids except this one. It answers when a majority has the data.
+      Only the leader accepts this request. Contracts, instances, named users, pools, leases, tickets and settings come
+      from the backup. The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids
+      except this one. The leader responds once a quorum (a majority of the voting nodes) has the data.
     parameters:
       - name: into
         in: query
         required: true
-        description: The id of the cluster whose data you want to replace; any other cluster refuses.
+        description: >-
+          The id of the cluster whose data you want to replace. As a safeguard, any other cluster rejects the request.
         schema: Name
       - name: from
         in: query
-        description: The id of the cluster that wrote the backup; required if it is another one.
+        description: The id of the cluster that wrote the backup. Required if it differs from `into`.
         schema: Name
       - IdempotencyKey
     body: {mediaType: application/vnd.licet.backup, schema: {type: string, format: binary}}
     responses:
-      200: {description: What was restored., schema: Restored}
+      200: {description: "The backup that was restored, and the resulting state.", schema: Restored}
     problems: [leader_only, wrong_cluster, backup_invalid, idempotency_mismatch, unsupported, clock_skew, storage_failed, outcome_unknown]
 
 parameters:
@@ -211,7 +228,7 @@ parameters:
   WithSigningKey:
     name: signing_key
     in: query
-    description: Includes the private half of the current signing key, so that another cluster can sign with it.
+    description: Includes the private key of the current signing key, so that another cluster can sign with it.
     schema: {type: string, enum: ["false", "true"], default: "false"}
   SigningKeyID:
     name: key
@@ -229,53 +246,71 @@ schemas:
     example: {endpoints: ["https://lyon.acme.example:7001"]}
 
   Member:
-    description: A member, as the node that you ask sees it.
+    description: A member of the cluster, as the responding node sees it.
     required: [id, address, voter, leader, healthy]
     properties:
       id: NodeID
       site: {type: string}
-      address: {type: string, description: Where other nodes reach it.}
-      http: {type: string, description: Where it serves this interface.}
+      address: {type: string, description: The address at which other nodes reach the member.}
+      http: {type: string, description: The URL at which the member serves the API.}
       version: {type: string}
-      voter: {type: boolean, description: False until it has caught up.}
-      replica: {type: boolean, description: It never gets a vote.}
+      voter: {type: boolean, description: "True if the member votes. A new member doesn't vote until it has caught up."}
+      replica: {type: boolean, description: "True if the member is a replica, which never votes."}
       leader: {type: boolean}
-      healthy: {type: boolean, description: It answers and keeps up.}
-      last_contact_ms: {type: integer, format: int64, minimum: 0, description: How long ago it heard from the leader., pointer: true}
-      index: {type: integer, format: uint64, minimum: 0, description: The last entry in its log., pointer: true}
-      clock_offset_ms: {type: integer, format: int64, description: "How far its clock is ahead of the asked node's; absent if it does not answer.", pointer: true}
-      certificate_ends: {type: string, format: date-time, description: When the first of its certificates ends., pointer: true}
+      healthy: {type: boolean, description: True if the member responds and keeps up with the leader.}
+      last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true,
+        description: "The time since the member last heard from the leader, in milliseconds."}
+      index: {type: integer, format: uint64, minimum: 0, pointer: true,
+        description: "The index of the last entry in the member's Raft log."}
+      clock_offset_ms:
+        type: integer
+        format: int64
+        description: >-
+          How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is
+          unreachable.
+        pointer: true
+      certificate_ends: {type: string, format: date-time, pointer: true,
+        description: "When the first of the member's certificates expires."}
       safeguards: Safeguards
       rollback: Rollback
-      miscounted: {type: string, description: "The counts that it has found wrong, separated by commas. Absent once the cluster has counted anew."}
+      miscounted:
+        type: string
+        description: >-
+          The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has
+          rebuilt them.
 
   Safeguards:
-    description: What a member keeps for a disaster.
+    description: The state of a member's backups and other disaster recovery measures.
     required: [backup_every_seconds]
     properties:
-      backup: {type: string, format: date-time, description: When it wrote its newest backup., pointer: true}
-      backup_every_seconds: {type: integer, format: uint64, minimum: 0, description: 0 if it writes no backups.}
-      backup_fault: {type: string, description: Why its last attempt failed.}
-      recovery_file: {type: string, format: date-time, description: When a recovery file was last written there., pointer: true}
-      recovery_file_outdated: {type: boolean, description: Keys have changed since.}
-      has_authority: {type: boolean, description: It holds the key of the cluster's authority.}
-      copies: {type: boolean, description: It is set up to copy its backups off the machine.}
-      copy: {type: string, format: date-time, description: When it last did so., pointer: true}
-      copy_fault: {type: string, description: Why its last copy failed.}
+      backup: {type: string, format: date-time, description: When the member wrote its latest backup., pointer: true}
+      backup_every_seconds: {type: integer, format: uint64, minimum: 0,
+        description: "The interval between scheduled backups, in seconds. 0 if the member writes none."}
+      backup_fault: {type: string, description: "Why the last backup failed, if it did."}
+      recovery_file: {type: string, format: date-time, pointer: true,
+        description: When a recovery file was last written on the member.}
+      recovery_file_outdated: {type: boolean,
+        description: True if keys have changed since the recovery file was written.}
+      has_authority: {type: boolean,
+        description: "True if the member holds the private key of the cluster's certificate authority (CA)."}
+      copies: {type: boolean, description: True if the member is configured to copy its backups off the machine.}
+      copy: {type: string, format: date-time, description: When the member last copied a backup., pointer: true}
+      copy_fault: {type: string, description: "Why the last copy failed, if it did."}
 
   Rollback:
-    description: Whether the cluster can go back to the version before its last upgrade.
+    description: Whether the cluster can be rolled back to the version that it ran before its last upgrade.
     required: [version]
     properties:
-      version: {type: string}
-      closed_by: {type: string, description: What closed the way back; absent while it is open.}
-      closed: {type: string, format: date-time, pointer: true}
+      version: {type: string, description: The version before the upgrade.}
+      closed_by: {type: string,
+        description: The change that made a rollback impossible. Omitted while a rollback is still possible.}
+      closed: {type: string, format: date-time, pointer: true, description: When a rollback became impossible.}
 
   MemberList:
     required: [members]
     properties:
       leader: {type: string, description: The leader's id.}
-      members: {type: array, items: Member, description: Sorted by id.}
+      members: {type: array, items: Member, description: "The members, sorted by id."}
     example:
       leader: lyon
       members:
@@ -289,23 +324,35 @@ schemas:
 
   ClockChange:
     properties:
-      forward: {type: boolean, description: "Follow clocks that have jumped ahead, although that ends contracts."}
+      forward: {type: boolean,
+        description: "Accepts clocks that have jumped ahead, even though contracts expire as a result."}
     example: {forward: false}
 
   ClockSet:
     required: [from, to]
     properties:
-      from: {type: string, format: date-time}
-      to: {type: string, format: date-time, description: The same as `from` if there was nothing to do.}
-      contracts: {type: array, items: Name, description: "The first 100 contracts that serve again; with `forward`, those whose revision ends."}
-      borrows: {type: integer, format: uint64, minimum: 0, description: How many borrows keep a date that has not come yet.}
+      from: {type: string, format: date-time, description: "The cluster's time before the change."}
+      to: {type: string, format: date-time,
+        description: "The cluster's time after the change. It equals `from` if no change was needed."}
+      contracts:
+        type: array
+        items: Name
+        description: >-
+          The first 100 contracts that are valid again. With `forward`, the contracts whose current revision expires.
+      borrows:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of borrowed seats whose start date is now in the future. They keep their dates and stay in use.
     example: {from: "2027-09-01T08:00:00Z", to: "2026-09-01T08:00:00Z", contracts: [acme-2026]}
 
   ClockSetback:
-    description: The cluster's time was set back (rule D5).
+    description: An occasion on which the cluster's time was set back (rule D5).
     required: [row, from, to]
     properties:
-      row: {type: integer, format: uint64, minimum: 1, description: The row of the audit trail that tells of it.}
+      row: {type: integer, format: uint64, minimum: 1,
+        description: The number of the audit entry that records the change.}
       from: {type: string, format: date-time}
       to: {type: string, format: date-time}
 
@@ -313,7 +360,8 @@ schemas:
     required: [node]
     properties:
       node: NodeID
-      ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 86400, default: 3600, description: How long the token is valid., pointer: true}
+      ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 86400, default: 3600, pointer: true,
+        description: "How long the token is valid, in seconds."}
     example: {node: quimper, ttl_seconds: 3600}
 
   JoinToken:
@@ -325,7 +373,7 @@ schemas:
     example: {node: quimper, token: "licet-join-v1.2Zk…", expires: "2026-09-01T09:00:00Z"}
 
   GossipKeyID:
-    description: The first digits of a gossip key's hash.
+    description: The id of a gossip key, which is the first 12 hex digits of its hash.
     type: string
     pattern: "^[0-9a-f]{12}$"
 
@@ -333,15 +381,16 @@ schemas:
     required: [id, answers]
     properties:
       id: NodeID
-      answers: {type: boolean, description: "If false, the keys are not known."}
-      key: {type: string, description: The key that it encrypts with; absent if gossip is not encrypted.}
-      other: {type: string, description: Another key that it accepts during a rotation.}
-      generation: {type: integer, format: uint64, minimum: 0, description: Rises with each step of each rotation; 0 is the key in the configuration.}
+      answers: {type: boolean, description: "True if the member responded. Otherwise, its keys are unknown."}
+      key: {type: string, description: "The key that the member encrypts with. Omitted if gossip isn't encrypted."}
+      other: {type: string, description: A second key that the member accepts during a rotation.}
+      generation: {type: integer, format: uint64, minimum: 0,
+        description: A counter that increases with each step of each rotation. 0 is the key from the configuration.}
 
   GossipKeyList:
     required: [members]
     properties:
-      members: {type: array, items: MemberGossipKey, description: Sorted by id.}
+      members: {type: array, items: MemberGossipKey, description: "The members, sorted by id."}
     example:
       members:
         - {id: bordeaux, answers: true, key: 5f70bf18a086, generation: 3}
@@ -349,6 +398,7 @@ schemas:
         - {id: paris, answers: false}
 
   MissedMember:
+    description: A member that couldn't be reached during a key rotation.
     required: [id, reason]
     properties:
       id: NodeID
@@ -359,8 +409,9 @@ schemas:
     properties:
       key: GossipKeyID
       generation: {type: integer, format: uint64, minimum: 0}
-      reached: {type: array, items: NodeID, description: The members that have the key.}
-      missed: {type: array, items: MissedMember, description: The members that did not answer. They get the key when they do.}
+      reached: {type: array, items: NodeID, description: The members that have the new key.}
+      missed: {type: array, items: MissedMember,
+        description: "The members that didn't respond. They get the key when they are reachable again."}
     example:
       key: 5f70bf18a086
       generation: 3
@@ -372,10 +423,18 @@ schemas:
     properties:
       id: KeyID
       state: SigningKeyState
-      stops: {type: array, items: {type: string}, pointer: true, description: "In the answer to a retirement: the contracts whose seats the vendors' programs refuse until they are signed anew."}
+      stops:
+        type: array
+        items: {type: string}
+        pointer: true
+        description: >-
+          The contracts whose seats the vendors' programs will reject until the vendors sign them again. Only set in the
+          response to retiring a key.
 
   SigningKeyState:
-    description: Signatures of a former key are valid; those of a retired one are not.
+    description: >-
+      The state of a signing key. The cluster signs with the `current` key. Signatures of a `former` key are still
+      valid, and signatures of a `retired` key are not.
     type: string
     enum: [current, former, retired]
 
@@ -383,14 +442,14 @@ schemas:
     required: [id, answers, current]
     properties:
       id: NodeID
-      answers: {type: boolean}
-      current: {type: boolean, description: It has the private half of the current key.}
+      answers: {type: boolean, description: True if the member responded.}
+      current: {type: boolean, description: True if the member has the current private key.}
 
   SigningKeyList:
     required: [keys, members]
     properties:
-      keys: {type: array, items: SigningKey, description: The newest first.}
-      members: {type: array, items: SigningKeyHolder, description: Sorted by id.}
+      keys: {type: array, items: SigningKey, description: "The keys, newest first."}
+      members: {type: array, items: SigningKeyHolder, description: "The members, sorted by id."}
     example:
       keys: [{id: 6a3803d5f059902a, state: current}]
       members: [{id: bordeaux, answers: true, current: true}]
@@ -399,16 +458,17 @@ schemas:
     required: [key, reached]
     properties:
       key: KeyID
-      reached: {type: array, items: NodeID, description: The members that have the key.}
-      missed: {type: array, items: MissedMember, description: The members that did not answer. They get the key when they do.}
+      reached: {type: array, items: NodeID, description: The members that have the new key.}
+      missed: {type: array, items: MissedMember,
+        description: "The members that didn't respond. They get the key when they are reachable again."}
     example: {key: 6a3803d5f059902a, reached: [bordeaux, lyon], missed: [{id: paris, reason: "connection refused"}]}
 
   Restored:
     required: [cluster, node, created, index, digest, now_index, now_digest]
     properties:
       cluster: {type: string, description: The cluster that wrote the backup.}
-      node: {type: string, description: The node that wrote it.}
-      created: {type: string, format: date-time}
+      node: {type: string, description: The node that wrote the backup.}
+      created: {type: string, format: date-time, description: When the backup was written.}
       index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the backup.}
       digest: {type: string, description: The digest of the backup.}
       now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}

@@ -2,8 +2,8 @@ routes:
   - route: GET /v1/contracts
     operationId: listContracts
     kinds: [read, MayReadContracts]
-    summary: Lists the contracts, by id.
-    description: Listed contracts have no `document`.
+    summary: Lists contracts, sorted by id.
+    description: The list doesn't include the signed documents.
     parameters: [AfterContract, Limit]
     responses:
       200: {description: A page of contracts., schema: ContractList}
@@ -11,10 +11,11 @@ routes:
   - route: POST /v1/contracts
     operationId: putContract
     kinds: [write, MayLoadContracts]
-    summary: Imports a contract or its next revision.
+    summary: Imports a signed contract, or a new revision of one.
     description: >-
-      A higher revision replaces a lower one (rule C3), at its start if that is still to come. The same revision with the same content changes nothing. But if the key that signed it was
-      revoked, the same revision signed by a key in force replaces it.
+      A higher revision replaces a lower one. If its start date is in the future, it stays pending until then (rule C3).
+      Importing the same revision with the same content changes nothing. However, if the key that signed a revision has
+      been revoked, you can replace it with the same revision signed by an active key.
     body: {schema: ContractImport}
     responses:
       200: {description: The contract., schema: Contract}
@@ -38,71 +39,74 @@ routes:
   - route: GET /v1/contracts/{id}/usage
     operationId: getContractUsage
     kinds: [read, MayReadContracts, scoped]
-    summary: Returns how many seats and accounts of a contract were in use in a month, signed for a bill.
+    summary: Returns the signed usage report of a contract for one month, for billing.
     parameters: [ContractID, Month, ProofVersion]
     responses:
-      200: {description: The use., schema: ContractUsage}
+      200: {description: The seats and named users that were in use during the month., schema: ContractUsage}
     problems: [contract_ambiguous, contract_not_found]
 
   - route: GET /v1/contracts/{id}/shares
     operationId: listShares
     kinds: [read, MayReadShares, scoped]
-    summary: Lists what sites may have of a contract, and what they have.
+    summary: Lists the site quotas of a contract, and how much of each is used.
     parameters: [ContractID]
     responses:
-      200: {description: "The shares, by site.", schema: ShareList}
+      200: {description: "The quotas, sorted by site.", schema: ShareList}
     problems: [contract_ambiguous, contract_not_found]
     client: Shares(contract string)
 
   - route: PUT /v1/contracts/{id}/shares/{site}
     operationId: putShare
     kinds: [replace, MayAdminister]
-    summary: Limits what the instances and pools of a site may have of a contract (rule P8).
-    description: The site gets nothing of what the share does not name. If it has more already, it keeps that.
+    summary: Sets a site's quota, which limits how much of a contract its instances and pools can have.
+    description: >-
+      The quota is 0 for every area and product that you omit. A site that already has more than its quota keeps what it
+      has (rule P8).
     parameters:
       - ContractID
-      - {name: site, in: path, required: true, description: "The site.", schema: Name}
+      - {name: site, in: path, required: true, description: The name of the site., schema: Name}
     body: {schema: ShareChange}
     responses:
-      200: {description: The share., schema: Share}
+      200: {description: The quota., schema: Share}
     problems: [contract_ambiguous, contract_not_found]
 
   - route: DELETE /v1/contracts/{id}/shares/{site}
     operationId: removeShare
     kinds: [replace, MayAdminister]
-    summary: Removes a site's limit.
+    summary: Removes a site's quota.
     parameters:
       - ContractID
-      - {name: site, in: path, required: true, description: "The site.", schema: Name}
+      - {name: site, in: path, required: true, description: The name of the site., schema: Name}
     responses:
-      200: {description: Contract and site., schema: Share}
+      200: {description: The contract and site whose quota was removed., schema: Share}
     problems: [contract_ambiguous, contract_not_found]
     client: |
-      // RemoveShare removes a site's share, so that the site has no limit.
+      // RemoveShare removes a site's quota, so that the site has no limit.
       RemoveShare(contract, site string)
 
 parameters:
   AfterContract:
     name: after
     in: query
-    description: Lists the contracts after this id; use `next` of the previous page.
+    description: Starts the page after the contract with this id. Use `next` from the previous page.
     schema: ContractName
   ContractID:
     name: id
     in: path
     required: true
-    description: The contract.
+    description: The contract's id, or `VENDOR:ID` if several vendors use that id.
     schema: ContractName
     example: acme-2026
   Month:
     name: month
     in: query
-    description: In UTC; the last month if it is absent.
+    description: The month to report on, as YYYY-MM in UTC. Defaults to the previous month.
     schema: {type: string, minLength: 7, maxLength: 7, pattern: "^[0-9]{4}-[0-9]{2}$"}
     example: 2026-06
 
 schemas:
   ShareChange:
+    description: A site's quota, as the maximum number of named users in each area and of seats of each product.
     required: [areas, products]
     properties:
       areas: Quantities
@@ -110,15 +114,17 @@ schemas:
     example: {areas: {primary: 100}, products: {cad: 20}}
 
   ShareLine:
+    description: A site's quota for one area or product.
     required: [of, name, share, taken]
     properties:
-      of: {type: string, description: area or product.}
-      name: {type: string}
-      share: {type: integer, format: uint64, minimum: 0}
-      taken: {type: integer, format: uint64, minimum: 0}
+      of: {type: string, description: "What the quota applies to: `area` or `product`."}
+      name: {type: string, description: The name of the area or product.}
+      share: {type: integer, format: uint64, minimum: 0, description: The quota.}
+      taken: {type: integer, format: uint64, minimum: 0, description: How much of the quota the site is using.}
     example: {of: product, name: cad, share: 20, taken: 12}
 
   Share:
+    description: A site's quota of a contract.
     required: [contract, site, lines]
     properties:
       contract: {type: string}
@@ -137,53 +143,96 @@ schemas:
     required: [document]
     properties:
       document:
-        description: The signed contract, with the binding to this cluster if there is one, as `licet vendor sign` writes them.
+        description: >-
+          The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.
         type: string
         minLength: 1
         maxLength: 262144
     example: {document: "licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl"}
 
   ContractArea:
+    description: The named users that a contract grants in one area.
     required: [max, allocated, free, over]
     properties:
       max: Count
-      allocated: {type: integer, format: uint64, minimum: 0, description: The total for the contract's instances.}
+      allocated: {type: integer, format: uint64, minimum: 0,
+        description: "The total that is allocated to the contract's instances."}
       free: Count
-      over: {type: integer, format: uint64, minimum: 0, description: By how much `allocated` exceeds `max` (rule C4).}
+      over: {type: integer, format: uint64, minimum: 0,
+        description: "The amount by which `allocated` exceeds `max` (rule C4)."}
 
   Model:
-    description: How a product's seats are counted.
+    description: >-
+      How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time.
+      `team`: project tokens for any number of users.
     type: string
     enum: [floating, mono, team]
 
   Product:
+    description: A product of a contract, with its allocation and current usage.
     required: [quantity, overdraft, promised, used, over, overdrawn]
     properties:
-      model: {type: string, enum: [floating, mono, team], description: How its seats are counted; absent if pools have the product but the contract no longer does., x-go-type: Model}
+      model:
+        type: string
+        enum: [floating, mono, team]
+        description: >-
+          How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
+        x-go-type: Model
       quantity: Count
       overdraft: Count
-      promised: {type: integer, format: uint64, minimum: 0, description: Seats that pools promise (rule P1).}
-      used: {type: integer, format: uint64, minimum: 0, description: Seats that pools have in use.}
-      over: {type: integer, format: uint64, minimum: 0, description: By how much `promised` exceeds `quantity` (rule C4).}
-      overdrawn: {type: integer, format: uint64, minimum: 0, description: By how much `used` exceeds `quantity` (rule P7).}
-      updates_until: {type: string, format: date-time, description: Releases before this moment are covered (rule C7); absent if all are.}
-      extra: {type: array, items: ExtraSeats, pointer: true, description: "More seats for a time. `quantity` includes those of the present."}
+      promised: {type: integer, format: uint64, minimum: 0,
+        description: The seats that are allocated to pools (rule P1).}
+      used: {type: integer, format: uint64, minimum: 0, description: The seats in use across all pools.}
+      over: {type: integer, format: uint64, minimum: 0,
+        description: "The amount by which `promised` exceeds `quantity` (rule C4)."}
+      overdrawn: {type: integer, format: uint64, minimum: 0,
+        description: "The amount by which `used` exceeds `quantity` (rule P7)."}
+      updates_until:
+        type: string
+        format: date-time
+        description: >-
+          The contract covers only program versions that were released before this time (rule C7). Omitted if it covers
+          all versions.
+      extra: {type: array, items: ExtraSeats, pointer: true,
+        description: "Additional seats for a limited period. `quantity` includes the ones that are valid now."}
       terms: Terms
 
   Terms:
-    description: The conditions under which the vendor sells a product (rule C8).
+    description: The license terms that the vendor has set for a product (rule C8).
     properties:
-      seat: {type: string, description: "What counts as one seat: person_machine, person or machine. Absent if each session does."}
-      sessions: {type: integer, format: uint32, minimum: 1, description: The most sessions that share one seat.}
-      uses: {type: string, description: The product whose units a seat takes.}
-      cost: {type: integer, format: uint64, minimum: 1, description: How many units a seat takes.}
-      idle_minutes: {type: integer, format: uint32, minimum: 1, description: The least idle time after which you may take a seat back.}
-      borrow_days: {type: integer, format: uint32, minimum: 0, pointer: true, description: "The longest borrow. 0 forbids borrowing. Absent if the vendor leaves borrowing to you."}
-      early_return: {type: boolean, description: "With `borrow_days`, whether a borrow can end early."}
-      moves: {type: integer, format: uint32, minimum: 0, pointer: true, description: "How many borrowed seats can be moved, returned early or revoked in 12 calendar months. If it is present, each borrow is locked to its machine."}
-      values: {type: object, additionalProperties: {type: string}, description: "The vendor's own, which reach the program with its seat."}
+      seat:
+        type: string
+        description: >-
+          What counts as one seat: `person_machine`, `person` or `machine`. Omitted if each session counts as a seat.
+      sessions: {type: integer, format: uint32, minimum: 1,
+        description: The maximum number of sessions that can share one seat.}
+      uses: {type: string, description: The product whose units a seat costs.}
+      cost: {type: integer, format: uint64, minimum: 1, description: The number of units that a seat costs.}
+      idle_minutes: {type: integer, format: uint32, minimum: 1,
+        description: "The shortest idle time, in minutes, after which a pool may reclaim a seat."}
+      borrow_days:
+        type: integer
+        format: uint32
+        minimum: 0
+        pointer: true
+        description: >-
+          The maximum number of days for which a seat can be borrowed. 0 forbids borrowing. Omitted if the vendor sets
+          no limit.
+      early_return: {type: boolean,
+        description: "If `borrow_days` is set, whether a borrowed seat can be returned early."}
+      moves:
+        type: integer
+        format: uint32
+        minimum: 0
+        pointer: true
+        description: >-
+          The number of borrowed seats that can be moved, returned early or revoked within 12 calendar months. If this
+          is set, every borrowed seat is locked to its machine.
+      values: {type: object, additionalProperties: {type: string},
+        description: "Custom values, which the program receives with its seat."}
 
   ExtraSeats:
+    description: Additional seats of a product for a limited period.
     required: [quantity, start, expiry]
     properties:
       quantity: Count
@@ -191,32 +240,60 @@ schemas:
       expiry: {type: string, format: date-time}
 
   Contract:
+    description: A contract, with its current allocation and usage.
     required: [id, revision, customer, email, start, expiry, grace_days, ends, ended, over_allocated, areas, products, vendor_key, vendor_key_revoked]
     properties:
       id: ContractName
-      vendor: {type: string, description: The name of its vendor; absent if the cluster has only its unnamed first one.}
+      vendor: {type: string,
+        description: The name of the vendor. Omitted if the cluster has only its unnamed first vendor.}
       revision: {type: integer, format: uint64, minimum: 1}
       customer: {type: string}
-      email: {type: string, description: The address of the one responsible person.}
+      email: {type: string, description: "The contract's contact address."}
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}
-      grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: How many days everything still works after the expiry.}
-      ends: {type: string, format: date-time, description: When everything stops (rule C5).}
-      ended: {type: boolean, description: Expiry and grace have passed (rule C5).}
-      trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "It is a trial, which lasts for so many days from when the cluster got it."}
-      waits: {type: boolean, description: "It has not started yet. If an earlier revision is in force, that goes on until then (rule C3)."}
+      grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650,
+        description: "The grace period: the number of days for which everything keeps working after `expiry`."}
+      ends: {type: string, format: date-time,
+        description: "When the grace period is over, and all instances and pools stop working (rule C5)."}
+      ended: {type: boolean, description: True if the contract has expired and its grace period is over (rule C5).}
+      trial_days: {type: integer, format: uint32, minimum: 1, maximum: 3650,
+        description: "For a trial, the number of days that it lasts from when the cluster first imported it."}
+      waits:
+        type: boolean
+        description: >-
+          True if this revision hasn't started yet. Until it does, the current revision stays active, if there is one
+          (rule C3).
       next: NextRevision
-      later: {type: array, items: NextRevision, description: "The revisions that wait behind `next`, by their start."}
-      dropped: {type: array, items: {type: integer, format: uint64, minimum: 1}, description: "The waiting revisions that this one replaced; only in the answer to an import."}
-      losses: {type: array, items: PoolLoss, description: "What the pools that you may list lose by this revision; only in the dry run of an import."}
-      over_allocated: {type: boolean, description: "An area is allocated, or a product promised, beyond what the contract grants (rule C4)."}
-      areas: {type: object, additionalProperties: ContractArea, description: "All areas that are granted or allocated, by name."}
-      products: {type: object, additionalProperties: Product, description: By name.}
-      vendor_key: {type: string, description: The id of the vendor's key that signed it.}
-      vendor_key_revoked: {type: boolean, description: That key has been revoked. The contract goes on.}
-      cluster_key: {type: string, description: The id of the cluster's key for which the vendor signed the contract (rule C6); absent if it is for any cluster.}
-      unproven: {type: boolean, description: The cluster can't prove that it has that key or a later one. Programs that ask for proofs refuse its seats.}
-      document: {type: string, description: The signed contract; not in lists.}
+      later: {type: array, items: NextRevision,
+        description: "The pending revisions that follow `next`, sorted by start date."}
+      dropped: {type: array, items: {type: integer, format: uint64, minimum: 1},
+        description: The pending revisions that this revision replaced. Only returned by an import.}
+      losses:
+        type: array
+        items: PoolLoss
+        description: >-
+          The capacity that pools would lose with this revision, for the pools that you may list. Only returned by the
+          dry run of an import.
+      over_allocated:
+        type: boolean
+        description: >-
+          True if more named users or seats are allocated than the contract grants, in any area or product (rule C4).
+      areas: {type: object, additionalProperties: ContractArea,
+        description: "All areas that are granted or allocated, by area name."}
+      products: {type: object, additionalProperties: Product, description: "The contract's products, by product name."}
+      vendor_key: {type: string, description: The id of the vendor key that signed the contract.}
+      vendor_key_revoked: {type: boolean, description: True if that key has been revoked. The contract stays valid.}
+      cluster_key:
+        type: string
+        description: >-
+          The id of the cluster key that the vendor bound the contract to (rule C6). Omitted if the contract isn't bound
+          to a cluster.
+      unproven:
+        type: boolean
+        description: >-
+          True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a
+          proof then reject the contract's seats.
+      document: {type: string, description: The signed contract. Omitted in lists.}
     example:
       id: acme-2026
       revision: 1
@@ -234,35 +311,80 @@ schemas:
       vendor_key_revoked: false
 
   ContractUsage:
+    description: The signed usage report of a contract for one month.
     required: [contract, from, until, products, document]
     properties:
       contract: ContractName
-      from: {type: string, format: date-time, description: "The beginning of the month, or when the cluster began to count."}
-      until: {type: string, format: date-time, description: "The end of the month, or the present."}
-      products: {type: object, additionalProperties: PeakUsage, description: By name.}
-      set_back: {type: string, format: date-time, description: "The cluster's time was set back, or a client noticed that the cluster had gone on from an older copy of its data. Seats may have been in use that the page does not count."}
-      clock_setbacks: {type: array, items: ClockSetback, description: Those that concern this month. The document has only `set_back`.}
-      detailed_from: {type: string, format: date-time, description: "When `seat_seconds` and `areas` begin. Absent, like them, for months before the cluster recorded them."}
-      areas: {type: object, additionalProperties: PeakUsage, description: "The active accounts of each area, over all instances."}
-      document: {type: string, description: "The peaks of the products, signed by the cluster. Verifiers of every version accept it."}
-      full_document: {type: string, description: "The same with seat hours and accounts. Send it together with `document` and `proof`."}
-      proof: {type: string, description: "Leads from the vendor's key to the document (rule C6); absent if the contract is for any cluster."}
+      from: {type: string, format: date-time,
+        description: "The start of the month, or the time when the cluster began recording usage if that is later."}
+      until: {type: string, format: date-time,
+        description: "The end of the month, or the current time if the month isn't over."}
+      products: {type: object, additionalProperties: PeakUsage,
+        description: "The usage of each product, by product name."}
+      set_back:
+        type: string
+        format: date-time
+        description: >-
+          Set if the cluster's time was set back, or if a client detected that the cluster was restarted from an older
+          copy of its data. The report may then be missing some usage.
+      clock_setbacks: {type: array, items: ClockSetback,
+        description: "The clock setbacks that affect this month. The signed document contains only `set_back`."}
+      detailed_from:
+        type: string
+        format: date-time
+        description: >-
+          The time from which `seat_seconds` and `areas` were recorded. All three are omitted for months before the
+          cluster began recording them.
+      areas: {type: object, additionalProperties: PeakUsage,
+        description: "The active named users in each area, across all instances."}
+      document:
+        type: string
+        description: >-
+          The peak usage of each product, signed by the cluster. Every version of licet can verify this document.
+      full_document:
+        type: string
+        description: >-
+          The same report with seat hours and named users added. Send it to the vendor together with `document` and
+          `proof`.
+      proof:
+        type: string
+        description: >-
+          The signed documents that link the report to the vendor's key (rule C6). Omitted if the contract isn't bound
+          to a cluster.
     example: {contract: acme-2026, from: "2026-06-01T00:00:00Z", until: "2026-07-01T00:00:00Z", products: {cad: {peak: 12, overdraft: 2}}, document: "licet-usage-v1.6a3803d5f059902a.e30.c2lnbmF0dXJl"}
 
   PeakUsage:
+    description: The usage of one product or area during a month.
     required: [peak, overdraft]
     properties:
-      peak: {type: integer, format: uint64, minimum: 0, description: The most seats in use at the same time.}
-      overdraft: {type: integer, format: uint64, minimum: 0, description: By how many they exceeded the contract's quantity at most.}
-      seat_seconds: {type: integer, format: uint64, minimum: 0, description: "The seats of a product in use, multiplied by their time. 3,600 make one seat hour. Absent if 0."}
-      peak_units: {type: integer, format: uint64, minimum: 0, description: "The most units that a product's seats took at the same time (rule U2). Absent if 0."}
-      unit_seconds: {type: integer, format: uint64, minimum: 0, description: "Those units, multiplied by their time. Absent if 0."}
-      early_returns: {type: integer, format: uint64, minimum: 0, description: "The borrowed seats that came back before their tokens expired. Absent if 0."}
-      freed_dark: {type: integer, format: uint64, minimum: 0, description: "The seats that were freed because an operator declared their site dark (rule S5). Absent if 0."}
-      returned_seconds: {type: integer, format: uint64, minimum: 0, description: "The time that these had left, for which copies of their tokens still work. Absent if 0."}
+      peak: {type: integer, format: uint64, minimum: 0,
+        description: "The peak number of concurrent seats, or of active named users in an area."}
+      overdraft: {type: integer, format: uint64, minimum: 0,
+        description: "The largest amount by which usage exceeded the contract's quantity."}
+      seat_seconds: {type: integer, format: uint64, minimum: 0,
+        description: "The total time for which seats were in use, in seconds. 3,600 is one seat hour. Omitted if 0."}
+      peak_units: {type: integer, format: uint64, minimum: 0,
+        description: "The peak number of units that the product's seats used at once (rule U2). Omitted if 0."}
+      unit_seconds: {type: integer, format: uint64, minimum: 0,
+        description: "The total time for which those units were in use, in seconds. Omitted if 0."}
+      early_returns: {type: integer, format: uint64, minimum: 0,
+        description: The number of borrowed seats that were returned before their tokens expired. Omitted if 0.}
+      freed_dark:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of seats that were freed because an operator marked their site as down (rule S5). Omitted if 0.
+      returned_seconds:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The total time that was left on borrowed seats that were returned early, in seconds. Copies of their tokens
+          keep working for that time. Omitted if 0.
 
   NextRevision:
-    description: A revision that waits for its start (rule C3).
+    description: A pending contract revision, which becomes active on its start date (rule C3).
     required: [revision, start, expiry, ends]
     properties:
       revision: {type: integer, format: uint64, minimum: 1}
@@ -274,4 +396,4 @@ schemas:
     required: [contracts]
     properties:
       contracts: {type: array, items: Contract}
-      next: {type: string, description: The `after` of the next page; absent on the last one.}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}

@@ -10,7 +10,7 @@ routes:
     operationId: getScimConfig
     handler: scimHandler(scim.GetConfig)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Says which parts of SCIM 2.0 licet supports (RFC 7643, section 5).
+    summary: Returns the SCIM 2.0 features that licet supports (RFC 7643, section 5).
     parameters: [Serial, ScimArea]
     responses:
       200: {description: The configuration., schema: ScimDocument}
@@ -19,31 +19,35 @@ routes:
     operationId: listScimTypes
     handler: scimHandler(scim.ListTypes)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Lists the types that you can provision (RFC 7643, section 6).
+    summary: Lists the resource types that you can provision (RFC 7643, section 6).
     parameters: [Serial, ScimArea]
     responses:
-      200: {description: "The only type, User.", schema: ScimDocument}
+      200: {description: "The only resource type, `User`.", schema: ScimDocument}
 
   - route: GET /scim/v2/instances/{serial}/{area}/ResourceTypes/{type}
     operationId: getScimType
     handler: scimHandler(scim.GetType)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Returns a type by its name (RFC 7644, section 4).
+    summary: Returns a resource type by name (RFC 7644, section 4).
     parameters:
       - Serial
       - ScimArea
-      - {name: type, in: path, required: true, description: "`User`, the only one.", schema: {type: string, minLength: 1, maxLength: 200}}
+      - name: type
+        in: path
+        required: true
+        description: The name of the resource type. The only one is `User`.
+        schema: {type: string, minLength: 1, maxLength: 200}
     responses:
-      200: {description: The type User., schema: ScimDocument}
+      200: {description: "The `User` resource type.", schema: ScimDocument}
 
   - route: GET /scim/v2/instances/{serial}/{area}/Schemas
     operationId: listScimSchemas
     handler: scimHandler(scim.ListSchemas)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Lists the attributes that licet keeps (RFC 7643, section 7).
+    summary: Lists the schemas of the attributes that licet stores (RFC 7643, section 7).
     parameters: [Serial, ScimArea]
     responses:
-      200: {description: The schema of users., schema: ScimDocument}
+      200: {description: "The user schema and licet's login extension.", schema: ScimDocument}
 
   - route: GET /scim/v2/instances/{serial}/{area}/Schemas/{schema}
     operationId: getScimSchema
@@ -53,16 +57,20 @@ routes:
     parameters:
       - Serial
       - ScimArea
-      - {name: schema, in: path, required: true, description: "`urn:ietf:params:scim:schemas:core:2.0:User`, the only one.", schema: {type: string, minLength: 1, maxLength: 200}}
+      - name: schema
+        in: path
+        required: true
+        description: "The URN of the schema: `urn:ietf:params:scim:schemas:core:2.0:User` or `urn:licet:scim:Login`."
+        schema: {type: string, minLength: 1, maxLength: 200}
     responses:
-      200: {description: The schema of users., schema: ScimDocument}
+      200: {description: The schema., schema: ScimDocument}
 
   - route: GET /scim/v2/instances/{serial}/{area}/Groups
     operationId: listScimGroups
     handler: scimHandler(scim.ListGroups)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Returns an empty list, as there are no groups.
-    description: Providers ask for groups even if they provision none.
+    summary: Returns an empty list, because licet doesn't provision groups over SCIM.
+    description: This route exists because identity providers request groups even if they don't provision any.
     parameters: [Serial, ScimArea]
     responses:
       200: {description: An empty list., schema: ScimUserList}
@@ -71,7 +79,7 @@ routes:
     operationId: listScimUsers
     handler: scimHandler(scim.ListUsers)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Finds the accounts of an area (RFC 7644, section 3.4.2).
+    summary: Lists or searches the named users in an area (RFC 7644, section 3.4.2).
     parameters: [Serial, ScimArea, ScimFilter, ScimStartIndex, ScimCount, ScimAttributes, ScimExcluded]
     responses:
       200: {description: A page of users., schema: ScimUserList}
@@ -80,22 +88,23 @@ routes:
     operationId: createScimUser
     handler: scimHandler(scim.CreateUser)
     kinds: [write, scim, MayKeepAccounts, scoped]
-    summary: Creates an account (rules A1, A3).
+    summary: Creates a named user.
     description: >-
-      If no seat is free, the account is created blocked, and the answer has `active: false`. If an account of the area has the `externalId` under
-      another name, it is renamed instead. A blocked account that has the name and another `externalId` is replaced.
+      If no license is free, the user is created as blocked, and the response has `active: false`. If a user in the area
+      has the same `externalId` under another name, that user is renamed instead. A blocked user with the same name but
+      a different `externalId` is replaced (rules A1, A3).
     parameters: [Serial, ScimArea, ScimAttributes, ScimExcluded]
     body: {schema: ScimUserRequest}
     responses:
-      200: {description: What a dry run would create., schema: ScimUser, headers: [RequestKey]}
-      201: {description: The user., schema: ScimUser, headers: [RequestKey, ScimLocation]}
+      200: {description: The user that a dry run would create., schema: ScimUser, headers: [RequestKey]}
+      201: {description: The new user., schema: ScimUser, headers: [RequestKey, ScimLocation]}
     problems: [account_not_found, account_exists, contract_ended, contract_not_started, customer_limit_reached]
 
   - route: GET /scim/v2/instances/{serial}/{area}/Users/{user}
     operationId: getScimUser
     handler: scimHandler(scim.GetUser)
     kinds: [read, scim, MayReadInstance, scoped]
-    summary: Returns an account.
+    summary: Returns a named user.
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
     responses:
       200: {description: The user., schema: ScimUser}
@@ -105,9 +114,10 @@ routes:
     operationId: replaceScimUser
     handler: scimHandler(scim.ReplaceUser)
     kinds: [write, scim, MayKeepAccounts, scoped]
-    summary: Blocks or unblocks an account (rules A3, A4).
+    summary: Replaces the attributes of a named user, which can block, unblock or rename them.
     description: >-
-      Another userName renames the account, but its id stays. If no seat is free, the account waits for one, and the answer has `active: false`.
+      A different `userName` renames the user, whose id stays the same. If you activate a user while no license is free,
+      the user waits for one, and the response has `active: false` (rules A3, A4).
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
     body: {schema: ScimUserRequest}
     responses:
@@ -118,8 +128,8 @@ routes:
     operationId: changeScimUser
     handler: scimHandler(scim.PatchUser)
     kinds: [write, scim, MayKeepAccounts, scoped]
-    summary: Blocks or unblocks an account by operations (RFC 7644, section 3.5.2).
-    description: It works like PUT, for the attributes that you name.
+    summary: Changes individual attributes of a named user (RFC 7644, section 3.5.2).
+    description: This works like `replaceScimUser`, but changes only the attributes that you name.
     parameters: [Serial, ScimArea, ScimID, ScimAttributes, ScimExcluded]
     body: {schema: ScimPatch}
     responses:
@@ -130,16 +140,17 @@ routes:
     operationId: deleteScimUser
     handler: scimHandler(scim.DeleteUser)
     kinds: [write, scim, MayKeepAccounts, scoped]
-    summary: Removes an account for good (rule A4).
-    description: A repeat gets 404.
+    summary: Deletes a named user permanently (rule A4).
+    description: Repeating the request returns 404.
     parameters: [Serial, ScimArea, ScimID]
     responses:
-      204: {description: It is gone., headers: [RequestKey]}
+      204: {description: The user was deleted., headers: [RequestKey]}
     problems: [account_not_found]
 
 refusals:
   - name: ScimRefused
-    description: An error in SCIM's format (RFC 7644, section 3.12). It contains the problem that other paths answer.
+    description: >-
+      An error in SCIM format (RFC 7644, section 3.12). It embeds the problem object that other routes return.
     mediaType: application/scim+json
     schema: ScimError
     headers: [Index, Term, Licet-Age-Ms, Licet-Dry-Run, Licet-Repeated, RequestKey, ScimChallenge, ScimRetryAfter, ScimAllow]
@@ -149,68 +160,76 @@ parameters:
     name: area
     in: path
     required: true
-    description: The area whose accounts are provisioned.
+    description: The area whose named users are provisioned.
     schema: Name
   ScimID:
     name: user
     in: path
     required: true
-    description: The id that the server gave to the user.
+    description: The id that licet assigned to the user.
     schema: {type: string, minLength: 1, maxLength: 400}
   ScimFilter:
     name: filter
     in: query
-    description: 'Selects users, such as `userName eq "ann@acme.example"`. Attributes that licet does not keep match nothing.'
+    description: >-
+      A SCIM filter, such as `userName eq "ann@acme.example"`. Attributes that licet doesn't store match nothing.
     schema: {type: string, maxLength: 2048}
   ScimStartIndex:
     name: startIndex
     in: query
-    description: The position of the page's first user, from 1; less counts as 1.
+    description: The position of the first user on the page, starting at 1. Lower values are treated as 1.
     schema: {type: integer}
   ScimCount:
     name: count
     in: query
-    description: The length of a page, by default 100, at most 1000; less than 0 counts as 0.
+    description: >-
+      The maximum number of users on the page. The default is 100 and the maximum is 1000. Negative values are treated
+      as 0.
     schema: {type: integer}
   ScimAttributes:
     name: attributes
     in: query
-    description: The only attributes to return besides schemas and id, separated by commas.
+    description: A comma-separated list of the attributes to return. `schemas` and `id` are always returned.
     schema: {type: string, maxLength: 2048}
   ScimExcluded:
     name: excludedAttributes
     in: query
-    description: Attributes not to return, separated by commas.
+    description: A comma-separated list of the attributes to omit.
     schema: {type: string, maxLength: 2048}
 
 headers:
   ScimLocation:
     name: Location
-    description: The path of the user.
+    description: The path of the new user.
     required: true
     schema: {type: string, pattern: "^/scim/v2/"}
   ScimChallenge:
     name: WWW-Authenticate
-    description: Present with 401 and 403 (RFC 6750).
+    description: The authentication challenge. Set with status 401 and 403 (RFC 6750).
     schema: {type: string}
   ScimRetryAfter:
     name: Retry-After
-    description: When to try again, in seconds; present with 429 and 503.
+    description: How many seconds to wait before you retry. Set with status 429 and 503.
     schema: {type: integer, minimum: 1}
   ScimAllow:
     name: Allow
-    description: The methods that the path has; present with 405.
+    description: The methods that the path supports. Set with status 405.
     schema: {type: string}
 
 schemas:
   ScimUser:
-    description: An account in SCIM's format. licet does not keep other attributes that a provider sends.
+    description: A named user in SCIM format. licet doesn't store any other attributes that an identity provider sends.
     required: [schemas, id]
     properties:
       schemas: {type: array, items: {type: string}}
-      id: {type: string, description: It stays the same as long as the account exists., x-go-name: ID}
-      userName: {type: string, description: The account's name.}
-      active: {type: boolean, description: "The account is not blocked, or only until its next login (rule A9).", pointer: true}
+      id: {type: string, x-go-name: ID,
+        description: The id that licet assigned. It stays the same for as long as the user exists.}
+      userName: {type: string, description: "The user's name in licet."}
+      active:
+        type: boolean
+        description: >-
+          True if the user is active, or is dormant and therefore blocked only until their next login (rule A9).
+        pointer: true
       externalId: {type: string, description: The directory's own id for the user., x-go-name: ExternalID}
       name: ScimName
       displayName: {type: string}
@@ -239,7 +258,7 @@ schemas:
     required: [value]
     properties:
       value: {type: string}
-      type: {type: string, description: For example `work`.}
+      type: {type: string, description: "The type of the address, such as `work`."}
       primary: {type: boolean}
       display: {type: string}
 
@@ -248,33 +267,39 @@ schemas:
     properties:
       resourceType: {type: string, enum: [User], x-go-type: string}
       created: {type: string, format: date-time}
-      lastModified: {type: string, format: date-time, description: "When it was last changed."}
+      lastModified: {type: string, format: date-time, description: When the user was last changed.}
       location: {type: string, description: The user's path.}
 
   ScimUserList:
     required: [schemas, totalResults, startIndex, itemsPerPage, Resources]
     properties:
       schemas: {type: array, items: {type: string}}
-      totalResults: {type: integer, minimum: 0, description: How many match.}
+      totalResults: {type: integer, minimum: 0, description: The total number of matching users.}
       startIndex: {type: integer, minimum: 1}
-      itemsPerPage: {type: integer, minimum: 0, description: How many this page has.}
+      itemsPerPage: {type: integer, minimum: 0, description: The number of users on this page.}
       Resources: {type: array, items: ScimUser}
 
   ScimUserRequest:
     description: >-
-      A user (RFC 7643, section 4.1). licet uses `userName` and `active`, keeps `name`, `emails`, `displayName` and `externalId`, and ignores other
-      attributes. Without `active`, a new user is active and an existing one stays as it is. Attribute names can be in upper or lower case.
+      A user (RFC 7643, section 4.1). licet acts on `userName` and `active`, stores `name`, `emails`, `displayName` and
+      `externalId`, and ignores all other attributes. If `active` is omitted, a new user is active and an existing user
+      keeps their state. Attribute names are case-insensitive.
     x-go-type: "map[string]any"
     type: object
     additionalProperties: {nullable: true}
     required: [userName]
     properties:
       userName: {type: string, minLength: 1, maxLength: 254}
-      active: {nullable: true, description: "true or false, also as a string; null counts as absent.", pointer: true}
+      active:
+        nullable: true
+        description: >-
+          Whether the user is active, as a boolean or as the string `true` or `false`. `null` is the same as omitting
+          it.
+        pointer: true
     example: {schemas: ["urn:ietf:params:scim:schemas:core:2.0:User"], userName: ann@acme.example, active: true}
 
   ScimPatch:
-    description: Operations on a user (RFC 7644, section 3.5.2), all of them or none.
+    description: A list of operations on a user (RFC 7644, section 3.5.2). Either all of them are applied or none is.
     x-go-type: "map[string]any"
     type: object
     additionalProperties: {nullable: true}
@@ -288,13 +313,13 @@ schemas:
           type: object
           required: [op]
           properties:
-            op: {type: string, maxLength: 16, description: "add, replace or remove, in upper or lower case."}
+            op: {type: string, maxLength: 16, description: "`add`, `replace` or `remove`, in any case."}
             path: {type: string, maxLength: 2048, pointer: true}
-            value: {nullable: true, description: "The attribute's new value; without a path, an object of attributes.", pointer: true}
+            value: {nullable: true, description: "The new value, or an object of attributes if there is no path.", pointer: true}
     example: {schemas: ["urn:ietf:params:scim:api:messages:2.0:PatchOp"], Operations: [{op: replace, path: active, value: false}]}
 
   ScimDocument:
-    description: A document from RFC 7643, sections 5 to 7.
+    description: A SCIM discovery document (RFC 7643, sections 5 to 7).
     type: object
     additionalProperties: {}
 

@@ -2,7 +2,7 @@ routes:
   - route: GET /v1/groups
     operationId: listGroups
     kinds: [read, MayReadGroups]
-    summary: Lists the groups of the cluster or of one customer, by name and without their members.
+    summary: Lists the groups of the cluster or of one customer, sorted by name and without their members.
     parameters: [AfterGroup, Limit, OfCustomer]
     responses:
       200: {description: A page of groups., schema: GroupList}
@@ -21,11 +21,11 @@ routes:
     operationId: putGroup
     kinds: [replace, MayKeepGroups]
     summary: Creates a group, or replaces its members (rule W2).
-    description: Holders keep their seats. Tickets that could never be served any more are dropped.
+    description: Existing leases continue. Queued tickets that can no longer be served are dropped.
     parameters: [GroupName, OfCustomer]
     body: {schema: GroupMembers}
     responses:
-      200: {description: What has changed., schema: GroupChange}
+      200: {description: The changes to the group., schema: GroupChange}
     problems: [group_limit_reached, customer_limit_reached]
     client: PutGroup(name string, members apiv1.GroupMembers)
 
@@ -36,17 +36,17 @@ routes:
     parameters: [GroupName, OfCustomer]
     body: {schema: GroupEdit}
     responses:
-      200: {description: What has changed., schema: GroupChange}
+      200: {description: The changes to the group., schema: GroupChange}
     problems: [group_not_found, group_limit_reached, customer_limit_reached]
     client: EditGroup(name string, edit apiv1.GroupEdit)
 
   - route: DELETE /v1/groups/{group}
     operationId: deleteGroup
     kinds: [replace, MayKeepGroups]
-    summary: Deletes a group that no pool names.
+    summary: Deletes a group that no pool refers to.
     parameters: [GroupName, OfCustomer]
     responses:
-      200: {description: What has changed., schema: GroupChange}
+      200: {description: The changes to the group., schema: GroupChange}
     problems: [group_not_found, group_in_use]
     client: DeleteGroup(name string)
 
@@ -61,17 +61,19 @@ parameters:
   OfCustomer:
     name: customer
     in: query
-    description: The customer that an operator means, as its contracts name it. A customer's own token needs none (rule M1).
+    description: >-
+      The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A
+      customer's own token doesn't need it (rule M1).
     schema: Line
   AfterGroup:
     name: after
     in: query
-    description: Lists the groups after this name; use `next` of the previous page.
+    description: Starts the page after the group with this name. Use `next` from the previous page.
     schema: Name
 
 schemas:
   GroupEntries:
-    description: People or machines.
+    description: A list of users or machines.
     type: array
     maxItems: 10000
     items: Line
@@ -80,11 +82,11 @@ schemas:
 
   GroupMembers:
     noun: true
-    description: The people, machines and networks of a group, at most 10,000 together (rule W1).
+    description: The users, machines and networks in a group, up to 10,000 in total (rule W1).
     properties:
-      users: {is: GroupEntries, label: People, hint: "Logins or addresses, one on each line."}
-      machines: {is: GroupEntries, label: Machines, hint: "Such as ws-17, lab-* or *.lab.example."}
-      networks: {is: Entries, label: Networks, hint: "Such as 192.0.2.0/24."}
+      users: {is: GroupEntries, label: Users, hint: "Login names or e-mail addresses, one per line."}
+      machines: {is: GroupEntries, label: Machines, hint: "For example ws-17, lab-* or *.lab.example."}
+      networks: {is: Entries, label: Networks, hint: For example 192.0.2.0/24.}
     example: {users: [ann@acme.example, bob]}
 
   GroupEdit:
@@ -99,7 +101,7 @@ schemas:
     properties:
       name: Name
       size: {type: integer, format: uint64, minimum: 0, description: The number of members.}
-      pools: {type: array, items: Name, description: The pools that name the group.}
+      pools: {type: array, items: Name, description: The pools that refer to the group.}
       members: GroupMembers
       revision: Revision
     example: {name: managers, size: 1, pools: [design], members: {users: [ann@acme.example]}}
@@ -108,19 +110,21 @@ schemas:
     required: [groups]
     properties:
       groups: {type: array, items: Group}
-      next: {type: string, description: The `after` of the next page; absent on the last one.}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
     example: {groups: [{name: managers, size: 1, pools: [design]}]}
 
   GroupChange:
-    description: The result of changing a group. Each list has at most 1,000 entries; the totals count all.
+    description: >-
+      The result of changing a group. Each list has at most 1,000 entries, and its `_total` field has the full count.
     required: [name, size, added_total, removed_total, tickets, tickets_total]
     properties:
       name: Name
-      size: {type: integer, format: uint64, minimum: 0, description: The number of members afterwards.}
+      size: {type: integer, format: uint64, minimum: 0, description: The number of members after the change.}
       added: GroupMembers
       added_total: {type: integer, format: uint64, minimum: 0}
       removed: GroupMembers
       removed_total: {type: integer, format: uint64, minimum: 0}
-      tickets: {type: array, description: The tickets that were dropped., items: {type: integer, format: uint64, minimum: 1}}
+      tickets: {type: array, items: {type: integer, format: uint64, minimum: 1},
+        description: The tickets that were dropped from the queue.}
       tickets_total: {type: integer, format: uint64, minimum: 0}
     example: {name: managers, size: 2, added: {users: [cid]}, added_total: 1, removed_total: 0, tickets: [], tickets_total: 0}

@@ -2,8 +2,8 @@ routes:
   - route: GET /v1/instances
     operationId: listInstances
     kinds: [read, MayList]
-    summary: Lists the instances, by serial number.
-    description: Listed instances have no `key`.
+    summary: Lists instances, sorted by serial number.
+    description: The list doesn't include license keys.
     parameters: [ContractFilter, AfterInstance, Limit]
     responses:
       200: {description: A page of instances., schema: InstanceList}
@@ -12,12 +12,12 @@ routes:
   - route: POST /v1/instances
     operationId: createInstance
     kinds: [write, MayManageInstances]
-    summary: Creates an instance of a contract (rules I1, I4).
-    description: The answer has the serial number and the signed license key.
+    summary: Creates an instance, with an allocation of a contract's named users.
+    description: The response contains the serial number and the signed license key (rules I1, I4).
     body: {schema: InstanceCreation}
     responses:
-      200: {description: "What a dry run would create, without `key`.", schema: Instance}
-      201: {description: The instance., schema: Instance, headers: [Location]}
+      200: {description: "The instance that a dry run would create, without `key`.", schema: Instance}
+      201: {description: The new instance., schema: Instance, headers: [Location]}
     problems: [contract_ambiguous, contract_not_found, contract_ended, contract_exhausted, instance_exists, share_exceeded, customer_limit_reached]
     client: |
       // CreateInstanceFor is like CreateInstance, but can set all fields, such as the site.
@@ -36,8 +36,10 @@ routes:
   - route: PATCH /v1/instances/{serial}
     operationId: resizeInstance
     kinds: [replace, MayManageInstances, scoped]
-    summary: Changes the allocation of the areas that you name (rules I1, I2, I4).
-    description: You can always reduce an allocation. The answer has the new license key; the old one is now refused.
+    summary: Changes the allocation, site or note of an instance.
+    description: >-
+      Areas that you omit keep their allocation. You can always reduce an allocation. The response contains a new
+      license key, and the old key can no longer be activated (rules I1, I2, I4).
     parameters: [Serial]
     body: {schema: InstanceChange}
     responses:
@@ -51,13 +53,13 @@ routes:
   - route: DELETE /v1/instances/{serial}
     operationId: removeInstance
     kinds: [write, MayManageInstances, scoped]
-    summary: Removes an instance (rule I3).
+    summary: Removes an instance.
     description: >-
-      The instance stops, its key ends, and its allocation is free at once. Its serial number is never used again. The answer shows the instance as
-      it was.
+      The instance stops working, its license key becomes invalid, and its allocation is freed at once. Its serial
+      number is never reused (rule I3).
     parameters: [Serial]
     responses:
-      200: {description: The instance., schema: Instance}
+      200: {description: The instance as it was before its removal., schema: Instance}
     problems: [instance_not_found, instance_removed]
     client: |
       // RemoveInstance removes an instance (rule I3). The answer holds the instance as it was before.
@@ -66,7 +68,7 @@ routes:
   - route: GET /v1/instances/{serial}/key
     operationId: getInstanceKey
     kinds: [read, MayReadKey, scoped]
-    summary: Returns the license key in force (rule I4).
+    summary: Returns the current license key of an instance (rule I4).
     parameters: [Serial, ProofVersion]
     responses:
       200: {description: The license key., schema: LicenseKey}
@@ -76,12 +78,12 @@ parameters:
   AfterInstance:
     name: after
     in: query
-    description: Lists the instances after this serial number; use `next` of the previous page.
+    description: Starts the page after the instance with this serial number. Use `next` from the previous page.
     schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
   ContractFilter:
     name: contract
     in: query
-    description: Lists the instances of this contract only.
+    description: Lists only the instances of this contract.
     schema: ContractName
   Serial:
     name: serial
@@ -105,31 +107,52 @@ schemas:
 
   InstanceChange:
     noun: true
+    description: Changes to an instance. Omitted fields stay as they are.
     minProperties: 1
     properties:
       allocation: {allOf: [SomeQuantities], x-go-type: Quantities}
-      site: {like: PoolDefinition, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", description: "The site whose site-operators may change it from now on; empty: only operators.", pointer: true}
-      note: {like: PoolDefinition, minLength: 0, description: "The new note; empty: none.", pointer: true}
+      site: {like: PoolDefinition, minLength: 0, pattern: "^([A-Za-z0-9][A-Za-z0-9._-]*)?$", pointer: true,
+        description: "The new site, whose site operators may then manage the instance. An empty string removes the site."}
+      note: {like: PoolDefinition, minLength: 0, pointer: true,
+        description: The new note. An empty string removes the note.}
     example: {allocation: {primary: 10}}
 
   InstanceState:
     description: >-
-      `ended`: the contract is past expiry and grace; `over_allocation`: accounts must go; `not_activated`: the key was
-      never presented; `removed`: only in the answer to a removal.
+      The state of an instance. `active`: it is activated and within its allocation. `over_allocation`: it has more
+      active users than its allocation. `not_activated`: it has never been activated. `ended`: the contract and its
+      grace period have expired. `removed`: appears only in the response to a removal.
     type: string
     enum: [active, over_allocation, not_activated, ended, removed]
 
   InstanceArea:
+    description: The allocation and the named users of one area of an instance.
     required: [allocation, must_remove]
     properties:
       allocation: Count
-      active: {type: integer, format: uint64, minimum: 0, description: "The active accounts that licet keeps for the instance, or that it last reported; absent if licet keeps none and it never reported.", pointer: true}
-      blocked: {type: integer, format: uint64, minimum: 0, description: "The blocked accounts that licet keeps for it, if any."}
-      waiting: {type: integer, format: uint64, minimum: 0, description: "Those of them that wait for a seat (rule A3); not in answers to changes."}
-      short_since: {type: string, format: date-time, description: "When the full area first stopped somebody (rule A6); not in answers to changes."}
-      must_remove: {type: integer, format: uint64, minimum: 0, description: How many active accounts must go (rule I5).}
+      active:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of active users that licet stores for the instance, or that the instance last reported. Omitted if
+          licet stores none and the instance has never reported a count.
+        pointer: true
+      blocked: {type: integer, format: uint64, minimum: 0,
+        description: "The number of blocked users that licet stores for the instance, if any."}
+      waiting: {type: integer, format: uint64, minimum: 0,
+        description: The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes.}
+      short_since:
+        type: string
+        format: date-time
+        description: >-
+          When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted
+          in responses to writes.
+      must_remove: {type: integer, format: uint64, minimum: 0,
+        description: The number of active users who must be removed or blocked to fit the allocation (rule I5).}
 
   Instance:
+    description: One installation of an application, with its allocation of a contract's named users.
     required: [serial, contract, name, state, areas, key_revision, expiry, grace_days, ends, created]
     properties:
       serial: {type: integer, format: uint64, minimum: 1}
@@ -137,17 +160,29 @@ schemas:
       name: Name
       site: {like: PoolDefinition}
       note: {like: PoolDefinition}
-      dormant_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: "Accounts are blocked after so many days without a login; absent if there is no such rule (rule A9)."}
+      dormant_days:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 3650
+        description: >-
+          The number of days without a login after which users are blocked automatically. Omitted if the instance has no
+          such rule (rule A9).
       state: InstanceState
-      areas: {type: object, additionalProperties: InstanceArea, description: "All areas that are allocated or reported, by name."}
-      key_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the license key in force (rule I4).}
-      key: {type: string, description: The signed license key; only in answers to creation and resizing.}
-      expiry: {type: string, format: date-time, description: The contract's expiry.}
-      grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650}
-      ends: {type: string, format: date-time, description: When the instance stops (rule C5).}
+      areas: {type: object, additionalProperties: InstanceArea,
+        description: "All areas that have an allocation or a reported count, by area name."}
+      key_revision: {type: integer, format: uint64, minimum: 1,
+        description: The revision of the current license key (rule I4).}
+      key: {type: string, description: The signed license key. Only returned when you create or change the instance.}
+      expiry: {type: string, format: date-time, description: When the contract expires.}
+      grace_days: {type: integer, format: uint32, minimum: 0, maximum: 3650,
+        description: "The contract's grace period, in days."}
+      ends: {type: string, format: date-time,
+        description: "When the instance stops working, which is the end of the contract's grace period (rule C5)."}
       created: {type: string, format: date-time}
-      activated: {type: string, format: date-time, description: The last activation.}
-      activated_revision: {type: integer, format: uint64, minimum: 1, description: The revision of the key presented last., pointer: true}
+      activated: {type: string, format: date-time, description: When the instance was last activated.}
+      activated_revision: {type: integer, format: uint64, minimum: 1, pointer: true,
+        description: The revision of the license key that was used for the last activation.}
       revision: Revision
     example:
       serial: 1
@@ -167,13 +202,18 @@ schemas:
     required: [instances]
     properties:
       instances: {type: array, items: Instance}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}
 
   LicenseKey:
     required: [serial, revision, key]
     properties:
       serial: {type: integer, format: uint64, minimum: 1}
       revision: {type: integer, format: uint64, minimum: 1}
-      key: {type: string}
-      proof: {type: string, description: "What leads from the vendor to the key, for `licet verify` and programs; absent if the contract is for any cluster."}
+      key: {type: string, description: The signed license key.}
+      proof:
+        type: string
+        description: >-
+          The signed documents that link the license key to the vendor's key, for `licet verify` and for programs.
+          Omitted if the contract isn't bound to a cluster.
     example: {serial: 1, revision: 2, key: "licet-key-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}

@@ -3,7 +3,7 @@ routes:
     operationId: getKeys
     kinds: [read, MaySelf]
     summary: Returns the public keys of the vendors and of the cluster.
-    description: The signing keys verify license keys offline.
+    description: Use the cluster's signing keys to verify license keys offline.
     responses:
       200: {description: The keys., schema: Keys}
     client: |
@@ -13,8 +13,10 @@ routes:
   - route: GET /v1/vendor-keys
     operationId: listVendorKeys
     kinds: [read, MayReadVendorKeys]
-    summary: Lists the keys of vendors, in force or revoked, the most senior first.
-    description: A key can revoke itself and the later keys of its vendor. The role vendor sees only its own. The cluster accepts contracts that a key in force signed.
+    summary: Lists the active and revoked keys of vendors, highest rank first.
+    description: >-
+      The cluster accepts contracts that are signed by an active key. A key can revoke itself and the lower-ranked keys
+      of the same vendor. A caller with the `vendor` role sees only its own keys.
     responses:
       200: {description: The keys., schema: VendorKeyList}
     client: VendorKeys()
@@ -22,36 +24,41 @@ routes:
   - route: POST /v1/vendor-keys
     operationId: changeVendorKeys
     kinds: [write, MayChangeVendorKeys]
-    summary: Adds, revokes or replaces a vendor key with a signed statement.
+    summary: Applies a key rotation record, which adds, revokes or replaces a vendor key.
     description: >-
-      The signature must come from a vendor key in force that is not junior to the one that it revokes (rule C2). Sending the statement again
-      changes nothing. A revoked key never comes back. Contracts in force that it signed go on, with `vendor_key_revoked`.
+      The record must be signed by an active vendor key. To revoke a key, it must be signed by that key or by a
+      higher-ranked one (rule C2). Applying the same record again changes nothing. A revoked key can never be restored.
+      Active contracts that it signed stay valid, and show `vendor_key_revoked`.
     body: {schema: VendorStatement}
     responses:
-      200: {description: "The keys in the statement, as they are now.", schema: VendorKeyChange}
+      200: {description: "The keys that the record names, in their new state.", schema: VendorKeyChange}
     problems: [vendor_key_taken, vendor_removed, vendor_key_not_found, last_vendor_key, vendor_key_limit_reached, vendor_key_limited, vendor_key_outranked, vendor_key_revoked,
       document_invalid]
     client: |
-      // ChangeVendorKeys applies a vendor's signed statement about its keys (rule C2).
+      // ChangeVendorKeys applies a vendor's signed key rotation record (rule C2).
       ChangeVendorKeys(statement string)
 
 schemas:
   PublicKey:
     required: [id, pem]
     properties:
-      id: {type: string, pattern: "^[0-9a-f]{16}$", description: The key's id in signed documents., example: 9f86d081884c7d65}
-      pem: {type: string, description: An Ed25519 key as PEM "PUBLIC KEY" (RFC 8410).}
-      vendor: {type: string, description: Whose key it is; absent if the cluster has only its unnamed first vendor.}
+      id: {type: string, pattern: "^[0-9a-f]{16}$", example: 9f86d081884c7d65,
+        description: The id by which signed documents refer to the key.}
+      pem: {type: string, description: An Ed25519 public key in PEM format (RFC 8410).}
+      vendor: {type: string,
+        description: The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor.}
 
   Keys:
     required: [cluster, vendor_keys, signing_keys]
     properties:
       cluster: {type: string, description: The cluster's id.}
-      vendor_keys: {type: array, items: PublicKey, description: The cluster accepts contracts that one of these signed (rule C2).}
-      signing_keys: {type: array, items: PublicKey, description: These verify license keys; the newest first.}
+      vendor_keys: {type: array, items: PublicKey,
+        description: The active vendor keys. The cluster accepts contracts that are signed by one of them (rule C2).}
+      signing_keys: {type: array, items: PublicKey,
+        description: "The cluster's signing keys, newest first. Use them to verify license keys."}
 
   KeyID:
-    description: The first digits of a public key's hash.
+    description: The id of a public key, which is the first 16 hex digits of its hash.
     type: string
     minLength: 16
     maxLength: 16
@@ -60,42 +67,49 @@ schemas:
   VendorStatement:
     required: [statement]
     properties:
-      statement: {type: string, minLength: 1, maxLength: 262144, description: "A signed statement, as `licet vendor endorse` writes it."}
+      statement: {type: string, minLength: 1, maxLength: 262144,
+        description: "A signed key rotation record, as `licet vendor endorse` writes it."}
     example: {statement: "licet-vendor-v1.9f86d081884c7d65.eyJyZXZva2VzIjoiIn0.c2lnbmF0dXJl"}
 
   VendorKey:
     required: [id, pem, state]
     properties:
       id: KeyID
-      pem: {type: string, description: The public key.}
+      pem: {type: string, description: The public key in PEM format.}
       state: VendorKeyState
-      vendor: {type: string, description: Whose key it is; absent if the cluster has only its unnamed first vendor.}
-      name: {type: string, description: Its name in the statement that added it.}
-      added: {type: string, format: date-time, description: Absent if the cluster has had the key as long as its vendor.}
-      added_by: {type: string, description: Who sent the statement.}
-      added_with: {type: string, description: The id of the key that signed it.}
-      revoked: {type: string, format: date-time}
-      revoked_by: {type: string}
-      revoked_with: {type: string}
+      vendor: {type: string,
+        description: The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor.}
+      name: {type: string, description: "The key's name in the key rotation record that added it."}
+      added: {type: string, format: date-time,
+        description: When the key was added. Omitted if it was added together with its vendor.}
+      added_by: {type: string, description: Who submitted the key rotation record that added the key.}
+      added_with: {type: string, description: The id of the key that signed that record.}
+      revoked: {type: string, format: date-time, description: "When the key was revoked, if it was."}
+      revoked_by: {type: string, description: Who submitted the key rotation record that revoked the key.}
+      revoked_with: {type: string, description: The id of the key that signed the revocation.}
       limits: VendorKeyLimits
 
   VendorKeyLimits:
-    description: What the key can sign. Without limits it can sign anything.
+    description: Limits on the contracts that a key can sign. A key without limits can sign any contract.
     required: [until]
     properties:
-      customers: {type: array, items: {type: string}, description: The only customers.}
-      users: {type: object, additionalProperties: {type: integer, format: uint64}, description: The most accounts in each contract by area., x-go-type: Quantities}
-      products: {type: object, additionalProperties: {type: integer, format: uint64}, description: The most seats in each contract by product., x-go-type: Quantities}
-      until: {type: string, format: date-time, description: The latest end of a contract.}
+      customers: {type: array, items: {type: string},
+        description: The only customers for which the key can sign contracts.}
+      users: {type: object, additionalProperties: {type: integer, format: uint64}, x-go-type: Quantities,
+        description: "The maximum number of named users in a contract, by area."}
+      products: {type: object, additionalProperties: {type: integer, format: uint64}, x-go-type: Quantities,
+        description: "The maximum number of seats in a contract, by product."}
+      until: {type: string, format: date-time, description: The latest end date that a contract can have.}
 
   VendorKeyState:
+    description: Whether a vendor key is active (`in_force`) or `revoked`.
     type: string
     enum: [in_force, revoked]
 
   VendorKeyList:
     required: [vendor_keys]
     properties:
-      vendor_keys: {type: array, items: VendorKey, description: The most senior first.}
+      vendor_keys: {type: array, items: VendorKey, description: "The keys, highest rank first."}
 
   DroppedRevision:
     required: [contract, revision]
@@ -107,4 +121,5 @@ schemas:
     properties:
       added: VendorKey
       revoked: VendorKey
-      dropped: {type: array, items: DroppedRevision, pointer: true, description: "The revisions that the revoked key signed, and that were waiting for their start."}
+      dropped: {type: array, items: DroppedRevision, pointer: true,
+        description: The pending contract revisions that were dropped because the revoked key signed them.}

@@ -54,55 +54,65 @@ parameters:
     name: consistency
     in: query
     description: >-
-      `linearizable` sees every write that was answered before the read began. `stale` returns what this node has, with its age in `Licet-Age-Ms`,
-      and works without a leader.
+      How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A
+      `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
     schema: Consistency
   MinIndex:
     name: min_index
     in: query
-    description: The node first waits until its state is at least as new as this index, taken from `Licet-Index`.
+    description: >-
+      Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its
+      response.
     schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
     example: 1742
   DryRun:
     name: dry_run
     in: query
-    description: Shows what would happen, and changes nothing (rule K7). The answer has no license key, handle or token.
+    description: >-
+      Shows what would happen without changing anything (rule K7). The response contains no license key, handle or
+      token.
     schema: {type: boolean, default: false}
   IdempotencyKey:
     name: Idempotency-Key
     in: header
-    description: The request id (rule E1), also in quotation marks, as in a structured field (RFC 9651). If you leave it out, the node makes one.
+    description: >-
+      The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1).
+      The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an
+      id.
     schema: {type: string, minLength: 1, maxLength: 200, pattern: '^([A-Za-z0-9._:-]{1,64}|"[A-Za-z0-9._:-]{1,64}"(;.*)?)$'}
     example: 01J9ZQ4T3M8Y6V0R5W2K7C1XBN
   IfMatch:
     name: If-Match
     in: header
     description: >-
-      Makes the change only if what it replaces still has this revision, from `ETag` or `revision` of an earlier read (rule E4, RFC 9110). Send one
-      tag. `"1"` stands for a group, share or webhook that does not exist. `*` accepts any revision, like a request without this header.
+      Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an
+      earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does
+      not exist yet. `*` accepts any revision, which is the same as omitting the header.
     schema: {type: string, maxLength: 18, pattern: '^(\*|"[1-9][0-9]{0,15}")$'}
     example: '"1742"'
   Timeout:
     name: Licet-Timeout-Ms
     in: header
-    description: How long you wait, in milliseconds. It never extends the node's own limit.
+    description: >-
+      How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
     schema: {type: integer, minimum: 1, maximum: 3600000}
     example: 2500
 
 headers:
   ETag:
-    description: The revision, in quotes, for `If-Match` (rule E4). It does not change with use and activity.
+    description: >-
+      The object's revision in double quotes, for use in `If-Match` (rule E4). Usage and activity don't change it.
     schema: {type: string, pattern: '^"[1-9][0-9]{0,15}"$'}
   Licet-Request-Id:
-    description: The id of this exchange in the node's log.
+    description: The id of this HTTP request in the node's log.
     required: true
     schema: {type: string, pattern: "^[0-9A-HJKMNP-TV-Z]{26}$"}
   Licet-Node:
-    description: The id of the node that answered.
+    description: The id of the node that sent the response.
     required: true
     schema: {type: string, minLength: 1}
   Licet-Index:
-    description: The Raft index of the state that was read, or of the entry that decided the write.
+    description: The Raft index of the state that was read, or of the log entry that recorded the write.
     required: true
     schema: {type: integer, format: uint64, minimum: 0}
   Licet-Term:
@@ -110,22 +120,23 @@ headers:
     required: true
     schema: {type: integer, format: uint64, minimum: 0}
   Licet-Age-Ms:
-    description: How old the data may be, in milliseconds; on stale reads only.
+    description: The maximum age of the data, in milliseconds. Only set for stale reads.
     schema: {type: integer, format: int64, minimum: 0}
   Licet-Repeated:
-    description: Present if this is the recorded outcome of an earlier request with the same request id.
+    description: Set if the response is the recorded outcome of an earlier request with the same request id.
     schema: {type: boolean}
   Licet-Dry-Run:
-    description: Present if nothing was changed because you set `dry_run`.
+    description: Set if the request was a dry run, so nothing was changed.
     schema: {type: boolean}
   Idempotency-Key:
-    description: The request id.
+    description: The request id of the write.
     required: true
     schema: RequestID
 
 schemas:
   Revision:
-    description: A checksum of what operators can change, for `If-Match` (rule E4). Compare it only for equality.
+    description: >-
+      A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
     type: integer
     format: uint64
     minimum: 1
@@ -141,7 +152,7 @@ schemas:
     x-go-type: string
 
   Consistency:
-    description: How new the answer to a read must be.
+    description: How up to date the result of a read must be.
     type: string
     enum: [linearizable, stale]
     default: linearizable

@@ -4,9 +4,10 @@ routes:
     kinds: [read, personal]
     summary: Lists your own leases and tickets.
     description: >-
-      The routes below `/v1/me` are for a person: anybody with a token of OpenID Connect, also without a role, and a client for one user, within its pools.
+      The routes under `/v1/me` act for one person. They accept any OpenID Connect token, even one without a role. They
+      also accept a client token that is limited to one user, and then cover only that token's pools.
     responses:
-      200: {description: Your seats., schema: MySeats}
+      200: {description: Your leases and tickets., schema: MySeats}
     client: |
       // MySeats lists the caller's own leases and tickets. It needs an OpenID Connect token, or a client
       // token for one user.
@@ -23,17 +24,18 @@ routes:
   - route: DELETE /v1/me/leases/{lease}
     operationId: returnMyLease
     kinds: [write, personal]
-    summary: Returns a lease of your own without its handle. A borrow needs its token.
+    summary: Checks in one of your own leases without its handle.
+    description: This doesn't work for a borrowed seat, which you return with its token.
     parameters: [LeaseID]
     responses:
-      200: {description: It has ended., schema: LeaseEnded}
+      200: {description: The lease has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_token_needed, lease_outside]
     client: ReturnMine(lease uint64)
 
   - route: GET /v1/leases
     operationId: listLeases
     kinds: [read, MayListSeats]
-    summary: Lists the leases, by id.
+    summary: Lists leases, sorted by id.
     parameters: [PoolFilter, UserFilter, ProjectFilter, Search, AfterLease, Limit]
     responses:
       200: {description: A page of leases., schema: LeaseList}
@@ -44,7 +46,10 @@ routes:
     summary: Returns a lease.
     parameters:
       - LeaseID
-      - {name: Licet-Handle, in: header, description: "The secret handle. A client's token without a user needs it to read a lease, and to see whose a ticket is.", schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}}
+      - name: Licet-Handle
+        in: header
+        description: The lease's secret handle. It is required if you use a client token that isn't limited to one user.
+        schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}
     responses:
       200: {description: "The lease, without its handle.", schema: Lease}
     problems: [lease_not_found, lease_ended]
@@ -55,45 +60,55 @@ routes:
   - route: DELETE /v1/leases/{lease}
     operationId: revokeLease
     kinds: [write, MayEndSeats, scoped]
-    summary: Lets an operator end a lease without its handle (rule K6).
-    description: The company's own seats stay taken until the holder returns them, or the lease's time is up (rule V8).
+    summary: Revokes a lease, without needing its handle (rule K6).
+    description: >-
+      In a resource pool, the resources stay in use until the holder checks them in or the lease expires, because the
+      job may still be running (rule V8).
     parameters:
       - LeaseID
       - Reason
-      - {name: force, in: query, description: "Frees own seats at once, although their job may still run.", schema: {type: boolean, default: false}}
+      - name: force
+        in: query
+        description: Frees shared resources at once, even though their job may still be running.
+        schema: {type: boolean, default: false}
     responses:
-      200: {description: It has ended., schema: LeaseEnded}
+      200: {description: The lease has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_not_returnable, lease_ended, lease_outside]
 
   - route: POST /v1/leases/{lease}/renew
     operationId: renewLease
     kinds: [write, MayHaveSeats, scoped]
-    summary: Renews a lease (rule K2).
-    description: You can't renew a lease that has ended. A shorter TTL never makes a lease end earlier than before. An extension by a node that is cut off has `cut_off`, and its index and term are 0 (rule S2).
+    summary: Renews a lease, so that it doesn't expire (rule K2).
+    description: >-
+      You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that
+      is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index
+      and term are 0 (rule S2).
     parameters: [LeaseID, DryRun, IdempotencyKey, Prove, ProofVersion, Seen, RideOut, MayWait]
     body: {schema: Renewal}
     responses:
-      200: {description: Its new end., schema: Renewed, headers: [Licet-Proof]}
+      200: {description: "The renewed lease, with its new expiry.", schema: Renewed, headers: [Licet-Proof]}
     problems: [not_holder, lease_not_found, borrow_not_renewable, ttl_out_of_bounds, lease_ended]
 
   - route: POST /v1/leases/{lease}/return
     operationId: returnLease
     kinds: [write, MayHaveSeats, scoped]
-    summary: Returns a lease (rule K3).
-    description: If the lease has already ended, that is no error; the answer says so. Own seats that waited for their holder are then free (rule V8).
+    summary: Checks in a lease, which releases its seats (rule K3).
+    description: >-
+      The request also succeeds if the lease has already ended, and the response then has `already` set. Checking in a
+      revoked lease frees the shared resources that were still held for it (rule V8).
     parameters: [LeaseID]
     body: {schema: Held}
     responses:
-      200: {description: It has ended., schema: LeaseEnded}
+      200: {description: The lease has ended., schema: LeaseEnded}
     problems: [not_holder, lease_not_found, borrow_token_needed, lease_outside]
 
   - route: POST /v1/borrows/return
     operationId: returnBorrow
     kinds: [write, MayHaveSeats]
-    summary: Returns a borrow early, with its token (rule K4).
+    summary: Returns a borrowed seat early, using its token (rule K4).
     body: {schema: BorrowReturn}
     responses:
-      200: {description: It has ended., schema: LeaseEnded}
+      200: {description: The lease has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_not_returnable, borrow_token_invalid]
     client: ReturnBorrow(token string)
 
@@ -102,108 +117,192 @@ parameters:
     name: Licet-May-Wait
     in: header
     description: >-
-      `true` lets the renewal wait up to a second, so that it shares one write to disk with others (rule K2). It does not wait if the lease
-      has less than 5 s left, or the request less than 2 s.
+      Set to `true` to let the node delay the renewal by up to a second, so that it can write several renewals to disk
+      together (rule K2). The node doesn't delay it if the lease expires in less than 5 seconds or the request times out
+      in less than 2.
     schema: {type: boolean, default: false}
   LeaseID:
     name: lease
     in: path
     required: true
-    description: The lease's id, which is also its fence.
+    description: The lease's id, which is also its fencing number.
     schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     example: 42
   PoolFilter:
     name: pool
     in: query
-    description: Lists the leases of this pool only.
+    description: Lists only the leases in this pool.
     schema: Name
   UserFilter:
     name: user
     in: query
-    description: Lists the leases of this user only.
+    description: Lists only the leases of this user.
     schema: Line
   ProjectFilter:
     name: project
     in: query
-    description: Lists the connections to this project only.
+    description: Lists only the connections to this project.
     schema: Line
   AfterLease:
     name: after
     in: query
-    description: Lists the leases after this id; use `next` of the previous page.
+    description: Starts the page after the lease with this id. Use `next` from the previous page.
     schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
   Reason:
     name: reason
     in: query
-    description: The reason, for the holder and the audit trail.
+    description: The reason for revoking the lease. It is shown to the holder and recorded in the audit trail.
     schema: Line
 
 schemas:
   Lease:
+    description: A granted checkout. The holder keeps the seats by renewing the lease before it expires.
     required: [id, pool, product, user, client, count, since, ends, borrow, lingering, renewals]
     properties:
-      id: {type: integer, format: uint64, minimum: 1, description: "It is also the fence, a number that only grows (rule K6)."}
-      seat_numbers: {type: array, items: {type: integer, format: uint32, minimum: 1}, pointer: true, description: "Which of the company's own seats it has (rule V5)."}
-      own_seats: {type: array, items: LentSeat, pointer: true, description: "The same seats with their names, if the pool lists its seats (rule V6)."}
+      id: {type: integer, format: uint64, minimum: 1,
+        description: "The lease's id. It is also a fencing number: a later lease always has a higher id (rule K6)."}
+      seat_numbers: {type: array, items: {type: integer, format: uint32, minimum: 1}, pointer: true,
+        description: "In a resource pool, the numbers of the resources that the lease holds (rule V5)."}
+      own_seats: {type: array, items: LentSeat, pointer: true,
+        description: "The same resources with their names, if the pool lists its resources (rule V6)."}
       pool: Name
       product: Name
       user: {type: string}
-      client: {type: string}
-      count: {type: integer, format: uint64, minimum: 0, description: "Seats that the lease holds or shares. 0 for a connection to a project, whose token holds the seat."}
-      units: {type: integer, format: uint64, minimum: 1, description: "The units that its seats take, if they take some (rule U2)."}
-      contracts: {type: string, description: "The contracts that bear its seats, with commas between them; only in a pool with several contracts or with units (rule U1)."}
-      project: {type: string, description: The project of the connection.}
-      cost_centre: {type: string, description: As in the checkout.}
-      job: {type: string, description: As in the checkout.}
-      reservation: {type: string, description: The reservation that seats came from.}
-      reserved: {type: integer, format: uint64, minimum: 1, description: How many seats came from it.}
-      ttl: {type: integer, format: uint32, minimum: 1, description: "In seconds; absent for a borrow or an outside lease."}
-      since: {type: string, format: date-time}
-      ends: {type: string, format: date-time, description: "When the lease ends unless it is renewed. An outage makes this later. Only a return, a revocation or the end of the pool or contract makes it earlier."}
-      borrow: {type: boolean, description: "A borrow, bound to its user until it ends (rule K4)."}
-      watched: {type: boolean, description: "Its pool mirrors another server. If it runs out while its program lives, name it in `replaces` (rule O4)."}
-      outside: {type: boolean, description: "It stands for a holder at a watched server, and lasts until an observation lacks it (rule O2)."}
-      lingering: {type: boolean, description: It was checked in and stays with its user for the pool's linger.}
-      renewals: {type: integer, format: uint64, minimum: 0}
-      seat: {type: string, description: "With whose sessions the lease shares its seats (rule H1): person_machine, person or machine."}
-      idle: {type: integer, format: uint32, minimum: 1, description: The idle seconds that the last renewal reported.}
-      idle_after: {type: integer, format: uint32, minimum: 1, description: "The pool may take the seat back after so many idle seconds; absent if it never does."}
-      warned: {type: boolean, description: "It is idle, and ends at `ends` unless somebody uses the program (rule L2)."}
-      anchor: {type: string, description: "The site whose node may extend it while that is cut off (rule S1)."}
-      ride_until: {type: string, format: date-time, description: "With `anchor`: when it ends at the latest if that site is cut off."}
-      riding: {type: boolean, description: "It has run out or was revoked, and keeps its seats until `anchor` is back."}
-      revoked: {type: boolean, description: "It has ended for its holder. Its seats are free when `anchor` is back, at `ride_until` at the latest (rule S4). Own seats also wait for their return, until `ends` (rule V8). A borrow whose pool or contract has ended keeps its seats until `ends` (rule K10)."}
-      handle: {type: string, description: The secret to renew and return it; only in the answer to the checkout.}
-      token: {type: string, description: The signed token of a borrow; only in the answer to the checkout.}
-      values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values for the product (rule C8); only in the answer to the checkout or claim."}
-      proof: {type: string, description: "What leads from the vendor to the token; absent if the contract is for any cluster."}
+      client: {type: string, description: The host on which the seats are used.}
+      count:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of seats that the lease holds or shares. It is 0 for a connection to a project, because the project
+          token holds the seat.
+      units: {type: integer, format: uint64, minimum: 1,
+        description: "The number of units that the seats cost, if the product costs units (rule U2)."}
+      contracts:
+        type: string
+        description: >-
+          The contracts that the seats are charged to, separated by commas. Only set if the pool has several contracts
+          or counts units (rule U1).
+      project: {type: string, description: The project that the lease is connected to.}
+      cost_centre: {type: string, description: The cost centre from the checkout.}
+      job: {type: string, description: The job label from the checkout.}
+      reservation: {type: string, description: "The reservation that the lease uses, if any."}
+      reserved: {type: integer, format: uint64, minimum: 1,
+        description: The number of seats that came from the reservation.}
+      ttl: {type: integer, format: uint32, minimum: 1,
+        description: The lease time in seconds. Omitted for a borrowed seat or an external lease.}
+      since: {type: string, format: date-time, description: When the lease was granted.}
+      ends:
+        type: string
+        format: date-time
+        description: >-
+          When the lease expires unless it is renewed. A cluster outage postpones this time. The lease ends earlier only
+          if it is checked in or revoked, or if its pool or contract expires.
+      borrow: {type: boolean,
+        description: True if the seats are borrowed. They are then bound to the user until the lease ends (rule K4).}
+      watched:
+        type: boolean
+        description: >-
+          True if the lease is in a monitored pool, which mirrors another license server. If the lease expires while its
+          program is still running, check out again with the lease in `replaces` (rule O4).
+      outside:
+        type: boolean
+        description: >-
+          True for an external lease, which represents a checkout on a monitored server. It lasts until an observation
+          no longer reports that checkout (rule O2).
+      lingering:
+        type: boolean
+        description: >-
+          True if the lease was checked in, and its seats stay reserved for the user for the pool's `linger` time.
+      renewals: {type: integer, format: uint64, minimum: 0, description: How many times the lease has been renewed.}
+      seat:
+        type: string
+        description: >-
+          Which sessions share the lease's seats: those of the same `person_machine`, `person` or `machine` (rule H1).
+      idle: {type: integer, format: uint32, minimum: 1,
+        description: "How long the program had been idle at the last renewal, in seconds."}
+      idle_after:
+        type: integer
+        format: uint32
+        minimum: 1
+        description: >-
+          The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims
+          seats.
+      warned:
+        type: boolean
+        description: >-
+          True if the seat is idle, and the lease will expire at `ends` unless the program is used again (rule L2).
+      anchor: {type: string,
+        description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1)."}
+      ride_until: {type: string, format: date-time,
+        description: "If `anchor` is set, the latest time at which the lease ends if that site is isolated."}
+      riding:
+        type: boolean
+        description: >-
+          True if the lease has expired or was revoked, but keeps its seats until the site in `anchor` is reachable
+          again.
+      revoked:
+        type: boolean
+        description: >-
+          True if the lease has ended for its holder, but its seats are not free yet. They are freed when the site in
+          `anchor` is reachable again, or at `ride_until` at the latest (rule S4). Shared resources also stay in use
+          until they are checked in, or until `ends` (rule V8). A borrowed seat whose pool or contract has expired stays
+          in use until `ends` (rule K10).
+      handle: {type: string,
+        description: The secret that you need to renew and check in the lease. Only returned by the checkout.}
+      token: {type: string, description: The signed token of a borrowed seat. Only returned by the checkout.}
+      values: {type: object, additionalProperties: {type: string}, pointer: true,
+        description: "The contract's custom values for the product (rule C8). Only returned by the checkout or claim."}
+      proof:
+        type: string
+        description: >-
+          The signed documents that link `token` to the vendor's key. Omitted if the contract isn't bound to a cluster.
       validity: Validity
-      signed_validity: {type: string, description: "Signed documents to keep with a borrow's token, separated by a space: its `validity`, only with `Licet-Proof-Version: 2`, and its lock if it is `locked`."}
-      locked: {type: boolean, description: "The borrow works only on the machine that asked for it (rule K12)."}
-      replaced: {type: integer, format: uint64, minimum: 1, description: "The borrow whose place this one has taken without its handle (rules K11, K13); only in the answer to the checkout."}
-      moved: {type: boolean, description: "`replaced` was on another machine."}
+      signed_validity:
+        type: string
+        description: >-
+          Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`,
+          if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.
+      locked: {type: boolean,
+        description: True if the borrowed seat works only on the machine that borrowed it (rule K12).}
+      replaced:
+        type: integer
+        format: uint64
+        minimum: 1
+        description: >-
+          The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned
+          by the checkout.
+      moved: {type: boolean, description: "True if the lease in `replaced` was on another machine."}
     example: {id: 42, pool: design, product: cad, user: ann@acme.example, client: ws-17, count: 1, ttl: 300, since: "2026-09-01T08:00:00Z", ends: "2026-09-01T08:05:00Z", borrow: false, lingering: false, renewals: 0}
 
   Validity:
     description: >-
-      How long the contract behind the seats lasts (rule C10). Only in the answer to a single checkout, claim or renewal. Without
-      `Licet-Prove`, a node that is behind may leave it out.
+      How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal.
+      Unless you send `Licet-Prove`, a node that is lagging may omit it.
     properties:
-      trial: {type: boolean, description: "The seats are a trial's."}
-      ends: {type: string, format: date-time, description: "When the contract and its grace period end, or the pool if that is earlier; absent if neither does."}
+      trial: {type: boolean, description: True if the seats come from a trial contract.}
+      ends:
+        type: string
+        format: date-time
+        description: >-
+          When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if
+          neither expires.
 
   LentSeat:
+    description: A shared resource that a lease holds.
     required: [number]
     properties:
       number: {type: integer, format: uint32, minimum: 1}
       name: {type: string}
-      values: {type: object, additionalProperties: {type: string}, description: Only in the answer to the checkout or claim.}
+      values: {type: object, additionalProperties: {type: string},
+        description: "The resource's values, such as its address. Only returned by the checkout or claim."}
 
   LeaseList:
     required: [leases]
     properties:
       leases: {type: array, items: Lease}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}
 
   Held:
     required: [handle]
@@ -215,43 +314,84 @@ schemas:
     required: [handle]
     properties:
       handle: Handle
-      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "In seconds; as before if it is absent."}
-      idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it."}
+      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000,
+        description: The new lease time in seconds. Defaults to the current lease time.}
+      idle:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 31622400
+        description: >-
+          How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because
+          earlier versions reject this field.
     example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4, ttl: 600}
 
   Renewed:
+    description: The result of a renewal.
     required: [lease, ttl, renewals, ends]
     properties:
       lease: {type: integer, format: uint64, minimum: 1}
-      ttl: {type: integer, format: uint32, minimum: 1, description: "For how many seconds the lease lasts from now on. With `warned`, it is 1 during the last second, too."}
-      renewals: {type: integer, format: uint64, minimum: 1}
-      idle_after: {type: integer, format: uint32, minimum: 1, description: "The pool may take the seat back after so many idle seconds; absent if it never does."}
-      warned: {type: boolean, description: "The seat is idle, so the lease was not extended (rule L2). Renew it without `idle` as soon as somebody uses the program."}
-      ends: {type: string, format: date-time}
-      values: {type: object, additionalProperties: {type: string}, pointer: true, description: "The vendor's values, if the seats have moved to another contract (rule U1). They replace those of the checkout."}
+      ttl:
+        type: integer
+        format: uint32
+        minimum: 1
+        description: >-
+          The number of seconds from now until the lease expires. If `warned` is set, the value is still 1 during the
+          last second.
+      renewals: {type: integer, format: uint64, minimum: 1, description: How many times the lease has been renewed.}
+      idle_after:
+        type: integer
+        format: uint32
+        minimum: 1
+        description: >-
+          The idle timeout in seconds, after which the pool may reclaim the seat. Omitted if the pool never reclaims
+          seats.
+      warned:
+        type: boolean
+        description: >-
+          True if the lease was not extended because the seat is idle (rule L2). Renew it without `idle` as soon as the
+          program is used again.
+      ends: {type: string, format: date-time, description: When the lease expires unless it is renewed again.}
+      values:
+        type: object
+        additionalProperties: {type: string}
+        pointer: true
+        description: >-
+          The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the
+          values from the checkout.
       validity: Validity
       anchor: {like: Lease}
-      cut_off: {type: string, description: "The site that is cut off. Its node extended the lease by itself (rule S2)."}
-      ride_for: {type: integer, format: uint32, minimum: 1, description: "With `cut_off`: for how many seconds from now the node can go on doing so."}
-      ride_until: {type: string, format: date-time, description: "With `cut_off`: the same as a time."}
+      cut_off:
+        type: string
+        description: >-
+          The site that is isolated by a network partition. Only set if its node extended the lease on its own
+          (rule S2).
+      ride_for: {type: integer, format: uint32, minimum: 1,
+        description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease."}
+      ride_until: {type: string, format: date-time,
+        description: "If `cut_off` is set, the time until which the node can keep extending the lease."}
       asked: {like: CheckoutDone}
     example: {lease: 42, ttl: 600, renewals: 3, ends: "2026-09-01T08:10:00Z"}
 
   LeaseEnded:
+    description: The result of checking in, returning or revoking a lease.
     required: [lease, already]
     properties:
       lease: {type: integer, format: uint64, minimum: 1}
-      already: {type: boolean, description: It had ended before.}
-      kept: {type: boolean, description: Other sessions keep the seat that it shared (rule H1).}
-      waits_for: {type: string, description: "The seats are free only when this site is back (rule S4)."}
-      ends_by: {type: string, format: date-time, description: "With `waits_for`: when they are free at the latest."}
-      held_until: {type: string, format: date-time, description: "Its own seats stay taken until the holder returns them, or until this time (rule V8)."}
+      already: {type: boolean, description: True if the lease had already ended.}
+      kept: {type: boolean, description: "True if the seat is shared, and other sessions are still using it (rule H1)."}
+      waits_for: {type: string,
+        description: An isolated site that must be reachable again before the seats are freed (rule S4).}
+      ends_by: {type: string, format: date-time,
+        description: "If `waits_for` is set, the latest time at which the seats are freed."}
+      held_until: {type: string, format: date-time,
+        description: "The shared resources stay in use until the holder checks them in, or until this time (rule V8)."}
     example: {lease: 42, already: false}
 
   BorrowReturn:
     required: [token]
     properties:
-      token: {type: string, minLength: 1, maxLength: 262144, description: The borrow's token.}
+      token: {type: string, minLength: 1, maxLength: 262144, description: The signed token of the borrowed seat.}
     example: {token: "licet-borrow-v1.9f86d081884c7d65.eyJjbHVzdGVyIjoiIn0.c2lnbmF0dXJl"}
 
   LeaseRenewal:
@@ -259,8 +399,16 @@ schemas:
     properties:
       lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
       handle: Handle
-      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000}
-      idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "For how many seconds nobody has used the program (rule L1). Send it only if the lease has `idle_after`: earlier versions refuse it."}
+      ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000,
+        description: The new lease time in seconds. Defaults to the current lease time.}
+      idle:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 31622400
+        description: >-
+          How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because
+          earlier versions reject this field.
 
   LeaseReturn:
     required: [lease, handle]
@@ -271,17 +419,17 @@ schemas:
   MySeats:
     required: [user, leases, tickets, more]
     properties:
-      user: {type: string, description: The name under which you have seats.}
+      user: {type: string, description: The user name under which you hold seats.}
       leases: {type: array, items: Lease}
       tickets: {type: array, items: Ticket}
-      more: {type: boolean, description: "You have more than the 1,000 leases or tickets that are listed."}
+      more: {type: boolean, description: "True if you have more than the 1,000 leases or tickets that are listed."}
     example: {user: ann@acme.example, leases: [], tickets: [], more: false}
 
   MyPoolList:
     required: [pools]
     properties:
       pools: {type: array, items: MyPool}
-      next: {type: string, description: "The `after` of the next page; absent on the last one."}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
     example: {pools: [{name: design, products: [{name: cad, free: true, used: 2, waiting: 0}]}]}
 
   MyPool:
@@ -294,6 +442,7 @@ schemas:
     required: [name, free, used, waiting]
     properties:
       name: Name
-      free: {type: boolean, description: You would get a seat at once. Seats that are reserved for groups do not count.}
-      used: {type: integer, format: uint64, minimum: 0}
-      waiting: {type: integer, format: uint64, minimum: 0}
+      free: {type: boolean,
+        description: "True if you would get a seat at once. Seats that are reserved for groups don't count."}
+      used: {type: integer, format: uint64, minimum: 0, description: The seats in use.}
+      waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}

@@ -15,7 +15,8 @@
 //     same name in that schema.
 //   - A schema with `noun: true` gets a list of its fields in package noun. That list drives the
 //     API's validation, YAML files, flags and the console's forms. Its properties can use the
-//     [nounKeys]. Such a property refers to a schema with `is: SCHEMA`.
+//     [nounKeys]. Such a property refers to a schema with `is: SCHEMA`. A description beside
+//     `is` stays out of openapi.yaml, because OpenAPI 3.0 allows nothing beside a reference.
 package main
 
 import (

@@ -2,33 +2,33 @@ routes:
   - route: GET /healthz
     operationId: getHealth
     kinds: [open, whileDraining]
-    summary: Checks whether the process answers.
-    description: It checks nothing else. Use it to decide whether to restart the process.
+    summary: Checks whether the node's process is running.
+    description: This liveness check tests nothing else. Use it to decide whether to restart the process.
     responses:
-      200: {description: The process answers., schema: Health}
+      200: {description: The process is running., schema: Health}
 
   - route: GET /readyz
     operationId: getReadiness
     kinds: [open]
-    summary: Checks whether this node can serve now.
-    description: Use it to decide whether to send this node requests.
+    summary: Checks whether the node is ready to serve requests.
+    description: Use this readiness check to decide whether to send requests to the node.
     responses:
-      200: {description: The node can serve., schema: Health}
+      200: {description: The node is ready., schema: Health}
     problems: [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down]
 
   - route: GET /v1/openapi.yaml
     operationId: getDocument
     kinds: [open, whileDraining]
-    summary: Returns this document.
+    summary: Returns the OpenAPI document of this API.
     responses:
-      200: {description: This document., mediaType: application/yaml, schema: {type: string}}
+      200: {description: The OpenAPI document., mediaType: application/yaml, schema: {type: string}}
 
   - route: GET /v1/login
     operationId: getLoginProvider
     kinds: [open]
-    summary: Names the OpenID Connect provider at which a command line can sign in.
+    summary: Returns the OpenID Connect identity provider that `licet login` signs in with.
     responses:
-      200: {description: "The provider, or an empty object if the node has none.", schema: LoginProvider}
+      200: {description: "The identity provider, or an empty object if none is configured.", schema: LoginProvider}
     client: |
       // LoginProvider names the OpenID Connect provider whose tokens the node accepts. It needs no token.
       LoginProvider()
@@ -38,8 +38,9 @@ routes:
     kinds: [local, MayMeasure, whileDraining]
     summary: Returns this node's metrics for Prometheus.
     description: >-
-      The format is Prometheus text, version 0.0.4; docs/metrics.md lists the names. The node answers from its own data. You need the role operator
-      or auditor, or the token in `auth.metrics_token_file`, which opens nothing else.
+      The response is in the Prometheus text format, version 0.0.4, and docs/metrics.md lists the metrics. The node
+      responds from its local data. You need the `operator` or `auditor` role, or the token in
+      `auth.metrics_token_file`, which gives access to this route only.
     responses:
       200: {description: All metrics., mediaType: text/plain, schema: {type: string}}
     problems: [overloaded]
@@ -47,45 +48,54 @@ routes:
   - route: GET /debug/pprof/{profile}
     operationId: getProfile
     kinds: [local, MayAdminister, waits]
-    summary: Takes a profile of this node's process for pprof.
+    summary: Returns a pprof profile of this node's process.
     description: >-
-      The node's configuration must have `http.profiling`. A node takes one profile at a time, only of itself. A CPU profile counts as a waiting
-      request, and ends early when the request's time is up or the node is about to stop.
+      Profiling must be enabled with `http.profiling` in the node's configuration. A node profiles only itself, and
+      records one profile at a time. A CPU profile counts towards the limit on waiting requests, and ends early if the
+      request is about to time out or the node is shutting down.
     parameters:
       - name: profile
         in: path
         required: true
-        description: "`profile` records CPU time; the others show the present moment."
+        description: The kind of profile. `profile` records CPU time, and the others are snapshots.
         schema: {type: string, enum: [profile, allocs, goroutine, heap]}
       - name: seconds
         in: query
-        description: How long `profile` takes; not for the others.
+        description: How long to record a CPU profile, in seconds. Not allowed for the other kinds.
         schema: {type: integer, format: uint32, minimum: 1, maximum: 60, default: 30}
       - Timeout
     responses:
-      200: {description: "The profile in pprof's format, packed with gzip.", mediaType: application/octet-stream, schema: {type: string, format: binary}}
+      200:
+        description: The profile in pprof format, compressed with gzip.
+        mediaType: application/octet-stream
+        schema: {type: string, format: binary}
     problems: [profiling_off, overloaded, shutting_down, timeout]
 
   - route: GET /v1/status
     operationId: getStatus
     kinds: [local, MaySelf, whileDraining]
     summary: Returns this node's status.
-    description: The node answers quickly and by itself, even when it is cut off.
+    description: The node responds at once from its local data, even during a network partition.
     responses:
-      200: {description: The node., schema: NodeStatus}
+      200: {description: "The node's status.", schema: NodeStatus}
 
 schemas:
   LoginProvider:
     properties:
-      issuer: {type: string, description: The provider's issuer URL.}
-      client_id: {type: string, description: The public client to sign in with. Its ID tokens are bearer tokens for this API.}
+      issuer: {type: string, description: The issuer URL of the identity provider.}
+      client_id: {type: string,
+        description: The id of the public client to sign in with. You can use its ID tokens as bearer tokens for this API.}
     example: {issuer: "https://id.acme.example/realms/acme", client_id: licet}
 
   Health:
     required: [status]
     properties:
       status: {type: string, enum: [ok]}
-      home: {type: boolean, description: "From `/healthz`: the caller is in a network of this node's site, and should renew here (rule S6)."}
+      home:
+        type: boolean
+        description: >-
+          True if the caller is in a network that belongs to this node's site, and should therefore renew its leases
+          here (rule S6). Only set by `/healthz`.
     example: {status: ok}
 
   Consensus:
@@ -93,32 +103,44 @@ schemas:
     required: [term, last_index, commit_index, applied_index, snapshot_index]
     properties:
       term: {type: integer, format: uint64, minimum: 0}
-      last_index: {type: integer, format: uint64, minimum: 0, description: The last entry in the node's log.}
+      last_index: {type: integer, format: uint64, minimum: 0,
+        description: "The index of the last entry in the node's log."}
       commit_index: {type: integer, format: uint64, minimum: 0}
-      applied_index: {type: integer, format: uint64, minimum: 0, description: The last entry that the state machine applied.}
+      applied_index: {type: integer, format: uint64, minimum: 0,
+        description: The index of the last entry that the node has applied to its state.}
       snapshot_index: {type: integer, format: uint64, minimum: 0}
-      last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true, description: How long ago a follower heard from the leader.}
+      last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true,
+        description: "On a follower, the time since it last heard from the leader, in milliseconds."}
 
   StateSummary:
-    description: A node's replicated state.
+    description: A summary of a node's copy of the replicated state.
     required: [index, term, digest, clock, lease_clock_ms, requests]
     properties:
-      index: {type: integer, format: uint64, minimum: 0, description: The last entry that the digest includes.}
+      index: {type: integer, format: uint64, minimum: 0,
+        description: The index of the last log entry that the digest includes.}
       term: {type: integer, format: uint64, minimum: 0}
-      digest: {type: string, pattern: "^[0-9a-f]{64}$", description: Replicas at the same index have the same digest.}
-      clock: {type: string, format: date-time, description: The state's wall clock (rule D2).}
-      lease_clock_ms: {type: integer, format: int64, description: The state's lease clock (rule D2).}
-      requests: {type: integer, format: uint64, minimum: 0, description: How many outcomes of requests are remembered (rule E1).}
+      digest: {type: string, pattern: "^[0-9a-f]{64}$",
+        description: A hash of the state. Nodes at the same index have the same digest.}
+      clock: {type: string, format: date-time,
+        description: "The cluster's time, which is used for dates such as contract expiry (rule D2)."}
+      lease_clock_ms:
+        type: integer
+        format: int64
+        description: >-
+          The lease clock in milliseconds. It is used for lease expiry, and runs only while the cluster has a leader
+          (rule D2).
+      requests: {type: integer, format: uint64, minimum: 0,
+        description: The number of write outcomes that the cluster remembers for retries (rule E1).}
 
   Queue:
-    description: The writes that wait for the leader's next entry.
+    description: The writes that are waiting to go into the leader's next log entry.
     required: [waiting, limit]
     properties:
       waiting: {type: integer, minimum: 0}
       limit: {type: integer, minimum: 0}
 
   Role:
-    description: What a node is in its cluster.
+    description: A node's current role in the cluster.
     type: string
     enum: [leader, follower, candidate, nonvoter, starting, stopping]
 
@@ -127,31 +149,63 @@ schemas:
     properties:
       id: NodeID
       site: {type: string}
-      version: {type: string, description: The version of the program.}
-      cluster: {type: string, description: The cluster's id; absent until it is formed.}
+      version: {type: string, description: The version of licet that the node runs.}
+      cluster: {type: string, description: "The cluster's id. Omitted until the cluster has been created."}
       role: Role
       ready: {type: boolean}
       not_ready: {type: string, description: Why the node is not ready.}
-      brief: {type: boolean, description: "The caller is a customer's, and learns only whether the node serves. Other fields are absent or zero (rule M7)."}
-      lost_data: {type: boolean, description: "The node has no data, but the name of a present or former member. It waits to be replaced."}
-      leader: {type: string, description: The id of the leader as this node sees it; absent if it sees none.}
-      leader_http: {type: string, description: Where the leader serves this interface.}
+      brief:
+        type: boolean
+        description: >-
+          True if the caller belongs to a hosted customer, and may only see whether the node is serving. The other
+          fields are then omitted or zero (rule M7).
+      lost_data:
+        type: boolean
+        description: >-
+          True if the node has the id of a current or former member, but no data. It is waiting to be replaced.
+      leader: {type: string,
+        description: "The id of the leader, as this node sees it. Omitted if the node knows of no leader."}
+      leader_http: {type: string, description: The URL at which the leader serves the API.}
       started: {type: string, format: date-time, description: When the process started.}
-      address: {type: string, description: Where other nodes reach this one., example: "127.0.0.1:7101"}
-      http: {type: string, description: Where this node serves this interface., example: "http://127.0.0.1:7001"}
+      address: {type: string, description: The address at which other nodes reach this node., example: "127.0.0.1:7101"}
+      http: {type: string, description: The URL at which this node serves the API., example: "http://127.0.0.1:7001"}
       consensus: Consensus
       state: StateSummary
       queue: Queue
       disk: DiskSpace
       history: HistoryReach
-      certificate_ends: {type: string, format: date-time, description: "When its certificate for other nodes expires, or one in its chain."}
-      http_certificate_ends: {type: string, format: date-time, description: The same for the certificate of this interface; absent with plain HTTP.}
+      certificate_ends:
+        type: string
+        format: date-time
+        description: >-
+          When the certificate that the node presents to other nodes expires, or a certificate in its chain if that is
+          earlier.
+      http_certificate_ends:
+        type: string
+        format: date-time
+        description: >-
+          When the node's HTTPS certificate expires, or a certificate in its chain if that is earlier. Omitted with
+          plain HTTP.
       clock: ClockStatus
-      time_ahead_ms: {type: integer, format: int64, description: "How far the cluster's time is ahead of this node's clock; negative while the cluster holds back a jump (rule D3), and absent if the time is right."}
-      set_back: {type: string, format: date-time, description: When a client noticed last that the cluster had gone on from an older copy of its data.}
-      alone_seconds: {type: integer, format: uint64, minimum: 10, description: "For how long the node has known no leader; absent below 10 seconds."}
-      riding: {type: array, items: RidingSite, pointer: true, description: "The sites whose seats ride out a cut, as far as this node knows; absent if there are none."}
-      erased: {type: integer, format: uint64, minimum: 0, description: "The index of the last erasure that is done on this node's disk."}
+      time_ahead_ms:
+        type: integer
+        format: int64
+        description: >-
+          How far the cluster's time is ahead of this node's clock, in milliseconds. It is negative while the cluster is
+          holding back a clock jump (rule D3). Omitted if the time is correct.
+      set_back: {type: string, format: date-time,
+        description: When a client last detected that the cluster had been restarted from an older copy of its data.}
+      alone_seconds: {type: integer, format: uint64, minimum: 10,
+        description: "How long the node has been without a leader, in seconds. Omitted if less than 10."}
+      riding:
+        type: array
+        items: RidingSite
+        pointer: true
+        description: >-
+          The isolated sites whose seats are in the partition grace period, as far as this node knows. Omitted if there
+          are none.
+      erased: {type: integer, format: uint64, minimum: 0,
+        description: The log index of the last erasure of personal data that this node has completed on its disk.}
     example:
       id: bordeaux
       site: bordeaux
@@ -177,29 +231,42 @@ schemas:
       certificate_ends: "2027-09-01T08:00:00Z"
 
   HistoryReach:
-    description: How far back the node's audit trail goes; absent while the node starts.
+    description: How far back the node's audit trail goes. Omitted while the node is starting.
     required: [reach_days, wanted_days]
     properties:
-      since: {type: string, format: date-time, description: The time of its oldest row.}
-      reach_days: {type: integer, format: uint64, minimum: 0, description: "How far back it will go once `audit.total_bytes` is used up, at the rate of the last week."}
-      wanted_days: {type: integer, format: uint64, minimum: 1, description: "`retention_days`, or 365 if that is not set."}
-      keeps_renewals: {type: boolean, description: "The cluster has not adopted this version's rules yet, so renewals still take room."}
+      since: {type: string, format: date-time, description: The time of the oldest audit entry.}
+      reach_days: {type: integer, format: uint64, minimum: 0,
+        description: "How many days of history will fit into `audit.total_bytes`, at the rate of the last week."}
+      wanted_days: {type: integer, format: uint64, minimum: 1,
+        description: "How many days of history should be kept: the `retention_days` setting, or 365 if that isn't set."}
+      keeps_renewals: {type: boolean,
+        description: "True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet."}
 
   DiskSpace:
-    description: Space on the file system with the node's data; absent if it is not known.
+    description: The space on the file system that holds the node's data. Omitted if it is unknown.
     required: [free_bytes, size_bytes]
     properties:
-      free_bytes: {type: integer, format: uint64, minimum: 0, description: Space that the node can still use.}
+      free_bytes: {type: integer, format: uint64, minimum: 0,
+        description: "The space that is still available to the node, in bytes."}
       size_bytes: {type: integer, format: uint64, minimum: 0}
 
   ClockStatus:
-    description: How the node's clock compares with the others' (rule D3). Absent until the first comparison.
+    description: >-
+      How the node's clock compares with the clocks of the other nodes (rule D3). Omitted until the first comparison.
     required: [believed, limit_ms, age_ms]
     properties:
-      believed: {type: boolean, description: False if the node sets no times for writes because its clock is off.}
-      reason: {type: string, description: Why the clock is not believed.}
-      limit_ms: {type: integer, format: int64, minimum: 0, description: How far apart clocks may be.}
-      age_ms: {type: integer, format: int64, minimum: 0, description: How long ago the clocks were compared.}
-      worst: {type: string, description: The node whose clock differs most; absent if none answered.}
-      worst_ms: {type: integer, format: int64, description: How far that clock is ahead of this node's; negative if it is behind.}
+      believed: {type: boolean,
+        description: "False if the node's clock is so far off that the node won't timestamp writes."}
+      reason: {type: string, description: "Why the clock isn't trusted."}
+      limit_ms: {type: integer, format: int64, minimum: 0,
+        description: "The maximum allowed difference between clocks, in milliseconds."}
+      age_ms: {type: integer, format: int64, minimum: 0,
+        description: "The time since the clocks were last compared, in milliseconds."}
+      worst: {type: string,
+        description: "The node whose clock differs most from this node's. Omitted if no node responded."}
+      worst_ms:
+        type: integer
+        format: int64
+        description: >-
+          How far that node's clock is ahead of this node's, in milliseconds. It is negative if that clock is behind.
     example: {believed: true, limit_ms: 5000, age_ms: 400, worst: lyon, worst_ms: -3}

@@ -2,64 +2,68 @@ routes:
   - route: GET /v1/contracts/{id}/responsible
     operationId: getResponsible
     kinds: [read, MayReadContracts, scoped]
-    summary: Returns the address that is notified when a limit stops somebody (rule A6).
+    summary: Returns a contract's contact address, which is notified when a limit is reached (rule A6).
     parameters: [ContractID]
     responses:
-      200: {description: The address., schema: Responsible, headers: [ETag]}
+      200: {description: The contact address., schema: Responsible, headers: [ETag]}
     problems: [contract_ambiguous, contract_not_found]
     client: Responsible(contract string)
 
   - route: PUT /v1/contracts/{id}/responsible
     operationId: setResponsible
     kinds: [replace, MayAdminister]
-    summary: Changes the address that is notified (rule A6).
+    summary: Overrides a contract's contact address (rule A6).
     parameters: [ContractID]
     body: {schema: ResponsibleChange}
     responses:
-      200: {description: The address., schema: Responsible}
+      200: {description: The contact address., schema: Responsible}
     problems: [contract_ambiguous, contract_not_found]
     client: |
-      // SetResponsible sets the address that receives a contract's notices (rule A6).
+      // SetResponsible sets the address that receives a contract's notifications (rule A6).
       SetResponsible(contract, address string)
 
   - route: DELETE /v1/contracts/{id}/responsible
     operationId: resetResponsible
     kinds: [replace, MayAdminister]
-    summary: Goes back to notifying the contract's own address (rule A6).
+    summary: Resets the contact address to the one in the signed contract (rule A6).
     parameters: [ContractID]
     responses:
-      200: {description: The address., schema: Responsible}
+      200: {description: The contact address., schema: Responsible}
     problems: [contract_ambiguous, contract_not_found]
     client: ResetResponsible(contract string)
 
   - route: GET /v1/notices
     operationId: listNotices
     kinds: [read, MayRead]
-    summary: Lists notices, the oldest first (rule A6).
-    description: If a limit stops people, there is one notice for each episode. The newest 10,000 notices are kept.
+    summary: Lists notifications, oldest first.
+    description: >-
+      When a limit denies users, licet creates one notification for the whole shortage, not one for each denial
+      (rule A6). The newest 10,000 notifications are kept.
     parameters: [AfterNumber, Limit]
     responses:
-      200: {description: A page of notices., schema: NoticeList}
+      200: {description: A page of notifications., schema: NoticeList}
 
   - route: POST /v1/notices/test
     operationId: testNotice
     kinds: [write, MayAdminister]
-    summary: Sends a test notice to an address or a webhook.
-    description: It takes the same way as all notices. listDeliveries with its number shows whether it has arrived.
+    summary: Sends a test notification to an e-mail address or a webhook.
+    description: >-
+      The test is delivered like any other notification. To see whether it arrived, call `listDeliveries` with its id.
     body: {schema: NoticeTest}
     responses:
-      200: {description: The notice., schema: Notice}
+      200: {description: The notification., schema: Notice}
     problems: [webhook_not_found]
     client: |
-      // TestNotice sends a test notice to an address or a webhook. Use Deliveries to see whether it
+      // TestNotice sends a test notification to an address or a webhook. Use Deliveries to see whether it
       // arrived.
       TestNotice(test apiv1.NoticeTest)
 
   - route: GET /v1/deliveries
     operationId: listDeliveries
     kinds: [read, MayRead]
-    summary: Lists the deliveries of notices to their receivers, in order.
-    description: Deliveries are kept as long as their notices. Those that were given up are `dead`.
+    summary: Lists the deliveries of notifications to their recipients, oldest first.
+    description: >-
+      A delivery is kept for as long as its notification. If licet has stopped retrying a delivery, its state is `dead`.
     parameters: [AfterNumber, Limit, NoticeOfDelivery, StateOfDelivery]
     responses:
       200: {description: A page of deliveries., schema: DeliveryList}
@@ -67,7 +71,7 @@ routes:
   - route: POST /v1/deliveries/{delivery}/resend
     operationId: resendDelivery
     kinds: [write, MayAdminister]
-    summary: Repeats a delivery at once, even if it was given up.
+    summary: Retries a delivery now, even if licet had stopped retrying it.
     parameters: [DeliveryID]
     responses:
       200: {description: The delivery., schema: Delivery}
@@ -77,7 +81,7 @@ routes:
   - route: GET /v1/webhooks
     operationId: listWebhooks
     kinds: [read, MayRead]
-    summary: Lists the webhooks that get notices.
+    summary: Lists the webhooks that receive notifications.
     responses:
       200: {description: All webhooks., schema: WebhookList}
     client: |
@@ -87,8 +91,10 @@ routes:
   - route: PUT /v1/webhooks/{webhook}
     operationId: putWebhook
     kinds: [replace, MayAdminister]
-    summary: Makes or replaces a webhook.
-    description: It gets notices in the format of Standard Webhooks, signed with the cluster's key (getKeys). See docs/notifications.md.
+    summary: Creates or replaces a webhook.
+    description: >-
+      The webhook receives notifications in the Standard Webhooks format, signed with the cluster's signing key (see
+      `getKeys`). For details, see docs/notifications.md.
     parameters: [WebhookName]
     body: {schema: WebhookDefinition}
     responses:
@@ -124,13 +130,13 @@ parameters:
   NoticeOfDelivery:
     name: notice
     in: query
-    description: Lists the deliveries of this notice only.
+    description: Lists only the deliveries of the notification with this id.
     schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     example: 3
   StateOfDelivery:
     name: state
     in: query
-    description: Lists the deliveries in this state only.
+    description: Lists only the deliveries in this state.
     schema: {type: string, enum: [waiting, delivered, dead], x-go-type: string}
     example: dead
 
@@ -142,53 +148,65 @@ schemas:
     example: {address: licenses@acme.example}
 
   Responsible:
+    description: The contact address of a contract.
     required: [contract, address, overridden]
     properties:
       contract: ContractName
       address: {type: string}
-      overridden: {type: boolean, description: It is not the contract's own address.}
+      overridden: {type: boolean, description: True if the address overrides the one in the signed contract.}
       revision: Revision
     example: {contract: acme-2026, address: licenses@acme.example, overridden: true}
 
   Notice:
     description: >-
-      The fields depend on the kind; docs/notifications.md has a table. Numbers that are 0 are left out. Newer versions may add kinds and fields, so
-      ignore those that you don't know.
+      A notification. Which fields are set depends on `kind`, as listed in docs/notifications.md. Numbers that are 0 are
+      omitted. Newer versions may add kinds and fields, so ignore any that you don't know.
     required: [id, time, kind, subject, detail, next]
     properties:
       id: {type: integer, format: uint64, minimum: 1}
       time: {type: string, format: date-time}
-      kind: {type: string, description: "What it is about, such as seat_limit_reached or contract_expires."}
+      kind: {type: string, description: "The kind of notification, such as `seat_limit_reached` or `contract_expires`."}
       subject: {type: string, description: A one-line summary.}
-      detail: {type: string, description: "What happened, with the numbers."}
-      next: {type: string, description: What can be done about it.}
-      contract: {type: string, description: "The contract."}
-      address: {type: string, description: "The address that it is mailed to; for a contract, its responsible address at that time."}
-      webhook: {type: string, description: "The only webhook that it goes to."}
-      serial: {type: integer, format: uint64, minimum: 0, description: "The serial number of an instance."}
-      instance: {type: string, description: "The name of an instance."}
-      area: {type: string, description: "An area of the instance, or of the contract."}
-      allocation: {type: integer, format: uint64, minimum: 0, description: "Seats of the area."}
-      active: {type: integer, format: uint64, minimum: 0, description: "Active accounts of the area."}
-      blocked: {type: integer, format: uint64, minimum: 0, description: "Blocked accounts of the area; for accounts_dormant, how many lose their seats."}
-      pool: {type: string, description: "A pool."}
-      product: {type: string, description: "A product of the pool."}
-      used: {type: integer, format: uint64, minimum: 0, description: "Seats in use."}
-      size: {type: integer, format: uint64, minimum: 0, description: "Seats that can be in use."}
-      percent: {type: integer, format: uint64, minimum: 0, description: "The threshold of use that was reached."}
-      ends: {type: string, format: date-time, description: "When the contract, pool or offer ends."}
-      days: {type: integer, format: uint64, minimum: 0, description: "How many days are left until then; for accounts_dormant, the days without a login."}
-      request: {type: integer, format: uint64, minimum: 0, description: "A license request."}
-      state: {type: string, description: "The result of the request: answered or rejected."}
-      answer: {type: string, description: The note with which the request was rejected.}
-      node: {type: string, description: "A node of the cluster."}
-      since: {type: string, format: date-time, description: Since when the node has been silent.}
-      ticket: {type: integer, format: uint64, minimum: 0, description: "The ticket that has an offer."}
-      token: {type: integer, format: uint64, minimum: 0, description: "The API token that expires."}
-    example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free seat (primary), detail: "Somebody could not become active.", next: "Block accounts.", contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
+      detail: {type: string, description: "What happened, with the relevant numbers."}
+      next: {type: string, description: What you can do about it.}
+      contract: {type: string, description: The contract concerned.}
+      address:
+        type: string
+        description: >-
+          The e-mail address that the notification is sent to. For a contract, this is its contact address at the time.
+      webhook: {type: string, description: "The webhook that the notification is sent to, if it goes to only one."}
+      serial: {type: integer, format: uint64, minimum: 0, description: The serial number of the instance concerned.}
+      instance: {type: string, description: The name of the instance concerned.}
+      area: {type: string, description: The area of the instance or contract concerned.}
+      allocation: {type: integer, format: uint64, minimum: 0,
+        description: The number of named-user licenses in the area.}
+      active: {type: integer, format: uint64, minimum: 0, description: The number of active users in the area.}
+      blocked:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of blocked users in the area. For `accounts_dormant`, the number of users who lose their licenses.
+      pool: {type: string, description: The pool concerned.}
+      product: {type: string, description: The product concerned.}
+      used: {type: integer, format: uint64, minimum: 0, description: The seats in use.}
+      size: {type: integer, format: uint64, minimum: 0, description: The maximum number of seats that can be in use.}
+      percent: {type: integer, format: uint64, minimum: 0,
+        description: "The usage threshold that was reached, in percent."}
+      ends: {type: string, format: date-time, description: "When the contract, pool or offer expires."}
+      days: {type: integer, format: uint64, minimum: 0,
+        description: "The number of days until `ends`. For `accounts_dormant`, the number of days without a login."}
+      request: {type: integer, format: uint64, minimum: 0, description: The number of the license request concerned.}
+      state: {type: string, description: "The result of the license request: `answered` or `rejected`."}
+      answer: {type: string, description: The note that was given when the license request was rejected.}
+      node: {type: string, description: The node concerned.}
+      since: {type: string, format: date-time, description: When the node stopped responding.}
+      ticket: {type: integer, format: uint64, minimum: 0, description: The ticket that received an offer.}
+      token: {type: integer, format: uint64, minimum: 0, description: The id of the API token that is about to expire.}
+    example: {id: 1, time: "2026-09-01T08:01:00Z", kind: seat_limit_reached, subject: Instance bordeaux has no free license (primary), detail: "A user could not be activated.", next: "Block users who no longer need a license.", contract: acme-2026, address: licenses@acme.example, serial: 1, instance: bordeaux, area: primary, allocation: 15, active: 15}
 
   NoticeTest:
-    description: Either an address or a webhook.
+    description: The recipient of a test notification. Set either `address` or `webhook`.
     minProperties: 1
     maxProperties: 1
     properties:
@@ -197,34 +215,42 @@ schemas:
     example: {webhook: ops}
 
   Delivery:
-    description: The delivery of a notice to one receiver.
+    description: The delivery of a notification to one recipient.
     required: [id, notice, kind, state, attempts, since]
     properties:
-      id: {type: integer, format: uint64, minimum: 1, description: "Its number, which is also the end of the id that receivers get."}
-      notice: {type: integer, format: uint64, minimum: 1}
-      kind: {type: string, description: The kind of the notice.}
-      address: {type: string, description: "The address that it is mailed to."}
-      webhook: {type: string, description: "The webhook that it is sent to."}
-      state: {type: string, enum: [waiting, delivered, dead], x-go-type: string, description: "`dead`: it was given up."}
-      attempts: {type: integer, format: uint64, minimum: 0, description: "Attempts that failed."}
-      since: {type: string, format: date-time, description: When it was made or sent again.}
+      id: {type: integer, format: uint64, minimum: 1,
+        description: "The delivery's number. The id that recipients see ends with this number."}
+      notice: {type: integer, format: uint64, minimum: 1, description: The id of the notification.}
+      kind: {type: string, description: The kind of notification.}
+      address: {type: string, description: The e-mail address that the notification is sent to.}
+      webhook: {type: string, description: The webhook that the notification is sent to.}
+      state:
+        type: string
+        enum: [waiting, delivered, dead]
+        x-go-type: string
+        description: >-
+          `waiting`: not delivered yet. `delivered`: the recipient accepted it. `dead`: licet has stopped retrying.
+      attempts: {type: integer, format: uint64, minimum: 0, description: The number of failed attempts.}
+      since: {type: string, format: date-time, description: When the delivery was created or last resent.}
       next: {type: string, format: date-time, description: The earliest time of the next attempt.}
-      done: {type: string, format: date-time, description: "When it was delivered or given up."}
+      done: {type: string, format: date-time,
+        description: "When the notification was delivered, or when licet stopped retrying."}
       reason: {type: string, description: "Why the last attempt failed."}
-    example: {id: 7, notice: 3, kind: node_lost, webhook: ops, state: waiting, attempts: 2, since: "2026-09-01T08:01:00Z", next: "2026-09-01T08:01:04Z", reason: The webhook answers 503.}
+    example: {id: 7, notice: 3, kind: node_lost, webhook: ops, state: waiting, attempts: 2, since: "2026-09-01T08:01:00Z", next: "2026-09-01T08:01:04Z", reason: The webhook responded with HTTP 503.}
 
   DeliveryList:
     required: [deliveries]
     properties:
       deliveries: {type: array, items: Delivery}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}
 
   WebhookDefinition:
     required: [url]
     properties:
-      url: {type: string, minLength: 9, maxLength: 1000, description: "An https URL, without a user."}
+      url: {type: string, minLength: 9, maxLength: 1000, description: An HTTPS URL without credentials.}
       kinds:
-        description: The kinds of notices that it gets; all if you name none.
+        description: The kinds of notification that the webhook receives. By default, it receives all kinds.
         type: array
         maxItems: 15
         items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
@@ -235,9 +261,15 @@ schemas:
     properties:
       name: Name
       url: {type: string}
-      kinds: {type: array, items: {type: string}, description: The kinds of notices that it gets; absent if it gets all.}
+      kinds: {type: array, items: {type: string},
+        description: The kinds of notification that the webhook receives. Omitted if it receives all kinds.}
       changed: {type: string, format: date-time}
-      ended: {type: string, format: date-time, description: "When it answered 410 to get no more notices; absent if it gets them. `PUT`, or a test that succeeds, starts it again."}
+      ended:
+        type: string
+        format: date-time
+        description: >-
+          When the webhook unsubscribed by responding with status 410. Omitted while it receives notifications.
+          Replacing the webhook or sending it a successful test subscribes it again.
       revision: Revision
     example: {name: ops, url: "https://hooks.acme.example/licet", kinds: [node_lost], changed: "2026-09-01T08:01:00Z"}
 
@@ -250,4 +282,5 @@ schemas:
     required: [notices]
     properties:
       notices: {type: array, items: Notice}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}

@@ -2,7 +2,7 @@ routes:
   - route: GET /v1/pools
     operationId: listPools
     kinds: [read, MayList]
-    summary: Lists the pools, by name.
+    summary: Lists pools, sorted by name.
     parameters: [PoolContractFilter, Search, OnlyFull, AfterPool, Limit]
     responses:
       200: {description: A page of pools., schema: PoolList}
@@ -11,14 +11,18 @@ routes:
   - route: POST /v1/pools
     operationId: createPool
     kinds: [write, MayManagePools]
-    summary: Creates a pool (rules P1 to P7).
+    summary: Creates a pool.
     description: >-
-      Fields that you leave out get their default values. With the contract `own:NAME`, where NAME is the pool's, the pool has the company's own
-      seats of one product, and is active at once (rule V4).
+      Omitted fields get their default values. A new pool is inactive until you activate it (rules P1 to P7). To create
+      a resource pool for shared resources such as test rigs, set `contract` to `own:NAME`, where NAME is the pool's
+      name. A resource pool has one product and is active at once (rule V4).
     body: {schema: PoolDefinition}
     responses:
-      200: {description: What a dry run would create., schema: PoolChange}
-      201: {description: The pool; it is inactive (rule P6)., schema: PoolChange, headers: [Location]}
+      200: {description: The pool that a dry run would create., schema: PoolChange}
+      201:
+        description: The new pool. It is inactive unless it is a resource pool (rule P6).
+        schema: PoolChange
+        headers: [Location]
     problems: [contract_ambiguous, contract_not_found, contract_ended, terms_exceeded, contract_exhausted, pool_exists, product_not_granted, share_exceeded,
       pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found]
     client: |
@@ -28,7 +32,7 @@ routes:
   - route: GET /v1/pools/{pool}
     operationId: getPool
     kinds: [read, MayReadPool, scoped]
-    summary: Returns a pool and its use.
+    summary: Returns a pool and its current usage.
     parameters: [PoolName]
     responses:
       200: {description: The pool., schema: Pool, headers: [ETag]}
@@ -38,15 +42,16 @@ routes:
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
     kinds: [write, MayManagePools, scoped]
-    summary: Replaces the definition of a pool (rules P1 to P7).
+    summary: Replaces the definition of a pool.
     description: >-
-      Fields that you leave out go back to their default values, except `seats`. The pool stays active or inactive, and its leases stay. Tickets that it could never
-      serve are dropped. A dry run also names users who have seats now but could not get them any more. With `If-Match`, the request is refused if
-      the pool has changed since you read it (rule E4).
+      Omitted fields are reset to their default values, except `seats`, `fixed` and `trust_caller_groups`. The pool
+      stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve are
+      dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7).
+      With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
     parameters: [PoolName, DryRun, IfMatch]
     body: {schema: PoolDefinition}
     responses:
-      200: {description: "The pool, and what the change affects.", schema: PoolChange}
+      200: {description: The pool and the effects of the change., schema: PoolChange}
     problems: [vendor_differs, contract_ambiguous, contract_not_found, pool_not_found, contract_ended, terms_exceeded, contract_exhausted, contract_not_started, pool_exists, product_not_granted,
       borrow_not_returnable, share_exceeded, contract_in_use, pool_changed, seat_name_in_use, pool_fixed, customer_differs, group_not_found]
 
@@ -54,29 +59,32 @@ routes:
     operationId: deletePool
     kinds: [write, MayManagePools, scoped]
     summary: Deletes a pool.
-    description: A pool with seats in use or tickets waiting is deleted only with `force`, which ends them.
+    description: >-
+      If the pool has seats in use or queued tickets, you must set `force`, which ends those leases and tickets.
     parameters: [PoolName, Force]
     responses:
-      200: {description: "The pool as it was, and what was ended.", schema: PoolChange}
+      200: {description: "The deleted pool, and the leases and tickets that were ended.", schema: PoolChange}
     problems: [pool_not_found, borrow_not_returnable, pool_in_use, pool_fixed]
 
   - route: POST /v1/pools/{pool}/activate
     operationId: activatePool
     kinds: [write, MayManagePools, scoped]
-    summary: Activates a pool (rule P6).
+    summary: Activates a pool, so that it starts granting seats (rule P6).
     parameters: [PoolName]
     responses:
       200: {description: The pool., schema: PoolChange}
     problems: [pool_not_found]
     client: |
-      // ActivatePool lets a pool start lending seats (rule P6).
+      // ActivatePool lets a pool start granting seats (rule P6).
       ActivatePool(pool string)
 
   - route: POST /v1/pools/{pool}/deactivate
     operationId: deactivatePool
     kinds: [write, MayManagePools, scoped]
-    summary: Stops new checkouts and offers of a pool (rule P6).
-    description: Leases in use run on until check-in or expiry. Offers are withdrawn; their tickets keep their places.
+    summary: Deactivates a pool, so that it stops granting and offering seats (rule P6).
+    description: >-
+      Existing leases continue until they are checked in or expire. Open offers are withdrawn, and their tickets keep
+      their positions in the queue.
     parameters: [PoolName]
     responses:
       200: {description: The pool., schema: PoolChange}
@@ -88,12 +96,14 @@ routes:
   - route: POST /v1/seat-moves
     operationId: moveSeats
     kinds: [write, MayManagePools]
-    summary: Moves seats of a product between pools, all or none (rule P10).
+    summary: Moves seats of a product between pools of one contract.
     description: >-
-      Leases stay. In a pool with several products, the others keep their numbers through caps. You need the right to change each of the pools.
+      Either all moves succeed or none does (rule P10). Existing leases continue. If a pool has several products, licet
+      sets caps so that the other products keep their number of seats. You need permission to change every pool
+      involved.
     body: {schema: SeatMoves}
     responses:
-      200: {description: "The pools as they are afterwards, those that gave first.", schema: PoolList}
+      200: {description: "The updated pools, starting with the source pools.", schema: PoolList}
     problems: [pool_not_found, product_not_in_pool, contract_exhausted, share_exceeded, pool_changed, pool_fixed]
     client: |
       // MoveSeats moves seats of a product between pools of a contract, and returns those pools. It makes
@@ -103,11 +113,13 @@ routes:
   - route: GET /v1/pools/{pool}/usage
     operationId: getUsage
     kinds: [read, MayReadUse, scoped]
-    summary: Returns the high-water mark and the denials of each hour.
-    description: You can ask for at most 1,000 hours. Hours before the pool was created, or too old to be kept (setting `usage_hours`), are left out.
+    summary: Returns a pool's peak usage and denials for each hour.
+    description: >-
+      You can request up to 1,000 hours. The response omits hours before the pool was created, and hours that are older
+      than the `usage_hours` setting.
     parameters: [PoolName, UsageProduct, From, To]
     responses:
-      200: {description: "The hours, oldest first.", schema: Usage}
+      200: {description: "The usage for each hour, oldest first.", schema: Usage}
     problems: [pool_not_found, product_not_in_pool]
 
 parameters:
@@ -121,12 +133,12 @@ parameters:
   PoolContractFilter:
     name: contract
     in: query
-    description: Lists the pools of this contract only.
+    description: Lists only the pools of this contract.
     schema: ContractName
   AfterPool:
     name: after
     in: query
-    description: Lists the pools after this name; use `next` of the previous page.
+    description: Starts the page after the pool with this name. Use `next` from the previous page.
     schema: Name
   Force:
     name: force
@@ -141,42 +153,94 @@ parameters:
   From:
     name: from
     in: query
-    description: The first hour is the one with this time; by default, 24 hours before `to`.
+    description: >-
+      The start of the period. The first hour returned is the hour that contains this time. Defaults to 24 hours before
+      `to`.
     schema: Time
   To:
     name: to
     in: query
-    description: Lists the hours that begin before this time, by default before now.
+    description: The end of the period. Only hours that begin before this time are returned. Defaults to now.
     schema: Time
   OnlyFull:
     name: full
     in: query
-    description: Lists only pools that are full, have no free seat of a product although they are active, or in which somebody waits.
+    description: >-
+      Lists only pools that are full, that have queued requests, or that are active but have no free seat of one of
+      their products.
     schema: {type: boolean, default: false}
 
 schemas:
   Restriction:
     noun: true
     description: >-
-      The users who may have seats (rule P5). Excluded beats included, but an included user beats an excluded domain. With any include
-      rule, requests that match none are refused. Domains match whole labels; subdomains need `*.`.
+      Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include
+      rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception:
+      a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included
+      and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).
     properties:
-      include_domains: {is: Entries, label: Allowed domains}
-      exclude_domains: {is: Entries, label: Domains that are kept out}
-      include_emails: {is: Entries, label: Allowed addresses}
-      exclude_emails: {is: Entries, label: Addresses that are kept out}
-      include_users: {is: Entries, label: Allowed logins}
-      exclude_users: {is: Entries, label: Logins that are kept out}
-      include_groups: {is: Entries, kind: Name, label: Allowed groups}
-      exclude_groups: {is: Entries, kind: Name, label: Groups that are kept out}
-      include_machines: {is: Entries, label: Allowed machines, hint: "Such as ws-17, lab-* or *.lab.example."}
-      exclude_machines: {is: Entries, label: Machines that are kept out}
-      include_networks: {is: Entries, label: Allowed networks, hint: "Such as 192.0.2.0/24."}
-      exclude_networks: {is: Entries, label: Networks that are kept out}
+      include_domains:
+        is: Entries
+        description: >-
+          Allows users whose e-mail address is in one of these domains, such as `acme.example`. Subdomains don't match
+          unless you add an entry such as `*.acme.example`.
+        label: Allowed domains
+      exclude_domains:
+        is: Entries
+        description: >-
+          Denies users whose e-mail address is in one of these domains, unless they are included by name. Subdomains
+          don't match unless you add an entry such as `*.acme.example`.
+        label: Excluded domains
+      include_emails:
+        is: Entries
+        description: Allows the users with these e-mail addresses.
+        label: Allowed e-mail addresses
+      exclude_emails:
+        is: Entries
+        description: Denies the users with these e-mail addresses.
+        label: Excluded e-mail addresses
+      include_users:
+        is: Entries
+        description: Allows the users with these login names, such as `ann`. See also the pool's `login_domain`.
+        label: Allowed logins
+      exclude_users:
+        is: Entries
+        description: Denies the users with these login names. See also the pool's `login_domain`.
+        label: Excluded logins
+      include_groups: {is: Entries, kind: Name, description: Allows the members of these groups., label: Allowed groups}
+      exclude_groups:
+        is: Entries
+        kind: Name
+        description: Denies the members of these groups.
+        label: Excluded groups
+      include_machines:
+        is: Entries
+        description: >-
+          Allows requests from these machines. An entry is a host name (`ws-17`), a prefix (`lab-*`) or a domain
+          (`*.lab.example`).
+        label: Allowed machines
+        hint: "For example ws-17, lab-* or *.lab.example."
+      exclude_machines:
+        is: Entries
+        description: >-
+          Denies requests from these machines. An entry is a host name (`ws-17`), a prefix (`lab-*`) or a domain
+          (`*.lab.example`).
+        label: Excluded machines
+      include_networks:
+        is: Entries
+        description: >-
+          Allows requests from these networks. An entry is an IP address or a CIDR range, such as `192.0.2.0/24`.
+        label: Allowed networks
+        hint: For example 192.0.2.0/24.
+      exclude_networks:
+        is: Entries
+        description: >-
+          Denies requests from these networks. An entry is an IP address or a CIDR range, such as `192.0.2.0/24`.
+        label: Excluded networks
     example: {include_domains: [acme.example, "*.acme.example"], exclude_emails: [mallory@acme.example]}
 
   Entries:
-    description: Domains, e-mail addresses, users, groups, machines or networks (rule W1).
+    description: A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
     type: array
     maxItems: 1000
     items: Line
@@ -185,117 +249,503 @@ schemas:
 
   Reservation:
     noun: true
-    description: Seats kept for users, domains, groups, machines or networks, at least one of them (rule P7).
+    description: >-
+      Seats of a product that only certain users can check out. A reservation must list at least one user, domain,
+      group, machine or network, and applies to every request that matches one of its entries. Everybody else shares the
+      remaining seats (rule P7).
     required: [name, seats]
     properties:
-      name: Name
-      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-      users: {is: Entries, label: For these people, hint: One on each line.}
-      domains: {is: Entries, label: For these domains}
-      groups: {is: Entries, kind: Name, label: For these groups}
-      machines: {is: Entries, label: For these machines}
-      networks: {is: Entries, label: For these networks}
+      name: {is: Name, description: "The name of the reservation, unique within the product."}
+      seats:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 1000000000
+        description: >-
+          The number of seats to reserve, or units if the pool counts units. All reservations together must fit within
+          the product's cap and the pool's size.
+      users:
+        is: Entries
+        description: The users who can use the reserved seats, as login names or e-mail addresses.
+        label: For these users
+        hint: One per line.
+      domains:
+        is: Entries
+        description: >-
+          The e-mail domains whose users can use the reserved seats, such as `acme.example` or `*.acme.example`.
+        label: For these domains
+      groups:
+        is: Entries
+        kind: Name
+        description: The groups whose members can use the reserved seats.
+        label: For these groups
+      machines:
+        is: Entries
+        description: "The machines that can use the reserved seats, such as `ws-17`, `lab-*` or `*.lab.example`."
+        label: For these machines
+      networks:
+        is: Entries
+        description: The networks that can use the reserved seats, as IP addresses or CIDR ranges.
+        label: For these networks
 
   SeatLimit:
     noun: true
-    description: The most seats for those whom it names, or for everybody if it names nobody (rule W3).
+    description: >-
+      The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that
+      lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to
+      `person` or `machine` (rule W3).
     required: [name, seats]
     properties:
-      name: Name
-      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: Units if the pool counts in units.}
-      product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "Absent: all products together."}
-      each: {type: string, minLength: 1, maxLength: 7, pattern: "^(person|machine|group)$", kind: Name,
-        description: "What has a count of its own; absent: all share one. Of such limits on one product, the first that matches applies."}
-      users: {is: Entries, label: For these people, hint: One on each line.}
-      domains: {is: Entries, label: For these domains}
-      groups: {is: Entries, kind: Name, label: For these groups}
-      machines: {is: Entries, label: For these machines}
-      networks: {is: Entries, label: For these networks}
+      name: {is: Name, description: "The name of the limit, unique within the pool."}
+      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000,
+        description: "The maximum number of seats, or units if the pool counts units."}
+      product:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The product that the limit applies to. By default, the limit counts all of the pool's products together.
+      each:
+        type: string
+        minLength: 1
+        maxLength: 7
+        pattern: "^(person|machine|group)$"
+        kind: Name
+        description: >-
+          Set to `person`, `machine` or `group` to apply the limit to each user, machine or group separately. By
+          default, everybody who matches shares one total. With `group`, the limit must list groups and nothing else. If
+          several limits have the same `each` and `product`, the first one that matches applies, so put exceptions
+          first.
+      users:
+        is: Entries
+        description: The users that the limit applies to, as login names or e-mail addresses.
+        label: For these users
+        hint: One per line.
+      domains:
+        is: Entries
+        description: "The e-mail domains whose users the limit applies to, such as `acme.example` or `*.acme.example`."
+        label: For these domains
+      groups:
+        is: Entries
+        kind: Name
+        description: The groups whose members the limit applies to.
+        label: For these groups
+      machines:
+        is: Entries
+        description: "The machines that the limit applies to, such as `ws-17`, `lab-*` or `*.lab.example`."
+        label: For these machines
+      networks:
+        is: Entries
+        description: The networks that the limit applies to, as IP addresses or CIDR ranges.
+        label: For these networks
 
   PoolProduct:
     noun: true
+    description: The settings of one product in a pool. All of them are optional.
     properties:
-      cap: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many seats of this product can be in use at once (rule P2); 0, the default: the pool's size.",
-        label: Most seats of PRODUCT, hint: "Empty: all seats of the pool."}
-      max_checkout_days: {type: integer, format: uint32, minimum: 0, maximum: 3650, description: "The longest borrow (rule P4); 0, the default: nobody can borrow it.",
-        label: Days for which PRODUCT may be borrowed, hint: "Empty: nobody takes it offline."}
-      low_water: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: Seats that nobody can borrow (rule K4).,
-        label: Seats of PRODUCT that nobody may borrow, hint: "They stay for those who are online. Empty: all can be borrowed."}
-      seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What counts as one seat, if stricter than the contract (rule H2): session, person_machine, person or machine.",
-        label: What counts as one seat of PRODUCT, hint: "Empty: what the contract says. Stricter: session, or person_machine."}
-      sessions: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The most sessions for one seat, if fewer than the contract allows (rule H2).",
-        label: Most sessions for one seat of PRODUCT, hint: "Empty: what the contract says."}
-      idle_after: {type: integer, format: uint32, minimum: 10, maximum: 31622400, description: "Replaces the pool's idle_after for this product.",
-        label: An unused PRODUCT loses its seat after, hint: "Such as 30 minutes. Empty: as for the pool, below."}
-      restriction: Restriction
-      borrow_restriction: Restriction
-      reservations: {type: array, maxItems: 64, items: Reservation}
+      cap:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 1000000000
+        description: >-
+          The maximum number of seats of this product that can be in use at once, or units if the pool counts units. The
+          default, 0, means that only the pool's size limits the product (rule P2).
+        label: Maximum seats of PRODUCT
+        hint: Leave empty to allow all seats of the pool.
+      max_checkout_days:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 3650
+        description: >-
+          The maximum number of days for which a seat of this product can be borrowed for offline use. The default, 0,
+          turns borrowing off (rule P4).
+        label: Maximum days to borrow PRODUCT
+        hint: Leave empty to turn borrowing off.
+      low_water:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 1000000000
+        description: >-
+          The number of seats of this product that can't be borrowed, so that they stay available to users who are
+          online. The default, 0, lets users borrow all seats (rule K4).
+        label: Seats of PRODUCT that can't be borrowed
+        hint: These seats stay available to users who are online. Leave empty to let users borrow all seats.
+      seat:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          What counts as one seat: `session` (each running program), `person_machine` (one user on one machine),
+          `person` or `machine`. Defaults to what the contract says. A pool can count more strictly than its contract,
+          but never more generously (rule H2).
+        label: What counts as one seat of PRODUCT
+        hint: Leave empty to follow the contract. To count more strictly, enter session or person_machine.
+      sessions:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 10000
+        description: >-
+          The maximum number of sessions (running programs) that can share one seat. It can't exceed what the contract
+          allows. The default, 0, uses the contract's limit (rule H2).
+        label: Maximum sessions per seat of PRODUCT
+        hint: Leave empty to follow the contract.
+      idle_after:
+        type: integer
+        format: uint32
+        minimum: 10
+        maximum: 31622400
+        description: >-
+          The idle timeout for this product, in seconds: how long a program can go unused before licet may reclaim its
+          seat. Defaults to the pool's `idle_after`.
+        label: Idle timeout for PRODUCT
+        hint: For example 30 minutes. Leave empty to use the pool's idle timeout, below.
+      restriction:
+        is: Restriction
+        description: >-
+          Access rules that say who may use this product. They apply in addition to the pool's `restriction`. By
+          default, everybody who may use the pool may use the product.
+      borrow_restriction:
+        is: Restriction
+        description: >-
+          Access rules that say who may borrow this product. By default, everybody who may use the product may also
+          borrow it, if `max_checkout_days` allows borrowing.
+      reservations:
+        type: array
+        maxItems: 64
+        items: Reservation
+        description: >-
+          Up to 64 reservations, each of which sets seats of this product aside for certain users. By default, no seats
+          are reserved.
 
   OwnSeat:
     noun: true
-    description: One of the company's own seats (rules V6, V7). It needs a name or a number.
+    description: One shared resource in a resource pool, such as a test rig. It needs a name or a number (rules V6, V7).
     properties:
-      number: {type: integer, format: uint32, minimum: 1, maximum: 10000, description: "Absent: the number that its name has, or else the lowest free one."}
-      name: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Not only digits.}
-      values: {type: object, maxProperties: 32, additionalProperties: {type: string, minLength: 1, maxLength: 500},
-        description: "What its job needs to know, such as an address. The names begin with a letter, have only letters, digits and underscores, and differ in more than case. None is `name`. A client's token sees them only with its lease."}
-      out_of_service: {type: string, minLength: 0, maxLength: 500, pointer: true, description: "Why it is not lent. Absent: it stays as it is. Empty: it is in service again."}
+      number:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 10000
+        description: >-
+          The resource's number, starting at 1. By default, a resource that the pool already has under this name keeps
+          its number, and a new one gets the lowest free number.
+      name:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The resource's name, which requests can use to ask for it. The name can't consist of digits only. By default,
+          the resource has only a number.
+      values:
+        type: object
+        maxProperties: 32
+        additionalProperties: {type: string, minLength: 1, maxLength: 500}
+        description: >-
+          Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts
+          with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and
+          `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By
+          default, there are none.
+      out_of_service:
+        type: string
+        minLength: 0
+        maxLength: 500
+        pointer: true
+        description: >-
+          The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An
+          empty string puts the resource back into service. If you omit the field, the resource keeps its current state.
 
   PoolDefinition:
     noun: true
-    description: The definition of a pool (rules P1 to P7). Times are in seconds.
+    description: >-
+      The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7).
+      Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
     required: [name, contract, size, products]
     properties:
-      name: {is: Name, flag: "`NAME` of the pool, as in earlier releases: pool create then makes an inactive pool without a queue"}
-      contract: {is: ContractName, flag: "`CONTRACT` that the seats are charged to"}
-      more_contracts: {type: array, maxItems: 15, items: ContractName, description: "Further contracts of the same vendor, whose seats add to those of `contract` (rule U1)."}
-      size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "How many seats of all products can be in use at once; units, if they take those (rule U2).",
-        flag: "`N` seats can be in use at once", label: Seats, hint: "How many can be in use at once, of all products together. Units, if the products cost those.", about: [contract_exhausted, quantity_reached]}
-      shared: {type: boolean, default: false, description: "The pool promises nothing, and uses what the contract's other pools leave (rule P1).",
-        flag: "reserve no seats, but use those that the contract's other pools leave", label: Use only seats that other pools leave free}
-      valid_until: {type: string, format: date-time, description: "When the pool ends; at the latest, and by default, with the contract (rule P3).", minLength: 20, maxLength: 35,
-        flag: "`TIME` when the pool ends: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", label: Valid until, hint: Optional. The pool ends with its contract at the latest.}
-      fixed: {type: boolean, pointer: true, description: "Only operators may change its size, end and contracts, or delete it (rule M5). Absent: unchanged, and false for a new pool.",
-        flag: "only operators may change its size and end, or delete it"}
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site whose site-operators may change it; absent: only operators.",
-        flag: "`SITE` whose site-operators may change it; an empty SITE removes it", label: Site, hint: Optional. The people who look after this site may then change it.}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line for people.,
-        flag: "one line of `TEXT` for people; an empty TEXT removes it", label: Note}
-      order: {type: integer, format: uint32, minimum: 0, maximum: 1000000, description: "Its place among the pools of a product, for requests that name no pool: 1 is tried first; 0, the default: after all that have a place (rule K8).",
-        flag: "requests without a pool try it in place `N`, 1 first; 0 is last", label: Place in the order of pools, hint: "For programs that name no pool: 1 is tried first. Empty: last."}
-      products: {type: object, minProperties: 1, maxProperties: 256, additionalProperties: PoolProduct, description: By name; at most 256.}
-      seats: {type: array, maxItems: 1000, items: OwnSeat, description: "The seats of a pool of own seats. If any has a name or values, `size` must be their number. Absent: an existing pool keeps them (rule V6)."}
-      restriction: Restriction
-      limits: {type: array, maxItems: 1000, items: SeatLimit}
-      trust_caller_groups: {type: boolean, pointer: true, description: "The groups that a request names count (rule W2). Absent: false for a new pool, and unchanged for an existing one.",
-        flag: "trust the groups that clients send; a new pool doesn't"}
-      login_domain: {type: string, minLength: 1, maxLength: 254, kind: Line, description: "The login ann is the person ann@ this domain; absent: it matches ann@ any domain in the pool's lists (rule W1).",
-        flag: "the login ann is the person ann@`DOMAIN`; an empty DOMAIN removes it"}
-      queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets can wait; 0, the default: there is no queue.",
-        flag: "at most `N` requests may wait in the queue; 0 turns the queue off", heading: Queue, label: Requests that may wait, hint: "Empty: there is no queue."}
-      queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "How many tickets one user can have; 0, the default: as many as there is room for (rule Q5).",
-        flag: "at most `N` requests of one user may wait", label: Requests of one person that may wait, hint: "Empty: as many as the queue has room for."}
-      pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "Until a ticket has waited this long, later requests that fit may pass it; 0, the default: never (rule Q6).",
-        flag: "smaller requests may pass a ticket until it has waited for `DURATION`", label: Small requests may pass a big one for, hint: "Such as 10 minutes. Empty: strictly in order."}
-      max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "The longest `head_start` that any caller may claim; 0, the default: none. A token can allow more (rule Q8).",
-        flag: "an urgent request may stand in the queue as if it had come up to `DURATION` earlier", label: Longest head start for urgent requests, hint: "Such as 30 minutes. Empty: only for tokens that allow one."}
-      offer_ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: How long offered seats are held; default 60.,
-        label: Time to take a seat that is offered, hint: "Empty: 1 minute."}
-      ticket_ttl: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: How long a ticket waits if nobody keeps it; default 120.}
-      mail_offers: {type: boolean, default: false, description: "licet mails users when seats are offered to them, if the user's name is an e-mail address. offer_ttl must be at least 600.",
-        label: Mail people when it is their turn, hint: They need at least 10 minutes then.}
-      ttl_default: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: "The TTL if a checkout names none; default 300, within the two bounds.",
-        heading: When a program closes, label: A crashed program's seat is free after, hint: "Empty: 5 minutes."}
-      ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The shortest TTL of a lease; default 30.}
-      ttl_max: {type: integer, format: uint32, minimum: 10, maximum: 2592000, description: The longest TTL of a lease; default 86400.}
-      linger: {type: integer, format: uint32, minimum: 0, maximum: 86400, description: How long a seat stays with its user after check-in.,
-        label: A returned seat stays with its user for, hint: "Such as 2 minutes. Empty: it is free at once."}
-      ride_out: {type: integer, format: uint32, minimum: 0, maximum: 604800, description: "For how long people keep their seats while their site is cut off (rule S1); 0, the default: only until the lease ends. If the site loses power, its seats stay taken that long.",
-        flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off", heading: When a site is cut off, label: People there keep working for, hint: "Such as 4 hours. The price: if the site loses power, its seats stay taken that long. Empty: only for a few minutes."}
-      idle_after: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long a program may be unused before its seat goes back (rule L1): at least 10, and not less than the contract says; 0, the default: for ever.",
-        flag: "take a seat back when nobody has used its program for `DURATION` and somebody waits; 0 never does", heading: Idle seats, label: An unused program loses its seat after, hint: "Such as 30 minutes. Empty: never. The holder is warned first."}
-      idle_always: {type: boolean, default: false, description: "Idle seats go back even if nobody waits for them (rule L3).",
-        flag: "take idle seats back even if nobody waits", label: Take idle seats back even if nobody waits}
+      name:
+        is: Name
+        description: The name of the pool, unique within the cluster.
+        flag: >-
+          `NAME` of the pool, for compatibility with earlier releases; pool create then creates an inactive pool without
+          a queue
+      contract:
+        is: ContractName
+        description: >-
+          The contract that the pool's seats are charged to: its id, or `VENDOR:ID` if several vendors use that id. For
+          a resource pool, use `own:NAME`, where NAME is the pool's name.
+        flag: "`CONTRACT` that the seats are charged to"
+      more_contracts:
+        type: array
+        maxItems: 15
+        items: ContractName
+        description: >-
+          Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By
+          default, there are none (rule U1).
+      size:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 1000000000
+        description: >-
+          The maximum number of seats that can be in use at once, across all products. If the products cost units, the
+          size is a number of units (rule U2).
+        flag: allow `N` seats to be in use at once
+        label: Seats
+        hint: How many seats can be in use at once, across all products. If the products cost units, enter units.
+        about: [contract_exhausted, quantity_reached]
+      shared:
+        type: boolean
+        default: false
+        description: >-
+          If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to
+          other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can
+          use them (rule P1).
+        flag: allocate no seats to this pool; use the seats that the contract's other pools leave free
+        label: Use only seats that other pools leave free
+      valid_until:
+        type: string
+        format: date-time
+        description: >-
+          When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By
+          default, and at the latest, the pool expires with its contract (rule P3).
+        minLength: 20
+        maxLength: 35
+        flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
+        label: Valid until
+        hint: Optional. The pool expires with its contract at the latest.
+      fixed:
+        type: boolean
+        pointer: true
+        description: >-
+          If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools
+          of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool
+          keeps its setting (rule M5).
+        flag: allow only operators to change the pool's size and expiry, or to delete it
+      site:
+        type: string
+        minLength: 1
+        maxLength: 64
+        pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
+        description: >-
+          The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it
+          belongs to no site, and a token that is limited to a site can't access it.
+        flag: "`SITE` whose site operators may manage it; an empty SITE removes the site"
+        label: Site
+        hint: Optional. The operators of this site can then manage it.
+      note:
+        type: string
+        minLength: 1
+        maxLength: 500
+        description: A one-line note for administrators, up to 500 bytes. Empty by default.
+        flag: a one-line note with this `TEXT`; an empty TEXT removes the note
+        label: Note
+      order:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 1000000
+        description: >-
+          The pool's position in the search order for checkouts that don't name a pool. licet tries position 1 first.
+          The default, 0, puts the pool after all pools that have a position (rule K8).
+        flag: position `N` in the search order for requests that name no pool; 1 is tried first, 0 last
+        label: Position in the pool search order
+        hint: For programs that don't name a pool. Position 1 is tried first. Leave empty to try this pool last.
+      products:
+        type: object
+        minProperties: 1
+        maxProperties: 256
+        additionalProperties: PoolProduct
+        description: >-
+          The products that the pool serves, as a map from product name to that product's settings. A pool has between 1
+          and 256 products.
+      seats:
+        type: array
+        maxItems: 1000
+        items: OwnSeat
+        description: >-
+          For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values,
+          `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an
+          API request omits the field, an existing pool keeps its list (rule V6).
+      restriction:
+        is: Restriction
+        description: >-
+          Access rules that say who may use the pool. By default, everybody whose token covers the pool may use it.
+      limits:
+        type: array
+        maxItems: 1000
+        items: SeatLimit
+        description: >-
+          Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are
+          no limits.
+      trust_caller_groups:
+        type: boolean
+        pointer: true
+        description: >-
+          If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in
+          the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API
+          request omits the field, an existing pool keeps its setting (rule W2).
+        flag: trust the groups that clients send; a new pool ignores them by default
+      login_domain:
+        type: string
+        minLength: 1
+        maxLength: 254
+        kind: Line
+        description: >-
+          The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the
+          address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the
+          pool's lists matches `ann` at any domain (rule W1).
+        flag: treat the login ann as the user ann@`DOMAIN`; an empty DOMAIN removes the setting
+      queue_limit:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 10000
+        description: >-
+          The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000
+          for a pool file, `licet pool create` and the console, and 0 in the HTTP API.
+        flag: at most `N` requests may wait in the queue; 0 turns the queue off
+        heading: Queue
+        label: Maximum queued requests
+        hint: Leave empty to turn the queue off.
+      queue_limit_each:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 10000
+        description: >-
+          The maximum number of requests that one user can have in the queue. The default, 0, means that only
+          `queue_limit` applies (rule Q5).
+        flag: at most `N` requests per user may wait in the queue
+        label: Maximum queued requests per user
+        hint: Leave empty for no limit per user.
+      pass_for:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 2592000
+        description: >-
+          How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once
+          a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order
+          (rule Q6).
+        flag: let smaller requests overtake a queued request until it has waited for `DURATION`
+        label: Small requests may overtake a large one for
+        hint: For example 10 minutes. Leave empty to serve the queue strictly in order.
+      max_head_start:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 2592000
+        description: >-
+          The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is
+          queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can
+          have a higher maximum of its own (rule Q8).
+        flag: "maximum priority: an urgent request may be queued as if it had arrived up to `DURATION` earlier"
+        label: Maximum priority for urgent requests
+        hint: >-
+          An urgent request is queued as if it had arrived this much earlier, for example 30 minutes. Leave empty to
+          allow a priority only for tokens that have their own maximum.
+      offer_ttl:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 2592000
+        description: >-
+          How long licet holds the seats that it offers to a queued request, in seconds. If the offer isn't claimed in
+          time, the seats go to the next request. Defaults to 60.
+        label: Time to claim an offered seat
+        hint: Leave empty for 1 minute.
+      ticket_ttl:
+        type: integer
+        format: uint32
+        minimum: 10
+        maximum: 2592000
+        description: >-
+          How long a request stays in the queue after its client last kept the ticket alive, in seconds. Defaults to
+          120.
+      mail_offers:
+        type: boolean
+        default: false
+        description: >-
+          If true, licet e-mails users when it offers them a seat, provided that their user name is an e-mail address.
+          This requires an `offer_ttl` of at least 600 seconds. Defaults to false.
+        label: E-mail users when it is their turn
+        hint: The time to claim an offered seat must then be at least 10 minutes.
+      ttl_default:
+        type: integer
+        format: uint32
+        minimum: 10
+        maximum: 2592000
+        description: >-
+          The lease time (TTL) for checkouts that don't request one, in seconds. A lease expires unless it is renewed
+          within this time, which frees the seat of a crashed program. Defaults to 300, or to `ttl_min` or `ttl_max` if
+          300 is outside that range.
+        heading: When a program closes
+        label: Free a crashed program's seat after
+        hint: Leave empty for 5 minutes.
+      ttl_min: {type: integer, format: uint32, minimum: 10, maximum: 2592000,
+        description: "The shortest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 30."}
+      ttl_max:
+        type: integer
+        format: uint32
+        minimum: 10
+        maximum: 2592000
+        description: >-
+          The longest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 86400 (one day).
+      linger:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 86400
+        description: >-
+          How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at
+          once.
+        label: Keep a checked-in seat for its user for
+        hint: For example 2 minutes. Leave empty to free the seat at once.
+      ride_out:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 604800
+        description: >-
+          The partition grace period, in seconds: how long users keep their seats while a network partition isolates
+          their site. If the site loses power instead, its seats stay in use for the same time. With 0, users keep their
+          seats only until their leases expire. The default is 4 hours for a pool file, `licet pool create` and the
+          console if the cluster has several sites. Otherwise, and in the HTTP API, it is 0 (rule S1).
+        flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off"
+        heading: During a network outage
+        label: Users at an isolated site keep working for
+        hint: >-
+          For example 4 hours. If the site loses power, its seats stay in use for just as long. Leave empty to allow
+          only a few minutes.
+      idle_after:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 31622400
+        description: >-
+          The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued
+          request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the
+          contract overrides it. The default, 0, never reclaims seats (rule L1).
+        flag: reclaim a seat for a queued request once its program has been idle for `DURATION`; 0 turns this off
+        heading: Idle seats
+        label: Idle timeout
+        hint: >-
+          How long a program can go unused before it loses its seat, for example 30 minutes. The user is warned first.
+          Leave empty to never reclaim seats.
+      idle_always:
+        type: boolean
+        default: false
+        description: >-
+          If true, licet reclaims idle seats even if no request is waiting for them. This requires `idle_after` on the
+          pool or on one of its products. Defaults to false (rule L3).
+        flag: reclaim idle seats even if nobody is waiting
+        label: Reclaim idle seats even if nobody is waiting
     example:
       name: design
       contract: acme-2026
@@ -305,30 +755,54 @@ schemas:
 
   PoolState:
     description: >-
-      `inactive` pools lend nothing until you activate them (rule P6), and `ended` ones until `valid_until` or the contract is extended. `deleting`
-      ones are gone once their leases and tickets have ended.
+      The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it
+      (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A
+      `deleting` pool disappears once its leases and tickets have ended.
     type: string
     enum: [inactive, active, ended, deleting]
 
   ProductUse:
+    description: The current usage of one product in a pool.
     required: [used, offered, borrowed, waiting]
     properties:
-      used: {type: integer, format: uint64, minimum: 0, description: "Seats in use, including offered and lingering ones."}
-      offered: {type: integer, format: uint64, minimum: 0, description: Seats held for tickets.}
-      borrowed: {type: integer, format: uint64, minimum: 0}
-      cost: {type: integer, format: uint64, minimum: 1, description: "The units that a new seat takes, if it takes some (rule U2)."}
-      waiting: {type: integer, format: uint64, minimum: 0, description: Tickets that wait.}
-      free: {type: integer, format: uint64, minimum: 0, pointer: true, description: "How many seats somebody without a reservation could have now (rule P9); not in answers to changes."}
-      reserved: {type: integer, format: uint64, minimum: 0, description: Reserved seats that nobody uses; not in answers to changes.}
+      used: {type: integer, format: uint64, minimum: 0,
+        description: "The seats in use, including offered and lingering seats."}
+      offered: {type: integer, format: uint64, minimum: 0,
+        description: The seats that are offered to queued requests and not claimed yet.}
+      borrowed: {type: integer, format: uint64, minimum: 0, description: The seats that are borrowed.}
+      cost: {type: integer, format: uint64, minimum: 1,
+        description: "The number of units that a new seat costs, if the product costs units (rule U2)."}
+      waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
+      free:
+        type: integer
+        format: uint64
+        minimum: 0
+        pointer: true
+        description: >-
+          The number of seats that a user without a reservation could check out now (rule P9). Omitted in responses to
+          writes.
+      reserved: {type: integer, format: uint64, minimum: 0,
+        description: The reserved seats that are not in use. Omitted in responses to writes.}
       none_free: NoneFree
-      capacity: {type: integer, format: uint64, minimum: 0, pointer: true, description: "How many seats or units of it can be in use while other pools keep what they have (rule P9); not in answers to changes."}
+      capacity:
+        type: integer
+        format: uint64
+        minimum: 0
+        pointer: true
+        description: >-
+          The number of seats or units of this product that can be in use while other pools keep what they have
+          (rule P9). Omitted in responses to writes.
       limited_by: LimitedBy
 
   NoneFree:
     description: >-
-      Why `free` is 0: `inactive`, `not_started`, `ended`, `not_granted` (by the contract), `promised` (to other pools), `too_small` (for the units of a seat), `reserved`, `offered`,
-      `in_use`, `other_pools` (they use the contract's seats) `overdrawn` (more are in use than the contract grants), `share` (of the pool's site),
-      `out_of_service`, `stale` or `queue` (seats are kept for a ticket). Later versions may add others.
+      The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started.
+      `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`:
+      the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`,
+      `offered` or `in_use`: the seats are reserved, offered or in use. `other_pools`: other pools are using the
+      contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used
+      up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of
+      date. `queue`: the seats are held for a queued request. Later versions may add other values.
     type: string
     pattern: "^[a-z][a-z_]*$"
     x-go-type: string
@@ -336,53 +810,96 @@ schemas:
 
   LimitedBy:
     description: >-
-      Why `capacity` is less than the size or the cap: `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` or `out_of_service`, as in `none_free`;
-      or `caps` (those of the products add up to less). Later versions may add others.
+      The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`,
+      `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps`
+      means that the products' caps add up to less than the size. Later versions may add other values.
     type: string
     pattern: "^[a-z][a-z_]*$"
     x-go-type: string
     x-go-type-skip-optional-pointer: true
 
   PoolLoss:
-    description: A change leaves a pool with less of a product, or with none to give (rule P9). A pool's own change counts only if more is in use than it then has.
+    description: >-
+      A pool that would lose capacity, or be left without a free seat, because of a change (rule P9). A pool that is
+      changed itself is listed only if more seats are in use than it would have afterwards.
     required: [pool, from, to, used, stops]
     properties:
       pool: Name
-      product: {type: string, description: Absent for the whole pool.}
-      at: {type: string, format: date-time, description: "The start of a revision that waits; absent: at once."}
-      from: {type: integer, format: uint64, minimum: 0, description: The capacity before.}
-      to: {type: integer, format: uint64, minimum: 0, description: "The capacity afterwards, if all pools use what they use now."}
-      used: {type: integer, format: uint64, minimum: 0}
-      units: {type: boolean, description: The numbers are units (rule U2).}
-      stops: {type: boolean, description: No seat is free afterwards.}
-      why: {type: string, description: "As `limited_by` or `none_free`; absent if the reason is the pool's size or cap."}
+      product: {type: string, description: The affected product. Omitted if the entry is about the whole pool.}
+      at:
+        type: string
+        format: date-time
+        description: >-
+          When the loss takes effect, which is the start of a pending contract revision. Omitted if it takes effect at
+          once.
+      from: {type: integer, format: uint64, minimum: 0, description: The capacity before the change.}
+      to: {type: integer, format: uint64, minimum: 0,
+        description: "The capacity after the change, assuming that usage in all pools stays the same."}
+      used: {type: integer, format: uint64, minimum: 0, description: The seats or units in use now.}
+      units: {type: boolean, description: True if the numbers count units instead of seats (rule U2).}
+      stops: {type: boolean, description: True if no seat would be free after the change.}
+      why:
+        type: string
+        description: >-
+          The reason, with the same values as `limited_by` and `none_free`. Omitted if the reason is the pool's size or
+          cap.
 
   PoolUse:
+    description: The current usage of a pool.
     required: [used, offered, waiting, products]
     properties:
-      used: {type: integer, format: uint64, minimum: 0}
-      offered: {type: integer, format: uint64, minimum: 0}
-      waiting: {type: integer, format: uint64, minimum: 0}
-      free: {type: integer, format: uint64, minimum: 0, pointer: true, description: "The most seats of one product that somebody without a reservation could have now (rule P9); not in answers to changes."}
-      capacity: {type: integer, format: uint64, minimum: 0, pointer: true, description: "How many seats or units can be in use while other pools keep what they have (rule P9); not in answers to changes."}
+      used: {type: integer, format: uint64, minimum: 0,
+        description: "The seats in use, including offered and lingering seats."}
+      offered: {type: integer, format: uint64, minimum: 0,
+        description: The seats that are offered to queued requests and not claimed yet.}
+      waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
+      free:
+        type: integer
+        format: uint64
+        minimum: 0
+        pointer: true
+        description: >-
+          The largest number of seats of any one product that a user without a reservation could check out now
+          (rule P9). Omitted in responses to writes.
+      capacity:
+        type: integer
+        format: uint64
+        minimum: 0
+        pointer: true
+        description: >-
+          The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in
+          responses to writes.
       limited_by: LimitedBy
-      products: {type: object, additionalProperties: ProductUse, description: By name.}
+      products: {type: object, additionalProperties: ProductUse,
+        description: "The usage of each product, by product name."}
 
   Pool:
+    description: A pool, with its definition, state and current usage.
     required: [definition, revision, state, created, use]
     properties:
       definition: PoolDefinition
       revision:
         description: >-
-          The audit trail's number of the write that last defined the pool (rule E4). 0 if a version without revisions did.
+          The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the
+          definition, or 0 if that change was made by a version of licet without revisions.
         type: integer
         format: uint64
         minimum: 0
       state: PoolState
       created: {type: string, format: date-time}
-      ends: {type: string, format: date-time, description: "When its leases end at the latest (rules C5, P3); not in answers to changes."}
-      expiry: {type: string, format: date-time, description: "The expiry of the contract with which it ends. Grace follows, until `ends` at the latest; not in answers to changes."}
-      units: {type: string, description: "The product whose units the pool counts. Its size, caps, reservations and use are then in units (rule U2)."}
+      ends: {type: string, format: date-time,
+        description: "The latest time at which the pool's leases expire (rules C5, P3). Omitted in responses to writes."}
+      expiry:
+        type: string
+        format: date-time
+        description: >-
+          The expiry date of the contract with which the pool expires. The grace period follows it, until `ends` at the
+          latest. Omitted in responses to writes.
+      units:
+        type: string
+        description: >-
+          The product whose units the pool counts. If this is set, the pool's size, caps, reservations and usage are in
+          units (rule U2).
       supply: PoolSupply
       watch: Watch
       use: PoolUse
@@ -395,55 +912,74 @@ schemas:
       use: {used: 2, offered: 1, waiting: 0, products: {cad: {used: 2, offered: 1, borrowed: 0, waiting: 0}}}
 
   PoolSupply:
-    description: What a pool with several contracts has of them (rule U1); not in answers to changes.
+    description: >-
+      For a pool with several contracts, what each contract contributes (rule U1). Omitted in responses to writes.
     required: [now, contracts]
     properties:
-      now: {type: integer, format: uint64, minimum: 0, description: "The seats or units that its contracts give it now, at most its size."}
-      contracts: {type: array, items: PoolContract, description: In the order in which it draws on them.}
+      now: {type: integer, format: uint64, minimum: 0,
+        description: "The seats or units that the contracts currently provide, up to the pool's size."}
+      contracts: {type: array, items: PoolContract,
+        description: "The contracts, in the order in which the pool uses them."}
       shrinks: PoolShrinking
 
   PoolContract:
+    description: One of the contracts of a pool.
     required: [contract, start, ends, proven, allotted, used]
     properties:
       contract: {type: string}
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}
-      ends: {type: string, format: date-time, description: With its grace.}
-      proven: {type: boolean, description: The cluster can prove its seats (rule C6).}
-      allotted: {type: object, additionalProperties: {type: integer, format: uint64, minimum: 1}, description: "What the pool promises of it or, if it is shared, could lend; by product."}
-      used: {type: object, additionalProperties: {type: integer, format: uint64, minimum: 1}, description: "What is in use, by product."}
-      unlike: {type: array, items: {type: string}, description: "Products that it adds no seats of, because a revision has changed what a seat is."}
+      ends: {type: string, format: date-time, description: "The end of the contract, including its grace period."}
+      proven: {type: boolean,
+        description: "True if the cluster can prove to programs that this contract's seats are genuine (rule C6)."}
+      allotted:
+        type: object
+        additionalProperties: {type: integer, format: uint64, minimum: 1}
+        description: >-
+          The contract's seats that are allocated to the pool, by product. For a shared pool, the seats that it could
+          grant.
+      used: {type: object, additionalProperties: {type: integer, format: uint64, minimum: 1},
+        description: "The contract's seats that are in use in the pool, by product."}
+      unlike:
+        type: array
+        items: {type: string}
+        description: >-
+          The products for which this contract adds no seats, because a revision has changed what counts as a seat.
 
   PoolShrinking:
-    description: The next time that a pool loses seats or units because one of its contracts ends.
+    description: The next time that a pool loses seats or units because one of its contracts expires.
     required: [contract, product, at, from, to]
     properties:
       contract: {type: string}
       product: Name
       at: {type: string, format: date-time}
-      from: {type: integer, format: uint64, minimum: 1}
-      to: {type: integer, format: uint64, minimum: 0}
+      from: {type: integer, format: uint64, minimum: 1, description: The seats or units before the contract expires.}
+      to: {type: integer, format: uint64, minimum: 0, description: The seats or units afterwards.}
 
   PoolList:
     required: [pools]
     properties:
       pools: {type: array, items: Pool}
-      next: {type: string, description: The `after` of the next page; absent on the last one.}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
 
   PoolChange:
-    description: The result of changing a pool. Each list has at most 1,000 entries; the totals count all.
+    description: >-
+      The result of changing a pool. Each list has at most 1,000 entries, and its `_total` field has the full count.
     required: [pool, deleted, tickets, tickets_total, leases, leases_total, users, users_total]
     properties:
       pool: Pool
-      deleted: {type: boolean}
-      tickets: {type: array, description: The tickets that were dropped., items: {type: integer, format: uint64, minimum: 1}}
+      deleted: {type: boolean, description: True if the pool was deleted.}
+      tickets: {type: array, items: {type: integer, format: uint64, minimum: 1},
+        description: The tickets that were dropped from the queue.}
       tickets_total: {type: integer, format: uint64, minimum: 0}
-      leases: {type: array, description: "The leases that were ended; in a dry run, those that users could not get any more.", items: {type: integer, format: uint64, minimum: 1}}
+      leases: {type: array, items: {type: integer, format: uint64, minimum: 1},
+        description: "The leases that were ended. In a dry run, the leases that their users could no longer check out."}
       leases_total: {type: integer, format: uint64, minimum: 0}
-      users: {type: array, description: The users of those leases; only in a dry run., items: {type: string}}
+      users: {type: array, description: The users of those leases. Only set in a dry run., items: {type: string}}
       users_total: {type: integer, format: uint64, minimum: 0}
-      no_client: {type: boolean, description: "Only for a new pool: no client's token may use it yet."}
-      losses: {type: array, items: PoolLoss, description: "What this pool and others lose by a definition; only in a dry run."}
+      no_client: {type: boolean, description: True if the pool is new and no client token may use it yet.}
+      losses: {type: array, items: PoolLoss,
+        description: The capacity that this pool and other pools would lose with the new definition. Only set in a dry run.}
     example:
       pool: {definition: {name: design, contract: acme-2026, size: 10, products: {cad: {cap: 3}}}, revision: 1742, state: inactive, created: "2026-09-01T08:00:00Z", use: {used: 0, offered: 0, waiting: 0, products: {cad: {used: 0, offered: 0, borrowed: 0, waiting: 0}}}}
       deleted: false
@@ -462,29 +998,38 @@ schemas:
     example: {product: cad, moves: [{from: paris, to: lyon, seats: 6}]}
 
   SeatMove:
-    description: Seats that go to another pool of the same contract; units, if the product grants those.
+    description: >-
+      A number of seats to move to another pool of the same contract. If the product grants units, the number is in
+      units.
     required: [to, seats]
     properties:
-      from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool that gives them; absent: they are in no pool."}
+      from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: The source pool. Omit it to take seats that are not allocated to any pool.}
       to: Name
-      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000}
-      from_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "Nothing moves unless `from` has this revision (rule E4)."}
-      to_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "Nothing moves unless `to` has this revision."}
+      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000,
+        description: The number of seats or units to move.}
+      from_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "If set, nothing is moved unless the source pool has this revision (rule E4)."}
+      to_revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "If set, nothing is moved unless the destination pool has this revision."}
 
   UsageHour:
     required: [hour, high_water, denials]
     properties:
-      hour: {type: string, format: date-time, description: When the hour begins.}
-      high_water: {type: integer, format: uint64, minimum: 0, description: The most seats in use at once.}
-      denials: {type: object, additionalProperties: {type: integer, format: uint64, minimum: 1}, description: "How many checkouts were denied, by code."}
+      hour: {type: string, format: date-time, description: The start of the hour.}
+      high_water: {type: integer, format: uint64, minimum: 0,
+        description: The peak number of concurrent seats in this hour.}
+      denials: {type: object, additionalProperties: {type: integer, format: uint64, minimum: 1},
+        description: "The number of denied checkouts, by error code."}
 
   Usage:
     required: [pool, hours]
     properties:
       pool: Name
-      product: {type: string, description: Absent for the whole pool.}
+      product: {type: string, description: The product. Omitted if the usage is that of the whole pool.}
       hours: {type: array, items: UsageHour}
-      kept_from: {type: string, format: date-time, description: "If earlier hours were asked for and are forgotten: the first hour that is known."}
+      kept_from: {type: string, format: date-time,
+        description: The first hour that is still stored. Only set if you requested earlier hours that have been deleted.}
     example:
       pool: design
       hours: [{hour: "2026-09-01T08:00:00Z", high_water: 9, denials: {}}, {hour: "2026-09-01T09:00:00Z", high_water: 10, denials: {pool_full: 4}}]

@@ -2,7 +2,7 @@ routes:
   - route: GET /v1/pools/{pool}/projects
     operationId: listProjects
     kinds: [read, MayReadUse, scoped]
-    summary: Lists the open projects of a pool, by name.
+    summary: Lists the open projects of a pool, sorted by name.
     parameters: [PoolName, AfterProject, Limit]
     responses:
       200: {description: A page of projects., schema: ProjectList}
@@ -11,8 +11,10 @@ routes:
   - route: POST /v1/pools/{pool}/projects/convert
     operationId: convertProject
     kinds: [write, MayHaveSeats, scoped]
-    summary: Switches an open project to a product of the other model (rule T5).
-    description: The project swaps its token for one of the other product at once, or not at all. It can become mono only with at most one connection.
+    summary: Converts an open project between a `mono` and a `team` token.
+    description: >-
+      In one atomic step, the project swaps its token for a token of the other product. It can convert to `mono` only if
+      it has at most one connection (rule T5).
     parameters: [PoolName, DryRun, IdempotencyKey, Prove, ProofVersion, Seen]
     body: {schema: Conversion}
     responses:
@@ -25,20 +27,21 @@ parameters:
   AfterProject:
     name: after
     in: query
-    description: Lists the projects after this name; use `next` of the previous page.
+    description: Starts the page after the project with this name. Use `next` from the previous page.
     schema: Line
 
 schemas:
   Project:
-    description: An open project, which holds one token as long as somebody is connected (rules T1 to T4).
+    description: >-
+      An open project. It holds one project token for as long as at least one user is connected (rules T1 to T4).
     required: [pool, project, product, connections, since]
     properties:
       pool: Name
       project: {type: string}
-      product: {type: string, description: The product whose token it holds.}
-      connections: {type: integer, format: uint64, minimum: 1}
+      product: {type: string, description: The product whose token the project holds.}
+      connections: {type: integer, format: uint64, minimum: 1, description: The number of connections to the project.}
       since: {type: string, format: date-time}
-      reservation: {type: string, description: The reservation that its token came from.}
+      reservation: {type: string, description: "The reservation that the token came from, if any."}
       asked: {like: CheckoutDone}
     example: {pool: design, project: bridge, product: review-team, connections: 4, since: "2026-09-01T08:00:00Z"}
 
@@ -46,13 +49,20 @@ schemas:
     required: [projects]
     properties:
       projects: {type: array, items: Project}
-      next: {type: string, description: The `after` of the next page; absent on the last one.}
+      next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
 
   Conversion:
     required: [project, product]
     properties:
       project: Line
       product: Name
-      lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "A connection to the project. Whoever manages the pool may leave out both this and the handle."}
+      lease:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 9007199254740991
+        description: >-
+          The lease of one of the project's connections. If you have permission to manage the pool, you can omit both
+          `lease` and `handle`.
       handle: {type: string, minLength: 1, maxLength: 128, description: The secret handle of that lease., x-go-type: Handle}
     example: {project: bridge, product: review-mono, lease: 42, handle: bm90LXNlY3JldC1qdXN0LWFuLWV4}

@@ -2,7 +2,7 @@ routes:
   - route: GET /v1/requests
     operationId: listRequests
     kinds: [read, MayReadRequests]
-    summary: Lists license requests, the oldest first (rule A7).
+    summary: Lists license requests, oldest first (rule A7).
     parameters: [LicenseRequestFilter, AfterNumber, Limit]
     responses:
       200: {description: A page of requests., schema: LicenseRequestList}
@@ -11,12 +11,14 @@ routes:
   - route: POST /v1/requests
     operationId: openRequest
     kinds: [write, MayOpenRequests]
-    summary: Asks the vendor for more seats, or to move seats between areas (rule A7).
-    description: The request stays open until a contract revision names it in its `answers`, or until it is rejected or withdrawn.
+    summary: Opens a license request, which asks the vendor for more licenses or to move licenses between areas.
+    description: >-
+      The request stays open until a contract revision lists it in `answers`, or until it is rejected or withdrawn
+      (rule A7).
     body: {schema: LicenseRequestOpening}
     responses:
-      200: {description: What a dry run would create., schema: LicenseRequest}
-      201: {description: The request., schema: LicenseRequest, headers: [Location]}
+      200: {description: The request that a dry run would create., schema: LicenseRequest}
+      201: {description: The new request., schema: LicenseRequest, headers: [Location]}
     problems: [contract_ambiguous, contract_not_found, request_limit_reached, request_too_large, request_too_small]
     client: OpenRequest(opening apiv1.LicenseRequestOpening)
 
@@ -45,7 +47,7 @@ parameters:
   LicenseRequestFilter:
     name: contract
     in: query
-    description: Lists the requests of this contract only.
+    description: Lists only the requests for this contract.
     schema: ContractName
   LicenseRequestID:
     name: request
@@ -60,39 +62,53 @@ schemas:
     required: [contract, seats]
     properties:
       contract: ContractName
-      area: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The area that needs the seats. Name an area or a product.", x-go-type: string}
-      product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The product of which you need more seats., x-go-type: string}
-      seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "At least 5 in an area, unless you move them."}
-      from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The area to move them from., x-go-type: string}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line.}
+      area: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string,
+        description: "The area that needs more named-user licenses. Set either `area` or `product`."}
+      product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string,
+        description: The product that needs more seats.}
+      seats:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 1000000000
+        description: >-
+          The number of licenses or seats to request. For an area, the minimum is 5 unless you are moving licenses.
+      from: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string,
+        description: The area to move the licenses from.}
+      note: {type: string, minLength: 1, maxLength: 500, description: A one-line note for the vendor.}
     example: {contract: acme-2026, area: primary, seats: 5}
 
   LicenseRequestClosing:
     required: [as]
     properties:
-      as: {type: string, enum: [rejected, withdrawn], x-go-type: string}
-      note: {type: string, minLength: 1, maxLength: 500, description: One line.}
+      as: {type: string, enum: [rejected, withdrawn], x-go-type: string,
+        description: "Whether the request is `rejected` or `withdrawn`."}
+      note: {type: string, minLength: 1, maxLength: 500, description: A one-line note that explains why.}
     example: {as: withdrawn}
 
   LicenseRequest:
+    description: A customer's request to the vendor for more licenses.
     required: [id, contract, area, seats, state, opened]
     properties:
       id: {type: integer, format: uint64, minimum: 1}
       contract: ContractName
       area: Name
-      product: {type: string, description: "The product of which seats are asked for; `area` has its name, too."}
+      product: {type: string,
+        description: "The product for which seats are requested. `area` then contains the product's name too."}
       seats: Count
-      from: {type: string, description: The area to move them from.}
+      from: {type: string, description: The area to move the licenses from.}
       note: {type: string}
       state: {type: string, enum: [open, answered, rejected, withdrawn], x-go-type: string}
       opened: {type: string, format: date-time}
       closed: {type: string, format: date-time}
-      revision: {type: integer, format: uint64, minimum: 1, description: The contract revision that answered it.}
-      answer: {type: string, description: The note with which it was closed.}
+      revision: {type: integer, format: uint64, minimum: 1,
+        description: The contract revision that fulfilled the request.}
+      answer: {type: string, description: The note that was given when the request was closed.}
     example: {id: 3, contract: acme-2026, area: primary, seats: 5, state: open, opened: "2026-09-01T08:01:00Z"}
 
   LicenseRequestList:
     required: [requests]
     properties:
       requests: {type: array, items: LicenseRequest}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}

@@ -2,8 +2,8 @@ routes:
   - route: GET /v1/settings
     operationId: getSettings
     kinds: [read, MayRead]
-    summary: Returns the replicated settings.
-    description: Their revision is only in `ETag`, so that you can send the body back with a change.
+    summary: Returns the cluster-wide settings.
+    description: The revision is only in the `ETag` header, so you can edit the body and send it back as a change.
     responses:
       200: {description: The settings., schema: Settings, headers: [ETag]}
     client: Settings()
@@ -11,7 +11,7 @@ routes:
   - route: PATCH /v1/settings
     operationId: updateSettings
     kinds: [replace, MayAdminister]
-    summary: Changes the replicated settings that you name.
+    summary: Changes one or more cluster-wide settings.
     body: {schema: SettingsChange}
     responses:
       200: {description: The settings., schema: Settings}
@@ -20,17 +20,22 @@ routes:
   - route: GET /v1/prices
     operationId: listPrices
     kinds: [read, MayRead]
-    summary: Lists what a seat of each product costs for a year.
+    summary: Lists the annual price per seat of each product.
     responses:
-      200: {description: The prices that were noted., schema: PriceList}
+      200: {description: The prices that have been set., schema: PriceList}
     client: Prices()
 
   - route: PUT /v1/prices/{product}
     operationId: putPrice
     kinds: [write, MayAdminister]
-    summary: Notes what a seat of a product costs for a year, for the amounts in reports.
+    summary: Sets the annual price per seat of a product, which reports use to calculate costs.
     parameters:
-      - {name: product, in: path, required: true, description: "The product. If it takes units, name the one that grants them.", schema: Name, example: cad}
+      - name: product
+        in: path
+        required: true
+        description: The product. If it costs units, name the product that grants the units instead.
+        schema: Name
+        example: cad
     body: {schema: PriceChange}
     responses:
       200: {description: The price., schema: Price}
@@ -42,62 +47,174 @@ schemas:
     required: [product, vendor, cents, currency]
     properties:
       product: {type: string, description: The product.}
-      vendor: {type: string, description: Its vendor.}
-      cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The price of a seat or unit for a year, in hundredths of the currency; 0 is none."}
-      currency: {type: string, description: The setting of that name.}
+      vendor: {type: string, description: "The product's vendor."}
+      cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000,
+        description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+      currency: {type: string, description: "The currency, from the `currency` setting."}
     example: {product: cad, vendor: first, cents: 420000, currency: EUR}
 
   PriceChange:
     required: [cents]
     properties:
-      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Needed if several vendors have a product of this name.}
+      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "The product's vendor. Required if several vendors have a product with this name."}
       cents: {like: Price}
     example: {cents: 420000}
 
   PriceList:
     required: [prices]
     properties:
-      prices: {type: array, items: Price, description: "At most 1,000."}
+      prices: {type: array, items: Price, description: "The prices, up to 1,000."}
     example: {prices: [{product: cad, vendor: first, cents: 420000, currency: EUR}]}
 
   Settings:
+    description: The settings that apply to the whole cluster.
     required: [request_ttl_seconds, request_limit, request_bytes, usage_hours, usage_limit, warn_percent, alarm_percent]
     properties:
-      operator_address: {type: string, description: "Address for notices that concern no contract, such as a lost node; absent: nobody gets them.",
-        flag: "address for notices that concern no contract, such as a lost node; empty: nobody", label: Address for warnings about servers}
-      warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The use of an area or pool, in percent, at which the responsible address gets a warning.",
-        flag: the cluster sends a notice when this share of an area or pool is in use, label: First warning at this percentage of use}
-      alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: The percentage at which it gets a second warning.,
-        flag: the cluster sends a second notice at this share, label: Second warning at this percentage of use}
-      offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: For how many hours an application with accounts works without the cluster (rule I7).,
-        flag: how long an application with accounts works without the cluster, label: Applications work offline for}
-      usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: For how many hours usage is kept.,
-        flag: how many hours of usage the cluster keeps, label: Usage is kept for}
-      retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "After how many days history is deleted; 36500 is never (rule R3).",
-        flag: all nodes delete history after so many days; 36500 is never, label: History is deleted after, hint: "Such as 90 days, 2 years or never. What is older is deleted at once, for good."}
-      pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "After how many days reports show pseudonyms; 0 is always (rule R5).",
-        flag: "reports show pseudonyms after so many days; 0 is always, 36500 is never", label: Reports show pseudonyms after, hint: "Such as 90 days or never. With 0 days they always do."}
-      missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target of verdicts: how many needs in a thousand may get no seat within ten minutes.",
-        flag: verdicts advise enough seats that at most so many needs in a thousand are missed, label: "Target: needs in a thousand that may be missed", hint: "A need is missed if it gets no seat within ten minutes. With 0, verdicts advise seats for everybody."}
-      job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target of verdicts: how long jobs may wait on average.",
-        flag: verdicts advise enough seats that jobs wait at most so long on average, label: "Target: how long jobs may wait on average"}
-      currency: {type: string, description: The currency of the prices., flag: "the currency of the prices, such as EUR", label: Currency of the prices}
-      usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "How many rows of usage are kept at most, one for each pool, product and hour with a change.",
-        flag: the most rows of usage that the cluster keeps, label: Most rows of usage}
-      request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: How long the outcome of a request id is remembered (rule E1).,
-        flag: how long the cluster remembers the outcome of a request, label: Requests are remembered for}
-      request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: How many outcomes are remembered at most (rule E1).,
-        flag: the most outcomes that the cluster remembers, label: Most requests that are remembered}
-      request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: How many bytes of outcomes are remembered at most (rule E1).,
-        flag: the most bytes of outcomes that the cluster remembers, label: Memory for remembered requests}
+      operator_address:
+        type: string
+        description: >-
+          The e-mail address for notifications that aren't about a contract, such as an unreachable node. By default
+          there is none, and these notifications aren't e-mailed.
+        flag: e-mail address for notifications that aren't about a contract, such as an unreachable node; empty for none
+        label: E-mail address for cluster warnings
+      warn_percent:
+        type: integer
+        format: uint64
+        minimum: 20
+        maximum: 100
+        description: >-
+          The usage of an area or pool, in percent, at which the contract's contact address gets a first warning.
+          Defaults to 80.
+        flag: send a notification when this percentage of an area or pool is in use
+        label: "First warning at this usage (%)"
+      alarm_percent:
+        type: integer
+        format: uint64
+        minimum: 20
+        maximum: 100
+        description: >-
+          The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95.
+        flag: send a second notification when this percentage is in use
+        label: "Second warning at this usage (%)"
+      offline_hours:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 8784
+        description: >-
+          How long an application with named users keeps working without reaching the cluster, in hours. Defaults to
+          168, which is 7 days (rule I7).
+        flag: how long an application with named users keeps working without reaching the cluster
+        label: Applications work offline for
+      usage_hours:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 87840
+        description: How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days.
+        flag: how long the cluster keeps hourly usage statistics
+        label: Usage is kept for
+      retention_days:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 36500
+        description: The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
+        flag: delete history on all nodes after this many days; 36500 keeps it forever
+        label: History is deleted after
+        hint: For example 90 days, 2 years or never. Older history is deleted immediately and permanently.
+      pseudonym_days:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 36500
+        x-omitempty: false
+        description: >-
+          The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500,
+          turns this off (rule R5).
+        flag: show pseudonyms in reports after this many days; 0 means always, 36500 means never
+        label: Reports show pseudonyms after
+        hint: For example 90 days or never. With 0 days, reports always show pseudonyms.
+      missed_per_thousand:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 500
+        x-omitempty: false
+        description: >-
+          The target for recommendations: how many requests per thousand may go unserved, which means that they get no
+          seat within ten minutes. Defaults to 10.
+        flag: recommend enough seats that at most this many requests per thousand go unserved
+        label: "Target: unserved requests per thousand"
+        hint: >-
+          A request is unserved if it gets no seat within ten minutes. With 0, licet recommends enough seats for
+          everybody.
+      job_wait_minutes:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 10080
+        x-omitempty: false
+        description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60."
+        flag: recommend enough seats that jobs wait at most this long on average
+        label: "Target: how long jobs may wait on average"
+      currency:
+        type: string
+        description: The currency of the prices. Defaults to EUR.
+        flag: the currency of the prices, such as EUR
+        label: Currency of the prices
+      usage_limit:
+        type: integer
+        format: uint64
+        minimum: 1000
+        maximum: 10000000
+        description: >-
+          The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in
+          which usage changed. Defaults to 250,000.
+        flag: maximum number of hourly usage records that the cluster keeps
+        label: Maximum usage records
+      request_ttl_seconds:
+        type: integer
+        format: uint64
+        minimum: 60
+        maximum: 604800
+        description: >-
+          How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults
+          to 3600 (rule E1).
+        flag: how long the cluster remembers the outcome of a request, for safe retries
+        label: Requests are remembered for
+      request_limit:
+        type: integer
+        format: uint64
+        minimum: 1000
+        maximum: 10000000
+        description: >-
+          The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
+        flag: maximum number of request outcomes that the cluster remembers
+        label: Maximum remembered requests
+      request_bytes:
+        type: integer
+        format: uint64
+        minimum: 1048576
+        maximum: 17179869184
+        description: The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
+        flag: maximum total size of the request outcomes that the cluster remembers
+        label: Memory for remembered requests
     example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
 
   SettingsChange:
     noun: true
-    description: Settings that you leave out stay as they are.
+    description: Changes to the cluster-wide settings. Omitted settings stay as they are.
     minProperties: 1
     properties:
-      operator_address: {like: Settings, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "An e-mail address; empty: nobody gets these notices.", pointer: true}
+      operator_address:
+        like: Settings
+        maxLength: 254
+        pattern: "^([^@]+@[^@]+)?$"
+        description: >-
+          The e-mail address for notifications that aren't about a contract. An empty string removes the address.
+        pointer: true
       warn_percent: {like: Settings, pointer: true}
       alarm_percent: {like: Settings, pointer: true}
       offline_hours: {like: Settings, pointer: true}

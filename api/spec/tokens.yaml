@@ -2,26 +2,32 @@ routes:
   - route: GET /v1/tokens
     operationId: listTokens
     kinds: [read, MayReadTokens]
-    summary: Lists the API tokens, by number.
+    summary: Lists API tokens, sorted by id.
     parameters:
       - AfterToken
       - Limit
       - OfCustomer
-      - {name: revoked, in: query, description: "List revoked tokens instead.", schema: {type: boolean, default: false}}
+      - name: revoked
+        in: query
+        description: Lists the revoked tokens instead.
+        schema: {type: boolean, default: false}
     responses:
       200: {description: "A page of tokens, without their secrets.", schema: TokenList}
 
   - route: POST /v1/tokens
     operationId: createToken
     kinds: [write, MayMakeTokens]
-    summary: Makes an API token.
+    summary: Creates an API token.
     description: >-
-      The cluster keeps only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get the same secret as long as the
-      cluster remembers the request. Never use that key again for another token.
+      The cluster stores only a hash of the secret. If you repeat the request with the same `Idempotency-Key`, you get
+      the same secret for as long as the cluster remembers the request. Never reuse that key for another token.
     body: {schema: TokenCreation}
     responses:
-      200: {description: "What a dry run would make, without `token`.", schema: Token}
-      201: {description: The token. Only this answer shows its secret., schema: Token, headers: [Location]}
+      200: {description: "The token that a dry run would create, without `token`.", schema: Token}
+      201:
+        description: The new token. This is the only response that contains its secret.
+        schema: Token
+        headers: [Location]
     problems: [vendor_needed, vendor_not_found, vendor_removed, instance_not_found, pool_not_found, token_expired, token_limit_reached, instance_removed,
       person_has_role, customer_limit_reached]
     client: |
@@ -31,20 +37,24 @@ routes:
   - route: POST /v1/tokens/bootstrap
     operationId: bootstrapTokens
     kinds: [write, MayAdminister]
-    summary: Makes the first operator's token, once.
+    summary: Creates the first operator token.
     description: >-
-      You need the token in a node's configuration or an operator's certificate. The request is refused once there is an operator's token that never
-      expires. From then on, there is always at least one.
+      Authenticate with the token from a node's configuration or with an operator certificate. The request is rejected
+      if the cluster already has an operator token that never expires. From then on, the cluster always keeps at least
+      one such token.
     body: {schema: TokenBootstrap}
     responses:
-      200: {description: "What a dry run would make, without `token`.", schema: Token}
-      201: {description: The token. Only this answer shows its secret., schema: Token, headers: [Location]}
+      200: {description: "The token that a dry run would create, without `token`.", schema: Token}
+      201:
+        description: The new token. This is the only response that contains its secret.
+        schema: Token
+        headers: [Location]
     problems: [already_bootstrapped, token_limit_reached]
 
   - route: GET /v1/tokens/self
     operationId: getPrincipal
     kinds: [read, MaySelf]
-    summary: Shows who you are to the cluster, and what you may do.
+    summary: Returns the caller's identity, role and scope.
     responses:
       200: {description: "Your name, role and scope.", schema: Principal}
     client: Principal()
@@ -64,8 +74,8 @@ routes:
     kinds: [write, MayMakeTokens]
     summary: Revokes a token.
     description: >-
-      A node refuses the token as soon as it learns of this, within a heartbeat if it is in touch with the leader. One operator's token that never
-      expires always stays.
+      Each node rejects the token as soon as it learns of the revocation, which takes at most one heartbeat if it is
+      connected to the leader. You can't revoke the last operator token that never expires.
     parameters: [TokenID]
     responses:
       200: {description: The token that was revoked., schema: Token}
@@ -78,10 +88,11 @@ routes:
   - route: PATCH /v1/tokens/{token}
     operationId: limitToken
     kinds: [replace, MayMakeTokens]
-    summary: Changes the pools or limits of a client's token, which keeps its secret.
+    summary: Changes the pools or limits of a client token, without changing its secret.
     description: >-
-      What the token holds beyond a new limit stays. What it took while it had no limit does not count. It can no longer renew leases in a pool
-      that it loses.
+      If the token already holds more than a new limit, those leases and tickets continue. Anything that it took while
+      it had no limit doesn't count towards the new one. If you remove a pool, the token can no longer renew its leases
+      in that pool.
     parameters: [TokenID]
     body: {schema: TokenLimits}
     responses:
@@ -94,13 +105,13 @@ parameters:
     name: token
     in: path
     required: true
-    description: The token's number.
+    description: The token's id.
     schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     example: 7
   AfterToken:
     name: after
     in: query
-    description: Lists the tokens after this number; use `next` of the previous page.
+    description: Starts the page after the token with this id. Use `next` from the previous page.
     schema: {type: integer, format: uint64, minimum: 0, maximum: 9007199254740991, default: 0}
 
 schemas:
@@ -110,7 +121,9 @@ schemas:
     enum: [operator, site-operator, auditor, instance, client, vendor]
 
   PoolEntry:
-    description: "A pool that a client may use. `*` stands for all pools, and `VENDOR:*` for all of a vendor, also those that are created later."
+    description: >-
+      A pool that a client token may use. `*` matches all pools, and `VENDOR:*` matches all pools of one vendor.
+      Wildcards also match pools that are created later.
     type: string
     minLength: 1
     maxLength: 64
@@ -118,15 +131,28 @@ schemas:
     x-go-type: string
 
   TokenLimits:
+    description: Changes to a client token. Omitted fields stay as they are.
     minProperties: 1
     properties:
-      max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit., pointer: true}
-      max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: 0 is no limit., pointer: true}
-      max_head_start: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: 0 leaves it to the pools., pointer: true}
-      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, description: The pools in place of its present ones., pointer: true}
+      max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, pointer: true,
+        description: The maximum number of concurrent leases. 0 means no limit.}
+      max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, pointer: true,
+        description: The maximum number of concurrent tickets. 0 means no limit.}
+      max_head_start:
+        type: integer
+        format: uint32
+        minimum: 0
+        maximum: 2592000
+        description: >-
+          The highest priority (`head_start`) that the token may request, in seconds. With 0, only each pool's own
+          maximum applies.
+        pointer: true
+      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, pointer: true,
+        description: The pools that the token may use. The list replaces the current one.}
     example: {max_leases: 500000}
 
   MadeToken:
+    description: A token that was created with another token.
     required: [id, name, role]
     properties:
       id: {type: integer, format: uint64, minimum: 0}
@@ -139,21 +165,68 @@ schemas:
     properties:
       name: Name
       role: AccessRole
-      expires: {type: string, format: date-time, description: "When the token expires; absent: never.", minLength: 20, maxLength: 35}
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator.}
-      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance."}
-      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, description: "For the role client, sorted."}
-      groups: {type: array, minItems: 1, maxItems: 64, items: Name, description: "For the role client: the groups that its requests are in (rule W2)."}
-      user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any."}
-      max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many leases the role client can have at a time; 0 is no limit. Absent: 250,000.", pointer: true}
-      max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "How many tickets the role client can have at a time; 0 is no limit. Absent: 25,000.", pointer: true}
-      max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8)."}
-      read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key."}
-      customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests."}
-      only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk|observe)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator."}
-      names: {type: boolean, description: It may see names in reports.}
-      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the role vendor; needed only if the cluster has several."}
-      person: {type: string, minLength: 1, maxLength: 254, description: "Gives the role to the company account with this name (`oidc.user_claim`), and makes no secret. For the roles operator, site-operator and auditor."}
+      expires: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: "When the token expires. By default, it never does."}
+      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `site-operator` role, the site that the token is limited to."}
+      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "For the `instance` role, the serial number of the instance."}
+      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry,
+        description: "For the `client` role, the pools that the token may use, sorted by name."}
+      groups: {type: array, minItems: 1, maxItems: 64, items: Name,
+        description: "For the `client` role, the groups that all of the token's requests belong to (rule W2)."}
+      user:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
+      max_leases:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 1000000000
+        description: >-
+          For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000.
+        pointer: true
+      max_tickets:
+        type: integer
+        format: uint64
+        minimum: 0
+        maximum: 1000000000
+        description: >-
+          For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000.
+        pointer: true
+      max_head_start:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 2592000
+        description: >-
+          For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies
+          even if a pool's own maximum is lower (rule Q8).
+      read_only: {type: boolean,
+        description: "For the `instance` role, prevents the token from changing anything and from reading the license key."}
+      customer: {type: string, minLength: 1, maxLength: 254,
+        description: "Limits the token to this customer's contracts, and to their instances, pools and license requests."}
+      only:
+        type: string
+        minLength: 1
+        maxLength: 9
+        pattern: "^(reports|help-desk|observe)$"
+        description: >-
+          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an
+          operator.
+      names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
+      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
+      person:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret.
+          This works for the `operator`, `site-operator` and `auditor` roles.
     example: {name: render-farm, role: client, pools: [design], expires: "2027-01-01T00:00:00Z"}
 
   TokenBootstrap:
@@ -162,60 +235,140 @@ schemas:
     example: {name: first}
 
   Token:
+    description: An API token.
     required: [id, name, role, created, state]
     properties:
-      id: {type: integer, format: uint64, minimum: 1, description: The number is never used again.}
+      id: {type: integer, format: uint64, minimum: 1, description: "The token's id, which is never reused."}
       name: Name
       role: AccessRole
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator.}
-      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance."}
-      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, description: "For the role client, sorted."}
-      groups: {type: array, minItems: 1, maxItems: 64, items: Name, description: "For the role client: the groups that its requests are in (rule W2)."}
-      user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any."}
+      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `site-operator` role, the site that the token is limited to."}
+      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "For the `instance` role, the serial number of the instance."}
+      pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry,
+        description: "For the `client` role, the pools that the token may use, sorted by name."}
+      groups: {type: array, minItems: 1, maxItems: 64, items: Name,
+        description: "For the `client` role, the groups that all of the token's requests belong to (rule W2)."}
+      user:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
       created: {type: string, format: date-time}
-      expires: {type: string, format: date-time, description: "When the token expires; absent: never."}
-      used: {type: string, format: date-time, description: "When it was last used, to about an hour; absent: never."}
-      state: {type: string, enum: [active, expired], description: "Expired tokens are refused, and stay listed until you revoke them."}
-      token: {type: string, description: "The secret, only in the answer to its creation."}
-      max_leases: {type: integer, format: uint64, minimum: 1, description: "How many leases a client can have with it at a time, including lingering ones; absent: no limit."}
-      max_tickets: {type: integer, format: uint64, minimum: 1, description: "How many tickets a client can have with it at a time, including those with an offer; absent: no limit."}
-      leases: {type: integer, format: uint64, minimum: 0, description: Leases taken with it that have not ended. Only for tokens with a limit.}
-      tickets: {type: integer, format: uint64, minimum: 0, description: Tickets taken with it that are not gone. Only for tokens with a limit.}
-      max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the role client: the seconds of `head_start` that it may claim, even if a pool allows less (rule Q8)."}
-      read_only: {type: boolean, description: "For the role instance: it changes nothing, and can't read the license key."}
-      customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests."}
-      only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk|observe)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator."}
-      names: {type: boolean, description: It may see names in reports.}
-      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the role vendor; needed only if the cluster has several."}
-      maker: {type: string, description: "The actor who made it."}
-      revoked: {type: string, format: date-time, description: "When it was revoked."}
-      made: {type: array, items: MadeToken, description: "In the answer to a revocation: the tokens in force that it made, also through other tokens."}
+      expires: {type: string, format: date-time, description: When the token expires. Omitted if it never does.}
+      used: {type: string, format: date-time,
+        description: "When the token was last used, accurate to about an hour. Omitted if it has never been used."}
+      state:
+        type: string
+        enum: [active, expired]
+        description: >-
+          Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke
+          them.
+      token: {type: string, description: The secret. Only returned when the token is created.}
+      max_leases: {type: integer, format: uint64, minimum: 1,
+        description: "The maximum number of concurrent leases, including lingering ones. Omitted if there is no limit."}
+      max_tickets:
+        type: integer
+        format: uint64
+        minimum: 1
+        description: >-
+          The maximum number of concurrent tickets, including those with an offer. Omitted if there is no limit.
+      leases: {type: integer, format: uint64, minimum: 0,
+        description: The number of current leases that were checked out with the token. Only set for tokens with a limit.}
+      tickets: {type: integer, format: uint64, minimum: 0,
+        description: The number of current tickets that were created with the token. Only set for tokens with a limit.}
+      max_head_start:
+        type: integer
+        format: uint32
+        minimum: 1
+        maximum: 2592000
+        description: >-
+          For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies
+          even if a pool's own maximum is lower (rule Q8).
+      read_only: {type: boolean,
+        description: "For the `instance` role, prevents the token from changing anything and from reading the license key."}
+      customer: {type: string, minLength: 1, maxLength: 254,
+        description: "Limits the token to this customer's contracts, and to their instances, pools and license requests."}
+      only:
+        type: string
+        minLength: 1
+        maxLength: 9
+        pattern: "^(reports|help-desk|observe)$"
+        description: >-
+          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an
+          operator.
+      names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
+      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
+      maker: {type: string, description: "Who created the token, by their name in the audit trail."}
+      revoked: {type: string, format: date-time, description: When the token was revoked.}
+      made:
+        type: array
+        items: MadeToken
+        description: >-
+          The active tokens that were created with this token, directly or through other tokens. Only set in the
+          response to a revocation.
       revision: Revision
-      person: {type: string, description: "Whose company account has the role. Such a token has no secret."}
+      person: {type: string, description: The company account that the role is assigned to. Such a token has no secret.}
     example: {id: 7, name: render-farm, role: client, pools: [design], created: "2026-09-01T09:00:00Z", expires: "2027-01-01T00:00:00Z", state: active}
 
   TokenList:
     required: [tokens]
     properties:
       tokens: {type: array, items: Token}
-      next: {type: integer, format: uint64, minimum: 1, description: The `after` of the next page; absent on the last one.}
+      next: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `after` for the next page. Omitted on the last page."}
 
   Principal:
+    description: The caller's identity, role and scope.
     required: [kind, actor, role]
     properties:
-      kind: {type: string, enum: [file, token, certificate, oidc], description: "How you proved who you are: with a token in the node's configuration, an API token, a certificate or an OpenID Connect token."}
+      kind:
+        type: string
+        enum: [file, token, certificate, oidc]
+        description: >-
+          How you authenticated: with a token from the node's configuration (`file`), an API token (`token`), a client
+          certificate (`certificate`) or an OpenID Connect token (`oidc`).
       actor: {type: string, description: Your name in the audit trail.}
-      role: {type: string, description: "The role; `root` for the operator's token of the node's configuration, which may do everything."}
-      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: For the role site-operator.}
-      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The instance's serial number, for the role instance."}
-      pools: {type: array, minItems: 1, maxItems: 64, items: Name, description: "For the role client, sorted. In place of a wildcard it has the first 64 pools that it covers now."}
-      user: {type: string, minLength: 1, maxLength: 254, description: "The only user that a client can name; absent: any."}
-      person: {type: string, description: "The name under which you have seats; absent: you are no person."}
-      issuer: {type: string, description: "The OpenID Connect issuer, for the kind oidc."}
-      subject: {type: string, description: "The user's id at the issuer (sub), for the kind oidc."}
+      role:
+        type: string
+        description: >-
+          Your role. The operator token from the node's configuration has the role `root`, which may do everything.
+      site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `site-operator` role, the site that the token is limited to."}
+      instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "For the `instance` role, the serial number of the instance."}
+      pools:
+        type: array
+        minItems: 1
+        maxItems: 64
+        items: Name
+        description: >-
+          For the `client` role, the pools that you may use, sorted by name. A wildcard is expanded to the first 64
+          pools that it currently matches.
+      user:
+        type: string
+        minLength: 1
+        maxLength: 254
+        description: >-
+          For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
+      person: {type: string,
+        description: "The user name under which you hold seats. Omitted if your credentials don't identify a person."}
+      issuer: {type: string, description: "For OpenID Connect, the issuer URL of the identity provider."}
+      subject: {type: string, description: "For OpenID Connect, your id at the identity provider (the `sub` claim)."}
       token: Token
-      customer: {type: string, minLength: 1, maxLength: 254, description: "Only the contracts of this customer, with their instances, pools and requests."}
-      only: {type: string, minLength: 1, maxLength: 9, pattern: "^(reports|help-desk|observe)$", description: "The one task that is left of the role: reports for an auditor, help-desk for a site-operator, observe for an operator."}
-      names: {type: boolean, description: It may see names in reports.}
-      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the role vendor; needed only if the cluster has several."}
+      customer: {type: string, minLength: 1, maxLength: 254,
+        description: "Limits the token to this customer's contracts, and to their instances, pools and license requests."}
+      only:
+        type: string
+        minLength: 1
+        maxLength: 9
+        pattern: "^(reports|help-desk|observe)$"
+        description: >-
+          Limits the role to one task: `reports` for an auditor, `help-desk` for a site operator, or `observe` for an
+          operator.
+      names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
+      vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
     example: {kind: token, actor: token-7, role: client, pools: [design]}

@@ -3,7 +3,7 @@ routes:
     operationId: listVendors
     kinds: [read, MayReadVendorKeys]
     summary: Lists the vendors, including removed ones.
-    description: The role vendor sees only itself.
+    description: A caller with the `vendor` role sees only its own vendor.
     responses:
       200: {description: The vendors., schema: VendorList}
     client: Vendors()
@@ -11,10 +11,10 @@ routes:
   - route: POST /v1/vendors
     operationId: admitVendor
     kinds: [write, MayAdminister]
-    summary: Admits a vendor (rule V1).
+    summary: Adds a vendor with its public keys (rule V1).
     description: >-
-      From then on only the vendor changes its keys. Admitting it again changes nothing. A removed vendor comes back with the keys and contracts
-      that it had.
+      From then on, only the vendor can change its keys. Adding the same vendor again changes nothing. If you add a
+      vendor that was removed, its keys and contracts are restored.
     body: {schema: VendorAdmission}
     responses:
       200: {description: The vendor., schema: Vendor}
@@ -23,7 +23,7 @@ routes:
   - route: PATCH /v1/vendors/{vendor}
     operationId: renameVendor
     kinds: [replace, MayAdminister]
-    summary: Gives the cluster's first vendor a name.
+    summary: Gives a name to the cluster's unnamed first vendor.
     description: The name `first` keeps working.
     parameters: [VendorName]
     body: {schema: VendorRenaming}
@@ -34,10 +34,10 @@ routes:
   - route: DELETE /v1/vendors/{vendor}
     operationId: removeVendor
     kinds: [write, MayAdminister]
-    summary: Parts with a vendor that has no pools and instances (rule V3).
+    summary: Removes a vendor that has no pools or instances (rule V3).
     description: >-
-      Its tokens are revoked, and its license requests and shares are deleted. Its contracts leave all lists; only their pages of usage can still
-      be read.
+      The vendor's tokens are revoked, and its license requests and site quotas are deleted. Its contracts disappear
+      from all lists, but you can still read their signed usage reports.
     parameters: [VendorName]
     responses:
       200: {description: The vendor., schema: Vendor}
@@ -55,7 +55,9 @@ parameters:
 
 schemas:
   ContractName:
-    description: A contract's id, or VENDOR:ID. You need the vendor only if several use the id. `own:POOL` stands for a pool's own seats (rule V4).
+    description: >-
+      A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the
+      resource pool POOL (rule V4).
     type: string
     minLength: 1
     maxLength: 64
@@ -66,7 +68,8 @@ schemas:
     required: [name, keys]
     properties:
       name: Name
-      keys: {type: string, minLength: 1, maxLength: 16384, description: "Up to 16 public keys as PEM, the most senior first."}
+      keys: {type: string, minLength: 1, maxLength: 16384,
+        description: "Up to 16 public keys in PEM format, highest rank first. A key can revoke the keys that follow it."}
     example: {name: north, keys: "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n-----END PUBLIC KEY-----\n"}
 
   VendorRenaming:
@@ -79,15 +82,23 @@ schemas:
     required: [name, keys]
     properties:
       name: Name
-      keys: {type: array, items: KeyID, description: "Its keys in force, the most senior first."}
-      admitted: {type: string, format: date-time, description: Absent if the cluster has had the vendor from the start.}
-      removed: {type: string, format: date-time, description: Absent unless it is removed.}
-      contracts: {type: integer, format: uint64, minimum: 0, description: "In the answer to a change: how many contracts left or came back with it."}
-      tokens: {type: integer, format: uint64, minimum: 0, description: "In the answer to a removal: how many tokens were revoked."}
+      keys: {type: array, items: KeyID, description: "The ids of the vendor's active keys, highest rank first."}
+      admitted: {type: string, format: date-time,
+        description: When the vendor was added. Omitted if the cluster was created with this vendor.}
+      removed: {type: string, format: date-time, description: "When the vendor was removed, if it was."}
+      contracts:
+        type: integer
+        format: uint64
+        minimum: 0
+        description: >-
+          The number of contracts that were removed or restored with the vendor. Only set in responses to writes.
+      tokens: {type: integer, format: uint64, minimum: 0,
+        description: The number of tokens that were revoked. Only set in the response to a removal.}
       revision: Revision
     example: {name: north, keys: [9f86d081884c7d65], admitted: "2026-09-01T08:00:00Z"}
 
   VendorList:
     required: [vendors]
     properties:
-      vendors: {type: array, items: Vendor, description: "The first vendor, and then the others by name."}
+      vendors: {type: array, items: Vendor,
+        description: "The cluster's first vendor, followed by the others sorted by name."}
