@@ -14,15 +14,16 @@ import (
 // accessTime is how long a read waits for its audit row to be written.
 const accessTime = 2 * time.Second
 
-// noteAccess writes an audit row about a read (rule R2). If that fails, the read goes ahead anyway,
-// because a backup is needed most when nothing can be written. No row is written until the cluster
-// has adopted the rule, so that an upgrade can still be rolled back.
+// noteAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
+// because a backup is needed most when nothing can be written. No entry is written until the upgrade
+// is finalised, so that an upgrade can still be rolled back.
 func (s *service) noteAccess(c *call, what, of string) {
 	if s.Node.View().Rules() < fsm.RulesOfPrivacy {
 		return
 	}
 	if err := s.writeAccess(c, what, of); err != nil {
-		s.Log.Warn("a read has no row in the audit trail", "what", what, "of", of, "actor", c.actor, "reason", err)
+		s.Log.Warn("failed to record a read in the audit trail",
+			"what", what, "of", of, "actor", c.actor, "reason", err)
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *service) listAccounts(c *call) (*answer, error) {
 	days := uint32(c.query.number("dormant_days", 1, fsm.MaxDormantDays, 0)) //nolint:gosec // G115: it was held to its bounds when it was read
 	area := c.query.name("waiting_in", signed.CheckName)
 	if area != "" && after != "" {
-		c.query.fault("after", "after: the list of those who wait has one page")
+		c.query.fault("after", "after: it can't be combined with waiting_in, whose result is a single page")
 	}
 	v, err := s.view(c)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s *service) changeAccount(c *call) (*answer, error) {
 	body := new(fsmpb.Body)
 	switch asked := slices.DeleteFunc([]string{"state", "area", "name", "exempt"}, func(field string) bool { return !c.form.has(field) }); {
 	case len(asked) != 1:
-		c.form.fault("body", "one of state, area, name and exempt is needed")
+		c.form.fault("body", "set exactly one of state, area, name and exempt")
 	case asked[0] == "exempt":
 		body.Kind = &fsmpb.Body_ExemptAccount{ExemptAccount: &fsmpb.ExemptAccount{
 			Serial: n, Name: name, Exempt: c.form.flag("exempt"), UntilMs: c.form.endMillis("exempt_until"),

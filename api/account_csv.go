@@ -28,7 +28,7 @@ func (s *service) listOptions(c *call, serial uint64) (accountlist.Options, erro
 	column := func(option accountlist.Option) string {
 		return c.query.name(string(option), func(field, text string) error {
 			if text == "" || len(text) > maxColumnOption {
-				return fmt.Errorf("%s: %d bytes are not between 1 and %d", field, len(text), maxColumnOption)
+				return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(text), maxColumnOption)
 			}
 			return nil
 		})

@@ -148,7 +148,7 @@ func (s *service) dropLists(c *call, serial uint64, lists ...string) {
 func checkAreas(field, text string) error {
 	areas := strings.Split(text, ",")
 	if len(areas) > signed.MaxAreas {
-		return fmt.Errorf("%s: %d exceed the limit of %d", field, len(areas), signed.MaxAreas)
+		return fmt.Errorf("%s: %d entries exceed the limit of %d", field, len(areas), signed.MaxAreas)
 	}
 	for _, area := range areas {
 		if err := signed.CheckName(field, area); err != nil {
@@ -229,7 +229,7 @@ func stagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	sum := c.form.text("sha256", 64)
 	staged.Sha256, err = hex.DecodeString(sum)
 	if err != nil || len(sum) != 64 || strings.ToLower(sum) != sum {
-		c.form.fault("sha256", "sha256: %.70q is not 64 digits of hex in lower case", sum)
+		c.form.fault("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
 	}
 	return n, staged, c.form.done()
 }
@@ -240,7 +240,7 @@ func (f *form) accountList(staged bool, least int) []*fsmpb.ListedAccount {
 	value, _ := f.take("accounts")
 	items, isList := value.([]any)
 	if !isList || len(items) < least || len(items) > fsm.MaxInline {
-		f.fault("accounts", "accounts: %d to %d are needed, as a list", least, fsm.MaxInline)
+		f.fault("accounts", "accounts: it must be a list of %d to %d users", least, fsm.MaxInline)
 		return nil
 	}
 	list := make([]*fsmpb.ListedAccount, 0, len(items))

@@ -112,13 +112,14 @@ func (s *service) waitsFor(c *call, o *fsmpb.Outcome, out *apiv1.LeaseEnded) {
 	out.WaitsFor, out.EndsBy = siteOf(a), untilOf(a)
 }
 
-// withWaiting adds to the refusal for an ended lease which site its seats wait for, if any.
+// withWaiting adds the isolated site that still holds an ended lease's seats to the error, if there is one.
 func withWaiting(p *problem, lease uint64, a *fsmpb.AnchorStatus) *problem {
 	if a == nil {
 		return p
 	}
 	until := untilOf(a).Format(time.RFC3339)
-	p.detail = fmt.Sprintf("Lease %d was revoked. It ends when %s is back, at %s at the latest.", lease, siteOf(a), until)
+	p.detail = fmt.Sprintf("Lease %d was revoked. It will end when %s is reachable again, or at %s at the latest.",
+		lease, siteOf(a), until)
 	return p.with("waits_for", apiv1.Text(siteOf(a))).with("ends_by", apiv1.Text(until))
 }
 
@@ -161,7 +162,9 @@ func (s *service) declareDark(c *call) (*answer, error) {
 	}
 	for _, anchor := range s.Node.View().DarkAnchors(site) {
 		if _, node, _ := fsm.SplitAnchor(anchor); s.Node.AnchorAnswers(c.ctx, anchor) {
-			return nil, problemf(apiv1.CodeSiteAnswers, "Site %s is not dark: its node %s answers, and programs may be running there.", site, node)
+			return nil, problemf(apiv1.CodeSiteAnswers,
+				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
+				site, node)
 		}
 	}
 	o, err := s.decide(c, &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}})

@@ -267,7 +267,7 @@ func (s *service) listAudit(c *call) (*answer, error) {
 	from := c.query.moment("from", time.Time{})
 	forward := c.query.values.Has("after") || !from.IsZero()
 	if forward && c.query.values.Has("before") {
-		c.query.fault("before", "before: it does not go together with after or from")
+		c.query.fault("before", "before: it can't be combined with after or from")
 	}
 	scan := &auditScan{
 		limit:  c.query.limit(),
@@ -349,7 +349,7 @@ func (s *auditScan) page(chain string) (*answer, error) {
 
 func checkWord(field, text string) error {
 	if text == "" || len(text) > 64 || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != "" || text[0] == '_' {
-		return fmt.Errorf("%s: it is not 1 to 64 of a-z and _", field)
+		return fmt.Errorf("%s: it must be 1 to 64 lower-case letters or underscores, starting with a letter", field)
 	}
 	return nil
 }
@@ -387,19 +387,24 @@ func (s *service) getAuditRow(c *call) (*answer, error) {
 	}
 	last, _, _ := v.Chain()
 	if seq > last {
-		return nil, problemf(apiv1.CodeAuditRowNotFound, "There is no row %d; the newest is %d.", seq, last).with("last", apiv1.Number(int64(last))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
+		return nil, problemf(apiv1.CodeAuditRowNotFound, "There is no audit entry %d; the newest is %d.", seq, last).
+			with("last", apiv1.Number(int64(last))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
 	}
 	rows, err := s.Node.Trail(c.ctx, v, seq-1, 1)
 	if err != nil {
 		return nil, err
 	}
 	if len(rows) > 0 && rows[0].Seq != seq && rows[0].First() <= seq {
-		p := problemf(apiv1.CodeAuditRowNotFound, "Node %s has folded row %d: it was a renewal, a kept ticket or a repeated refusal.", s.Node.ID(), seq)
-		p.next = "Look for the checkout, or for the first and the last of the refusals: those rows stay."
+		p := problemf(apiv1.CodeAuditRowNotFound,
+			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
+			s.Node.ID(), seq)
+		p.next = "Look for the checkout, or for the first and the last of the denials. Those entries are kept."
 		return nil, p
 	}
 	if len(rows) == 0 || rows[0].Seq != seq {
-		return nil, problemf(apiv1.CodeAuditRowNotFound, "Node %s no longer has row %d: the state has rows from %d on, and the files of this node don't have it.", s.Node.ID(), seq, v.OldestWrite())
+		return nil, problemf(apiv1.CodeAuditRowNotFound,
+			"Node %s no longer has audit entry %d. The replicated state starts at entry %d, "+
+				"and this node's audit files don't have the one that you requested.", s.Node.ID(), seq, v.OldestWrite())
 	}
 	s.noteRows(c, false)
 	row, err := auditRowOf(rows[0], v)

@@ -71,7 +71,7 @@ func TestAuditOfFoldedRows(t *testing.T) {
 	if list := f.audit("?before=9&limit=1"); seqs(list) != "6" || len(list.Missing) > 0 {
 		t.Errorf("before a folded row: %+v", list)
 	}
-	if p := f.get("/v1/audit/8").refused(apiv1.CodeAuditRowNotFound); !strings.Contains(p.Detail, "has folded row 8") {
+	if p := f.get("/v1/audit/8").refused(apiv1.CodeAuditRowNotFound); !strings.Contains(p.Detail, "has compacted audit entry 8") {
 		t.Error(p.Detail)
 	}
 }

@@ -83,7 +83,7 @@ func (s *service) identify(c *call) (fsm.Principal, error) {
 	}
 	scheme, token, _ := strings.Cut(presented[0], " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" {
-		return fsm.Principal{}, unauthorized(challengeNone, "The Authorization header holds no bearer token.")
+		return fsm.Principal{}, unauthorized(challengeNone, "The Authorization header doesn't contain a bearer token.")
 	}
 	if id, secret, ok := connection.ParseToken(token); ok {
 		return s.byToken(c, id, secret)
@@ -172,7 +172,7 @@ func (s *service) byFile(token string) (fsm.Principal, error) {
 		}
 	}
 	if found < 0 {
-		return fsm.Principal{}, unauthorized(challengeInvalid, "The bearer token is not one that this node knows.")
+		return fsm.Principal{}, unauthorized(challengeInvalid, "This node doesn't recognise the bearer token.")
 	}
 	return tokens[found].Principal, nil
 }
@@ -210,10 +210,12 @@ func (s *service) byToken(c *call, id uint64, secret []byte) (fsm.Principal, err
 	}
 	switch {
 	case subtle.ConstantTimeCompare(hash[:], known[:]) != 1:
-		return fsm.Principal{}, unauthorized(challengeInvalid, "The bearer token is not one that this cluster knows; it may have been revoked.")
+		return fsm.Principal{}, unauthorized(challengeInvalid,
+			"This cluster doesn't recognise the bearer token; it may have been revoked.")
 	case token.Expired(s.Node.Wall().UnixMilli()):
-		p := unauthorized(challengeInvalid, "Token %d (%s) ended at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339))
-		p.next = "Ask an operator for another one: `licet token create`."
+		p := unauthorized(challengeInvalid,
+			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339))
+		p.next = "Ask an operator to create a new token with `licet token create`."
 		return fsm.Principal{}, p
 	}
 	s.uses.note(s, token)
@@ -233,9 +235,11 @@ func (s *service) byCertificate(r *http.Request) (fsm.Principal, error) {
 		case err == nil:
 			return p, nil
 		case !errors.Is(err, ErrNoRole):
-			return fsm.Principal{}, unauthorized(challengeNone, "The certificate does not say who asks: %s.", err)
+			return fsm.Principal{}, unauthorized(challengeNone,
+				"The client certificate doesn't identify the caller: %s.", err)
 		}
-		return fsm.Principal{}, unauthorized(challengeNone, "The request has no Authorization header with a bearer token, and the certificate no role.")
+		return fsm.Principal{}, unauthorized(challengeNone,
+			"The request has no Authorization header with a bearer token, and the client certificate has no role.")
 	}
 	return fsm.Principal{}, unauthorized(challengeNone, "The request has no Authorization header with a bearer token.")
 }
@@ -293,7 +297,7 @@ func (s *service) authorise(c *call, rt *route) error {
 func (c *call) readCustomer() error {
 	own := c.principal.Scope.Customer
 	if c.customer = cmp.Or(c.query.name("customer", fsm.CheckLine), own); own != "" && c.customer != own {
-		return forbidden(c.principal, "it is for another customer")
+		return forbidden(c.principal, "the request is for a different customer")
 	}
 	return c.query.done()
 }
@@ -303,7 +307,7 @@ func (c *call) reached(v *fsm.View) error {
 	if c.reach == nil || v.MayReach(c.principal, *c.reach) {
 		return nil
 	}
-	return forbidden(c.principal, "that is outside its scope")
+	return forbidden(c.principal, "the object is outside the caller's scope")
 }
 
 // judge checks that the caller may propose the command. If the command refers to something that
@@ -329,7 +333,8 @@ func (s *service) judgeHere(c *call, body *fsmpb.Body) error {
 func forbidden(p fsm.Principal, reason string) *problem {
 	out := refusal(fsm.Forbid(p, reason))
 	if out.challenge = challengeScope; p.Scope.Customer != "" {
-		out.next = "Check the name or number: what doesn't exist looks the same as what is another customer's. `licet token self` says what this token may do."
+		out.next = "Check the name or number: you get the same error whether the object doesn't exist or belongs to " +
+			"another customer. Run `licet token self` to see what this token may do."
 	}
 	return out
 }

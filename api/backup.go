@@ -42,8 +42,9 @@ func (s *service) getBackup(c *call) (*answer, error) {
 	select {
 	case s.backups <- struct{}{}:
 	default:
-		p := problemf(apiv1.CodeOverloaded, "%d backups of this node are being written, which is the maximum.", maxBackups)
-		p.next, p.retryAfter = "Try again when they are done, or through another node.", 10*time.Second
+		p := problemf(apiv1.CodeOverloaded,
+			"This node is already writing %d backups, which is the maximum.", maxBackups)
+		p.next, p.retryAfter = "Try again when they have finished, or use another node.", 10*time.Second
 		return nil, p
 	}
 	s.noteAccess(c, fsm.AccessBackup, s.Node.ID())
@@ -73,13 +74,16 @@ func (s *service) restoreBackup(c *call) (*answer, error) {
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, problemf(apiv1.CodeBodyTooLarge, "The backup is longer than %d bytes.", s.MaxBackup).with("limit", apiv1.Number(s.MaxBackup))
+		return nil, problemf(apiv1.CodeBodyTooLarge,
+			"The backup is larger than the limit of %d bytes.", s.MaxBackup).with("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.broken:
-		p := problemf(apiv1.CodeBadRequest, "The backup ended early, after %d bytes.", body.bytes)
+		p := problemf(apiv1.CodeBadRequest, "The upload of the backup was interrupted after %d bytes.", body.bytes)
 		p.cause = err
 		return nil, p
 	case err != nil:
-		return nil, asUnknownOutcome(err, "Send the same request again with the same Idempotency-Key, or look with `licet audit list --kind restore_backup` whether the backup was restored.")
+		return nil, asUnknownOutcome(err,
+			"Send the same request again with the same Idempotency-Key, or run "+
+				"`licet audit list --kind restore_backup` to see whether the backup was restored.")
 	}
 	return ok(restored), nil
 }

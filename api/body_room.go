@@ -22,8 +22,10 @@ func (s *service) takeRoom(c *call, size int) error {
 	}
 	room := int64(min(size, bodyRoom))
 	if s.bodies.Acquire(c.ctx, room) != nil {
-		p := problemf(apiv1.CodeOverloaded, "Node %s is working on %d MiB of long requests, which is the maximum; nothing was done.", s.Node.ID(), bodyRoom>>20)
-		p.next, p.retryAfter = "Try again in a moment, or through another node.", time.Second
+		p := problemf(apiv1.CodeOverloaded,
+			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
+			s.Node.ID(), bodyRoom>>20)
+		p.next, p.retryAfter = "Try again in a moment, or use another node.", time.Second
 		return p
 	}
 	c.room = room

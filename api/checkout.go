@@ -77,11 +77,11 @@ var laterFields = []struct {
 	in        func(*fsmpb.Checkout) bool
 }{
 	{"a cost centre", "cost centres", fsm.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
-	{"naming a seat", "requests for a certain seat", fsm.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
-	{"naming the job", "the names of jobs", fsm.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
+	{"a resource name", "requests for a specific resource", fsm.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
+	{"a job name", "job names", fsm.OwnSeatsHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", fsm.TicketsHaveHeadStarts, isSet((*fsmpb.Checkout).GetHeadStart)},
-	{"naming a lease to replace", "checkouts that replace a lease", fsm.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
-	{"a fingerprint", "borrows that are locked or moved", fsm.BorrowsHaveLocks, namesMachine},
+	{"a lease to replace", "checkouts that replace a lease", fsm.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces)},
+	{"a fingerprint", "locking or moving borrowed seats", fsm.BorrowsHaveLocks, namesMachine},
 }
 
 func namesMachine(ask *fsmpb.Checkout) bool {
@@ -96,7 +96,7 @@ func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool
 	return func(ask *fsmpb.Checkout) bool { return get(ask) != unset }
 }
 
-// checkAdopted refuses laterFields until the cluster has adopted the rules for them. Older versions
+// checkAdopted rejects laterFields until the upgrade that added them is finalised. Older versions
 // can't read one, so it would stop a non-voter and prevent a rollback.
 func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
 	for _, x := range laterFields {
@@ -107,8 +107,10 @@ func (s *service) checkAdopted(c *call, asks ...*fsmpb.Checkout) error {
 		case err != nil:
 			return err
 		case !adopted:
-			p := problemf(apiv1.CodeUnsupported, "The cluster takes %s once it has adopted this version's rules, a day after the last node's upgrade. Nothing was done.", x.many)
-			p.next = "Until then, ask without " + x.one + "."
+			p := problemf(apiv1.CodeUnsupported,
+				"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
+					"upgraded. Nothing was changed.", x.many)
+			p.next = "Until then, send the request without " + x.one + "."
 			return p
 		}
 	}
@@ -125,15 +127,17 @@ func (s *service) adopted(c *call, change fsm.RuleChange) (bool, error) {
 	return err == nil && v.Follows(change), err
 }
 
-// addSeatValues gives a lease that was granted at an index the values of its own seats (rule V6).
-// They are no part of the outcome, which the state remembers. The lease may be nil.
+// addSeatValues gives a lease that was granted at an index the values of its shared resources (rule V6).
+// They are not part of the outcome, which the state remembers. The lease may be nil.
 func (s *service) addSeatValues(c *call, index uint64, lease *apiv1.Lease) error {
 	if lease == nil || lease.OwnSeats == nil || c.dryRun {
 		return nil
 	}
 	v, _, err := s.Node.Read(c.ctx, Read{Stale: true, MinIndex: index})
 	if err != nil {
-		p := problemf(apiv1.CodeOutcomeUnknown, "The request was carried out at index %d, but this node doesn't know the values of its seats yet.", index)
+		p := problemf(apiv1.CodeOutcomeUnknown,
+			"The request was applied at index %d, but this node doesn't know the values of the granted resources yet.",
+			index)
 		p.cause = err
 		return p
 	}
@@ -198,7 +202,7 @@ func (s *service) granted(c *call, cluster string, sent sentNames, handle string
 		}
 		done.Ticket = &ticket
 	default:
-		return done, fmt.Errorf("the checkout decided at index %d came to %T", o.GetIndex(), x)
+		return done, fmt.Errorf("the checkout at index %d has an unexpected result of type %T", o.GetIndex(), x)
 	}
 	return done, nil
 }
@@ -206,7 +210,8 @@ func (s *service) granted(c *call, cluster string, sent sentNames, handle string
 // unsigned returns the problem for a borrow that was granted but could not be signed. The write
 // succeeded, so it reports an unknown outcome instead of a failure. A retry returns the token.
 func unsigned(o *fsmpb.Outcome, lease uint64, err error) error {
-	p := problemf(apiv1.CodeOutcomeUnknown, "The request was carried out at index %d, but the token of lease %d was not signed.", o.GetIndex(), lease)
+	p := problemf(apiv1.CodeOutcomeUnknown,
+		"The request was applied at index %d, but the token of lease %d could not be signed.", o.GetIndex(), lease)
 	p.cause = fmt.Errorf("sign the borrow of lease %d: %w", lease, err)
 	return p
 }
@@ -301,7 +306,8 @@ func (s *service) bulk(c *call) (*answer, error) {
 	}
 	outcomes := o.GetBulk().GetOutcomes()
 	if len(outcomes) != len(b.items) {
-		return nil, fmt.Errorf("%d items came to %d outcomes at index %d", len(b.items), len(outcomes), o.Index)
+		return nil, fmt.Errorf("a bulk request of %d items has %d outcomes at index %d",
+			len(b.items), len(outcomes), o.Index)
 	}
 	done := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
 	for i, each := range outcomes {
@@ -334,7 +340,7 @@ func (f *form) bulk() *bulkItems {
 		})
 	})
 	if len(b.items) == 0 && len(f.faults) == 0 {
-		f.fault("items", "items: at least one is needed")
+		f.fault("items", "items: at least one item is required")
 	}
 	return b
 }
@@ -354,7 +360,7 @@ func (f *form) bulkItem() (item *fsmpb.Body, ask *fsmpb.Checkout) {
 		item.Kind = &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Holder: inner.holder(), Lease: inner.must("lease", maxSerial)}}
 	})
 	if len(f.fields) != 1 {
-		f.fault("items", "it has %d fields instead of one of checkout, renew and check_in", len(f.fields))
+		f.fault("items", "it has %d fields, but must have exactly one of checkout, renew and check_in", len(f.fields))
 	}
 	return item, ask
 }
@@ -375,7 +381,7 @@ func (s *service) bulkResult(c *call, cluster string, b *bulkItems, i int, o *fs
 	case *fsmpb.Outcome_LeaseEnded:
 		r.Returned = &apiv1.LeaseEnded{Lease: x.LeaseEnded.Lease, Already: x.LeaseEnded.Already, Kept: x.LeaseEnded.Kept}
 	default:
-		err = errors.New("an item of a bulk came to nothing that is known")
+		err = errors.New("an item of a bulk request has a result of an unknown type")
 	}
 	return r, err
 }

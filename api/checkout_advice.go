@@ -14,7 +14,7 @@ func (s *service) withQueueAdvice(err error) error {
 	}
 	pool := p.facts["pool"].String()
 	if !s.Node.View().QueueHasRoom(pool) {
-		p.next = "Try again later, because the pool has no queue with room to wait in. " +
+		p.next = "Try again later, because the pool has no queue or its queue is full. " +
 			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`."
 	}
 	return err

@@ -53,8 +53,8 @@ func (s *service) leaveChoice(c *call, asks ...*fsmpb.Checkout) error {
 	return nil
 }
 
-// viewForChoice returns a view that knows the vendor, if the cluster does. It refuses until the
-// cluster has adopted the rules for a choice: adopting them here would let any client prevent a
+// viewForChoice returns a view that knows the vendor, if the cluster does. It fails until the
+// upgrade that added pool selection is finalised: finalising it here would let any client prevent a
 // rollback.
 func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	v := s.Node.View()
@@ -66,7 +66,9 @@ func (s *service) viewForChoice(c *call, vendor string) (*fsm.View, error) {
 	if err != nil || v.Follows(fsm.LicetChoosesPools) {
 		return v, err
 	}
-	p := problemf(apiv1.CodeUnsupported, "The cluster chooses pools once it has adopted this version's rules, a day after the last node's upgrade. Nothing was done.")
+	p := problemf(apiv1.CodeUnsupported,
+		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+
+			"upgraded. Nothing was changed.")
 	p.next = "Until then, name the pool."
 	return nil, p
 }

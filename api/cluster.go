@@ -19,12 +19,13 @@ const maxNodeID = 63
 // hyphen.
 func checkNodeID(field, id string) error {
 	if id == "" || len(id) > maxNodeID {
-		return fmt.Errorf("%s: its length of %d is not between 1 and %d", field, len(id), maxNodeID)
+		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(id), maxNodeID)
 	}
 	for i := range len(id) {
 		c := id[i]
 		if !('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' && i > 0) {
-			return fmt.Errorf("%s: %q is not a node id (a-z, 0-9, then also -)", field, id)
+			return fmt.Errorf("%s: %q is not a node id; use a-z, 0-9 and hyphens, and don't start with a hyphen",
+				field, id)
 		}
 	}
 	return nil
@@ -91,7 +92,8 @@ func (s *service) listGossipKeys(c *call) (*answer, error) {
 func (s *service) rotateGossipKey(c *call) (*answer, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
 	if err != nil {
-		return nil, asUnknownOutcome(err, "Send the request again: a rotation that is under way is carried on.")
+		return nil, asUnknownOutcome(err,
+			"Send the request again. If a rotation is in progress, the request continues it.")
 	}
 	return ok(rotated), nil
 }
@@ -128,7 +130,8 @@ func (s *service) leaveCluster(c *call) (*answer, error) {
 
 // done builds the response to a membership or leadership change. Such a change is safe to repeat.
 func done(err error) (*answer, error) {
-	return &answer{status: http.StatusNoContent}, asUnknownOutcome(err, "Look at the members, and send the request again if it still is needed.")
+	return &answer{status: http.StatusNoContent}, asUnknownOutcome(err,
+		"Check the list of members, and send the request again if it is still needed.")
 }
 
 func (s *service) getStatus(c *call) (*answer, error) {
@@ -162,7 +165,7 @@ func (s *service) getReadiness(*call) (*answer, error) {
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.
-	p := problemf(apiv1.CodeNotReady, "The node is not ready; its log says why under this request id.")
+	p := problemf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.")
 	p.cause = err
 	return nil, p
 }

@@ -66,7 +66,8 @@ func (l *boundListener) Accept() (net.Conn, error) {
 	if c.beyond != "" {
 		l.bounds.Meter.Refused(c.beyond)
 		l.tell.Do(func() {
-			l.bounds.Log.Warn("connections are refused: too many are open", "from", c.from, "most", l.bounds.Most, "most_of_an_address", l.bounds.Each)
+			l.bounds.Log.Warn("rejecting connections because too many are open",
+				"from", c.from, "most", l.bounds.Most, "most_of_an_address", l.bounds.Each)
 		})
 	}
 	return c, nil
@@ -141,11 +142,15 @@ func (c *boundConn) crowded() bool {
 
 // refusal returns the problem that tells a guest which limit it exceeded.
 func (c *boundConn) refusal() *problem {
-	p := problemf(apiv1.CodeOverloaded, "The node has %d connections, which is the maximum (limits.connections); nothing was done.", c.listener.bounds.Most)
+	p := problemf(apiv1.CodeOverloaded,
+		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",
+		c.listener.bounds.Most)
 	if c.beyond == refusedConnections {
-		p = problemf(apiv1.CodeOverloaded, "Address %s has %d connections, which is the maximum (limits.connections_each); nothing was done.", c.from, c.listener.bounds.Each)
+		p = problemf(apiv1.CodeOverloaded,
+			"Address %s already has %d connections, which is the maximum (limits.connections_each). "+
+				"Nothing was changed.", c.from, c.listener.bounds.Each)
 	}
-	p.next, p.retryAfter = "Try again in a second, or through another node.", time.Second
+	p.next, p.retryAfter = "Try again in a second, or use another node.", time.Second
 	return p
 }
 

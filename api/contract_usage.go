@@ -59,7 +59,7 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 		at, err := time.Parse(monthLayout, text)
 		month, begun = fsm.MonthOf(at), err == nil && at.Year() >= 1970 && !at.After(now)
 		if !begun {
-			return fmt.Errorf("%s: %.40q is not a month that has begun, such as 2026-12", field, text)
+			return fmt.Errorf("%s: %.40q is not the current month or a past month, in the form 2026-12", field, text)
 		}
 		return nil
 	})
@@ -75,9 +75,12 @@ func (s *service) countedMonth(c *call) (from, until time.Time) {
 	switch {
 	case known.ClusterID() == "", !begun:
 	case !counts:
-		c.query.fault("month", "month: the cluster does not count yet; it begins a day after all nodes run this version")
+		c.query.fault("month",
+			"month: the cluster doesn't record usage yet; "+
+				"it starts a day after all nodes have been upgraded to this version")
 	case !from.Before(until):
-		c.query.fault("month", "month: nothing was counted in it; the cluster counts since "+since.Format(time.RFC3339))
+		c.query.fault("month", "month: no usage was recorded in this month; the cluster has recorded usage since "+
+			since.Format(time.RFC3339))
 	}
 	return from, until
 }
@@ -145,6 +148,7 @@ func (s *service) noteSetback(c *call, met uint64) {
 		_, err = s.Node.ProposeFor(c.ctx, c.principal, command)
 	}
 	if err != nil {
-		s.Log.Warn("the cluster went back to older data, and this could not be recorded", "seen", c.seen, "met", met, "reason", err)
+		s.Log.Warn("failed to record that the cluster was restarted from an older copy of its data",
+			"seen", c.seen, "met", met, "reason", err)
 	}
 }

@@ -115,12 +115,17 @@ func (o *order) readContract() (err error) {
 	}
 	o.customer = o.contract.Doc.Customer
 	if o.customer == fsm.OwnVendor {
-		return unfit("document", "Sign the contract with another name.", "The customer %q stands for this cluster's own seats.", o.customer)
+		return unfit("document",
+			"Sign the contract with a different customer name.",
+			"The customer name %q is reserved for this cluster's shared resources.", o.customer)
 	}
 	for x := o.present(); x != nil; x = x.Next {
 		if x.Doc.Customer != o.customer {
-			p := problemf(apiv1.CodeCustomerDiffers, "Contract %s belongs to %q, and this one is for %q.", x.Key(), x.Doc.Customer, o.customer)
-			p.next = "Sign it with an id of its own. If it is a renewal, keep the customer's name as it was."
+			p := problemf(apiv1.CodeCustomerDiffers,
+				"Contract %s belongs to customer %q, but the new document is for %q.",
+				x.Key(), x.Doc.Customer, o.customer)
+			p.next = "Sign the new contract with a different id. " +
+				"If it is a renewal, keep the customer's name unchanged."
 			return p
 		}
 		o.loaded = o.loaded || x.Doc.Revision >= o.contract.Doc.Revision
@@ -157,7 +162,8 @@ func (o *order) claimName() error {
 }
 
 func (o *order) nameTaken() error {
-	return problemf(apiv1.CodeCustomerExists, "There is already a customer %q, who would share everything with this buyer.", o.customer).
+	return problemf(apiv1.CodeCustomerExists,
+		"A customer named %q already exists, and would share all of its data with the new customer.", o.customer).
 		with("customer", apiv1.Text(o.customer))
 }
 
@@ -261,14 +267,15 @@ func (o *order) commit() (err error) {
 	return nil
 }
 
-// interrupted keeps an error from saying that nothing was changed (rule E2).
+// interrupted rewrites an error so that it doesn't claim that nothing was changed (rule E2).
 func interrupted(err error) error {
 	p := problemOf(err)
 	if p.status() >= http.StatusInternalServerError {
 		p = problemf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", p.code)
-		p.next, p.cause = "Send it again, to any node.", err
+		p.next, p.cause = "Send the request again to any node.", err
 	}
-	p.detail += " The customer may be set up in part; the next request with this contract does the rest."
+	p.detail += " The customer may be only partly set up; " +
+		"sending the request again with this contract completes the setup."
 	return p
 }
 

@@ -59,15 +59,19 @@ func lotsOf(doc *signed.Contract) (lots []lot) {
 func (o *order) pools() []fsm.PoolStatus { return o.state.Pools(o.contract.Key(), "", math.MaxInt) }
 
 func (o *order) checkWish() error {
-	const next = "Leave it out. `licet pool update` changes a pool afterwards."
+	const next = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	switch lots, w := lotsOf(o.contract.Doc), o.wish; {
 	case len(lots) == 0 && w.ValidUntilMs != 0:
-		return unfit("valid_until", "Put the end into the contract.", "The contract has only accounts, so there is no pool that could end.")
+		return unfit("valid_until",
+			"Set the expiry date in the contract instead.",
+			"The contract has only named users, so there is no pool to set an expiry for.")
 	case !o.loaded && w.ValidUntilMs != 0 && w.ValidUntilMs <= o.Node.Wall().UnixMilli():
-		return unfit("valid_until", "Name a later time, or leave it out.", "The pool's end is in the past.")
+		return unfit("valid_until", "Choose a later time, or leave out the expiry.",
+			"The pool's expiry is in the past.")
 	case w.Size == 0:
 	case len(lots) != 1:
-		return unfit("size", next, "A size is for one pool, and the contract needs %d.", len(lots))
+		return unfit("size", next,
+			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(lots))
 	case w.Size > lots[0].size:
 		return unfit("size", next, "A size of %d is more than the %d that the contract grants.", w.Size, lots[0].size)
 	}
@@ -93,7 +97,9 @@ func (o *order) renewPools() error {
 		p := slices.MinFunc(pools, func(a, b fsm.PoolStatus) int { return cmp.Compare(a.ID, b.ID) })
 		next := proto.CloneOf(p.Pool.Pool)
 		if w := o.wish; len(p.MoreContracts) > 0 && (w.Size != 0 || w.ValidUntilMs != 0) {
-			return unfit("size", "Leave out the size and the end. `licet pool update` changes the pool afterwards.", "Pool %s has the seats of other contracts, too.", p.Name)
+			return unfit("size",
+				"Leave out the size and the expiry. You can change the pool afterwards with `licet pool update`.",
+				"Pool %s also has seats from other contracts.", p.Name)
 		}
 		// A pool that has all that its contracts grant is meant to grow with them.
 		if own, others := o.granted(p); p.Shared && own > 0 && p.Size >= own+others {

@@ -53,8 +53,8 @@ func (x *places) leave(customer string) {
 	countDown(x.of, customer)
 }
 
-// occupy counts a customer's request until it is answered. Idle connections take half of the limit at most, so
-// requests under way share the other half.
+// occupy counts a request against its customer's quota until the response is sent. Idle connections take at most
+// half of the limit, so running requests share the other half.
 func (s *service) occupy(c *call) error {
 	conn, _ := c.Context().Value(connKey{}).(*boundConn)
 	if conn == nil {
@@ -67,8 +67,10 @@ func (s *service) occupy(c *call) error {
 	}
 	s.Meter.Refused(refusedConnection)
 	c.header.Set("Connection", "close")
-	p := problemf(apiv1.CodeOverloaded, "Node %s is serving %d requests of %s, whose share of limits.connections allows no more now; nothing was done.", s.Node.ID(), own, c.spender())
-	p.next, p.retryAfter = "Try again in a second, or through another node.", time.Second
+	p := problemf(apiv1.CodeOverloaded,
+		"Node %s is already serving %d requests for %s, which is all that its quota of limits.connections currently "+
+			"allows. Nothing was changed.", s.Node.ID(), own, c.spender())
+	p.next, p.retryAfter = "Try again in a second, or use another node.", time.Second
 	return p
 }
 
@@ -123,8 +125,11 @@ func intentOf(body *fsmpb.Body) (renews, returns bool) {
 
 func (s *service) tooManyWrites(c *call, what string, daily float64, burst int, wait time.Duration) *problem {
 	s.Meter.Refused(refusedPrincipal)
-	p := problemf(apiv1.CodeRateLimited, "The share of %s on node %s is %.0f %s a day (%d at once), and it is used up.", c.spender(), s.Node.ID(), daily, what, burst)
-	p.next = "Send the same request again later. Let programs wait in a queue instead of asking again and again, renew less often, or ask the vendor to raise limits.writes_per_seat."
+	p := problemf(apiv1.CodeRateLimited,
+		"The quota of %s on node %s is used up: it allows %.0f %s per day, in bursts of up to %d.",
+		c.spender(), s.Node.ID(), daily, what, burst)
+	p.next = "Send the same request again later. To stay within the quota, let programs wait in the queue instead of " +
+		"retrying, renew less often, or ask the vendor to raise limits.writes_per_seat."
 	p.retryAfter = wait
 	return p
 }

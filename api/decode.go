@@ -39,10 +39,13 @@ func readBody(w http.ResponseWriter, arriving io.ReadCloser, limit int64) ([]byt
 	var tooLarge *http.MaxBytesError
 	switch {
 	case errors.As(err, &tooLarge):
-		return nil, problemf(apiv1.CodeBodyTooLarge, "The body is longer than %d bytes.", limit).with("limit", apiv1.Number(limit))
+		return nil, problemf(apiv1.CodeBodyTooLarge,
+			"The body is larger than the limit of %d bytes.", limit).with("limit", apiv1.Number(limit))
 	case errors.Is(err, intake.ErrFull):
-		p := problemf(apiv1.CodeOverloaded, "The node holds too many long requests: it takes %d MiB at a time, and at most %d MiB of one token or customer; nothing was done.", intake.Total>>20, intake.Each>>20)
-		p.next, p.retryAfter = "Try again in a moment, or through another node.", time.Second
+		p := problemf(apiv1.CodeOverloaded,
+			"The node is receiving too many large requests: it accepts %d MiB at a time, and at most %d MiB from one "+
+				"token or customer. Nothing was changed.", intake.Total>>20, intake.Each>>20)
+		p.next, p.retryAfter = "Try again in a moment, or use another node.", time.Second
 		return nil, p
 	case err != nil:
 		p := problemf(apiv1.CodeBadRequest, "The body ended early, after %d bytes.", len(body))
@@ -125,7 +128,7 @@ func decodeEnd(d *jsontext.Decoder) error {
 	case errors.Is(err, io.EOF):
 		return nil
 	case err == nil:
-		return fmt.Errorf("the body is not JSON: it goes on after its end (at byte %d)", d.InputOffset())
+		return fmt.Errorf("the body is not JSON: there is extra data after the value (at byte %d)", d.InputOffset())
 	}
 	return err
 }

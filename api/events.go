@@ -104,7 +104,8 @@ func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
 	e.at = after
 	if after > last {
 		p := problemf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).with("last", apiv1.Number(int64(last))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
-		p.next = "Was that another cluster's? Read the state anew, and follow the events without an id."
+		p.next = "The id may be from another cluster. " +
+			"Reload the current state, and then follow the events without an id."
 		return nil, p
 	}
 	rows, err := e.s.Node.Trail(e.c.ctx, v, after, 1)
@@ -112,8 +113,11 @@ func (e *events) begin(after uint64, resumes bool) (*fsm.View, error) {
 		return nil, err
 	}
 	if len(rows) == 0 || rows[0].First() > after+1 {
-		p := problemf(apiv1.CodeAuditRowNotFound, "Node %s no longer has event %d, the one after %d.", e.s.Node.ID(), after+1, after).with("last", apiv1.Number(int64(last))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
-		p.next = "Ask the other nodes. If none has it, read the state anew, and follow the events without an id."
+		p := problemf(apiv1.CodeAuditRowNotFound,
+			"Node %s no longer has event %d, which follows event %d.", e.s.Node.ID(), after+1, after).
+			with("last", apiv1.Number(int64(last))) //nolint:gosec // G115: a number of rows, entries or terms, which never comes near 2^63
+		p.next = "Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
+			"events without an id."
 		return nil, p
 	}
 	return v, nil

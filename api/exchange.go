@@ -98,7 +98,8 @@ func (s *service) recovered(x *exchange, r *http.Request) {
 		// Abort the connection, so that a partial response doesn't look complete.
 		panic(http.ErrAbortHandler)
 	}
-	s.fail(x, r, problemf(apiv1.CodeInternal, "The node failed; its log says more under this request id."))
+	s.fail(x, r, problemf(apiv1.CodeInternal,
+		"The node had an internal error. Its log has the details under this request id."))
 }
 
 // reply writes a successful response.

@@ -76,7 +76,7 @@ func (f *form) fillList(x *noun.Field, list protoreflect.List) {
 	case x.Kind == noun.KindMap && x.Of.Kind == noun.KindNote:
 		f.inner(x.Name, func(inner *form) {
 			if len(inner.fields) > most {
-				inner.fault(x.Name, "%d exceed the limit of %d", len(inner.fields), most)
+				inner.fault(x.Name, "%d entries exceed the limit of %d", len(inner.fields), most)
 			}
 			for _, name := range slices.Sorted(maps.Keys(inner.fields)) {
 				list.Append(protoreflect.ValueOfMessage((&fsmpb.SeatValue{Name: name, Value: inner.checked(name, x.Of.Check)}).ProtoReflect()))

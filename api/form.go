@@ -184,7 +184,7 @@ func (f *form) quantities(name string, least int) []*fsmpb.Quantity {
 		f.fault(name, "%s: it is %s instead of an object", name, typeName(value))
 		return nil
 	case len(areas) < least:
-		f.fault(name, "%s: it names no area", name)
+		f.fault(name, "%s: at least one area is required", name)
 	case len(areas) > signed.MaxAreas:
 		f.fault(name, "%s: %d areas exceed the limit of %d", name, len(areas), signed.MaxAreas)
 		return nil
@@ -231,7 +231,7 @@ func malformed(faults []fault) error {
 		texts = append(texts, x.text)
 	}
 	if more := len(faults) - maxFaults; more > 0 {
-		texts = append(texts, fmt.Sprintf("%d more faults", more))
+		texts = append(texts, fmt.Sprintf("%d more errors", more))
 	}
 	field := cmp.Or(faults[0].field, "body")
 	if len(field) > signed.MaxName {

@@ -49,7 +49,7 @@ func TestShareOfTheRate(t *testing.T) {
 		return f.rated("192.0.2.1:1", bearer, "GET", "/v1/keys", "")
 	}
 	for _, bearer := range []string{a.client, a.ofPool, a.ofInstance, a.key} {
-		refusedAs(t, ask(bearer), "customer a makes more than 1 requests")
+		refusedAs(t, ask(bearer), "customer a has exceeded the rate limit of 1 requests")
 	}
 	for _, bearer := range []string{a.admin, b.client, b.ofInstance} {
 		if w := ask(bearer); w.Code != 200 {
@@ -105,7 +105,7 @@ func TestShareOfWrites(t *testing.T) {
 	for range 10 {
 		want(409, post(a.client, "/v1/checkouts", ask("a")))
 	}
-	refusedAs(t, post(a.ofPool, "/v1/checkouts", ask("a")), "customer a", "100 writes a day (10 at once)", "limits.writes_per_seat")
+	refusedAs(t, post(a.ofPool, "/v1/checkouts", ask("a")), "customer a", "100 writes per day, in bursts of up to 10", "limits.writes_per_seat")
 	want(201, post(b.client, "/v1/checkouts", ask("b")))
 	want(201, post(a.admin, "/v1/tokens", `{"name":"x","role":"client","pools":["a"],"customer":"a"}`))
 	untilRefused := func(least int, path, words string) {
@@ -118,9 +118,9 @@ func TestShareOfWrites(t *testing.T) {
 			t.Errorf("only %d requests to %s passed", n, path)
 		}
 	}
-	untilRefused(10, path+"/renew", "10000 renewals a day")
+	untilRefused(10, path+"/renew", "10000 renewals per day")
 	want(200, post(a.client, path+"/return", held))
-	untilRefused(5, path+"/return", "100 writes a day")
+	untilRefused(5, path+"/return", "100 writes per day")
 }
 
 // M6: requests that stall can't take the connections of others.

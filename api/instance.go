@@ -160,7 +160,9 @@ func (s *service) decideWithKey(c *call, body *fsmpb.Body) (apiv1.Instance, erro
 	if x.Key, err = s.Node.SignLicenseKey(c.ctx, status.LicenseKey(v.ClusterID())); err != nil {
 		// The write succeeded, so report an unknown outcome instead of a failure. A retry returns
 		// the key.
-		p := problemf(apiv1.CodeOutcomeUnknown, "The request was carried out at index %d, but the license key of instance %d was not signed.", o.Index, x.Serial)
+		p := problemf(apiv1.CodeOutcomeUnknown,
+			"The request was applied at index %d, but the license key of instance %d could not be signed.",
+			o.Index, x.Serial)
 		p.cause = fmt.Errorf("sign the key of instance %d: %w", x.Serial, err)
 		return apiv1.Instance{}, p
 	}

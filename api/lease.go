@@ -63,7 +63,7 @@ func (s *service) getLease(c *call) (*answer, error) {
 		return nil, withWaiting(refusal(refused), id, v.Withdrawn(id))
 	}
 	if !c.maySeeOwner(v.Holder(id, 0)) {
-		p := forbidden(c.principal, "a token for any user reads a lease only with its handle")
+		p := forbidden(c.principal, "a token that isn't limited to one user needs the lease's handle to read it")
 		p.next = "Send the handle in the header Licet-Handle, or use --handle-file."
 		return nil, p
 	}

@@ -79,7 +79,7 @@ func (s *service) openRequest(c *call) (*answer, error) {
 		command.From = c.form.checked("from", signed.CheckName)
 	}
 	if command.From != "" && command.Product == "" && command.From == command.Area {
-		c.form.fault("from", "from: it is the same area")
+		c.form.fault("from", "from: it must be a different area than the one that gets the licenses")
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

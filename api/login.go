@@ -63,7 +63,7 @@ func (s *service) loginOf(v *fsm.View, serial uint64, a *fsm.Account) *apiv1.Log
 // seat.
 func (s *service) wake(c *call, a *fsm.Account) (*fsm.View, error) {
 	if err := s.Node.Note(c.ctx, loginNote(a)); err != nil {
-		p := problemf(apiv1.CodeNotReady, "The account is dormant, and the cluster can't give it a seat at the moment.")
+		p := problemf(apiv1.CodeNotReady, "The user is dormant, and the cluster can't reactivate them at the moment.")
 		p.cause = err
 		return nil, p
 	}
@@ -84,7 +84,7 @@ func (s *service) noteLogin(ctx context.Context, a *fsm.Account) {
 	ctx, cancel := context.WithTimeout(ctx, noteLoginTime)
 	defer cancel()
 	if err := s.Node.Note(ctx, loginNote(a)); err != nil {
-		s.Log.Debug("the day of a login was not noted", "instance", a.Serial, "error", err)
+		s.Log.Debug("failed to record the date of a login", "instance", a.Serial, "error", err)
 	}
 }
 

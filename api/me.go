@@ -22,8 +22,9 @@ func (c *call) mustBePerson() error {
 	if c.person() != "" {
 		return nil
 	}
-	p := forbidden(c.principal, "its token names no person")
-	p.next = "Use a client's token for one user, or a token of OpenID Connect with the claim that oidc.user_claim names."
+	p := forbidden(c.principal, "the token doesn't identify a person")
+	p.next = "Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
+		"oidc.user_claim."
 	return p
 }
 
@@ -175,8 +176,8 @@ func (s *service) leaveMyTicket(c *call) (*answer, error) {
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.OwnerOf(lease, ticket)
 	if !c.ownsIn(v, pool) || names.Key(user) != names.Key(c.person()) {
-		p := problemf(apiv1.CodeForbidden, "This is not yours: you are %s.", c.person())
-		p.next, p.challenge = "`licet lease mine` lists what is yours.", challengeScope
+		p := problemf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.person())
+		p.next, p.challenge = "Run `licet lease mine` to list your leases and tickets.", challengeScope
 		return p
 	}
 	c.principal.Role, c.principal.Scope = fsm.OfClient, fsm.Scope{Pools: []string{pool}, User: user}

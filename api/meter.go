@@ -37,8 +37,8 @@ func (s *service) getMetrics(*call) (*answer, error) {
 	case s.scrapes <- struct{}{}:
 		defer func() { <-s.scrapes }()
 	default:
-		p := problemf(apiv1.CodeOverloaded, "%d scrapes are being answered, which is the maximum.", maxScrapes)
-		p.next = "Scrape this node from one or two places, each 5 s or less often."
+		p := problemf(apiv1.CodeOverloaded, "The node is already serving %d scrapes, which is the maximum.", maxScrapes)
+		p.next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
 		return nil, p
 	}
 	text, err := s.Meter.Text()

@@ -56,7 +56,8 @@ func (f *form) endMillis(name string) int64 {
 func parseTime(field, text string) (time.Time, error) {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || at.Year() < 1970 || at.UTC().Year() > 9000 || at.UnixMilli() <= 0 {
-		return time.Time{}, fmt.Errorf("%s: %.40q is not a time (2026-12-31T18:00:00Z) of 1970 to 9000", field, text)
+		return time.Time{}, fmt.Errorf("%s: %.40q is not a time such as 2026-12-31T18:00:00Z, "+
+			"with a year from 1970 to 9000", field, text)
 	}
 	return at.UTC(), nil
 }
@@ -98,7 +99,7 @@ func (f *form) named(name string, most int, read func(key string, inner *form)) 
 	case len(all) == 0:
 		f.fault(name, "%s: it is empty", name)
 	case len(all) > most:
-		f.fault(name, "%s: %d exceed the limit of %d", name, len(all), most)
+		f.fault(name, "%s: %d entries exceed the limit of %d", name, len(all), most)
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -119,7 +120,7 @@ func (f *form) items(name string, most int, read func(path string, value any)) {
 	case !isArray:
 		f.fault(name, "%s: it is %s instead of an array", name, typeName(value))
 	case len(list) > most:
-		f.fault(name, "%s: %d exceed the limit of %d", name, len(list), most)
+		f.fault(name, "%s: %d entries exceed the limit of %d", name, len(list), most)
 	}
 	if !isArray || len(list) > most {
 		return

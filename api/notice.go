@@ -50,7 +50,7 @@ func (s *service) testNotice(c *call) (*answer, error) {
 	command := new(fsmpb.TestNotice)
 	switch mailed, called := c.form.has("address"), c.form.has("webhook"); {
 	case mailed == called:
-		c.form.fault("address", "address, webhook: one of them must be there, and not both")
+		c.form.fault("address", "address, webhook: set exactly one of them")
 	case mailed:
 		command.Address = c.form.checked("address", typed(signed.CheckEmail))
 	default:

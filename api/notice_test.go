@@ -78,7 +78,7 @@ func TestWebhooksOfNoUse(t *testing.T) {
 	f := newFixture(t)
 	for body, part := range map[string]string{
 		`{"url":"http://a.example"}`:                          "https://HOST/PATH",
-		`{"url":"https://u:p@a.example/"}`:                    "signed instead",
+		`{"url":"https://u:p@a.example/"}`:                    "verify the signature",
 		`{"url":"https://a.example/#x"}`:                      "never sent",
 		`{"url":"https:///x"}`:                                "https://HOST/PATH",
 		`{"url":"https://a.example/\u0007"}`:                  "https://HOST/PATH",

@@ -56,12 +56,12 @@ func (s *service) readDeeds(c *call, v *fsm.View, d *deeds, yield func() error) 
 	return nil
 }
 
-// takeTurn lets a customer's own people search for one person at a time, because a dry run costs none of her share.
+// takeTurn limits a customer to one search for a person at a time, because a dry run doesn't use up their quota.
 func (s *service) takeTurn(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
 	if _, busy := s.searchers.LoadOrStore(customer, true); busy && customer != "" {
-		p := problemf(apiv1.CodeOverloaded, "This node is already searching for one of your people.")
-		p.next, p.retryAfter = "Try again when it is done, in a minute at most.", time.Second
+		p := problemf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
+		p.next, p.retryAfter = "Try again when that search has finished, which takes at most a minute.", time.Second
 		return nil, p
 	}
 	return func() { s.searchers.Delete(customer) }, nil

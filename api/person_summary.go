@@ -45,8 +45,9 @@ func (s *service) getPerson(c *call) (*answer, error) {
 	}
 	x := &summary{sight: s.sightOf(c, v), spellings: names.Spellings(name)}
 	if x.own = x.isSelf(name); !x.own && !x.helps {
-		p := forbidden(c.principal, "it may ask only about its own person")
-		p.detail, p.next = "This is not you: you are "+c.person()+".", "Ask about yourself, or ask the help desk."
+		p := forbidden(c.principal, "the caller may look up only themselves")
+		p.detail = "You can look up only yourself: you are " + c.person() + "."
+		p.next = "Use your own name, or ask the help desk."
 		return nil, p
 	}
 	x.Name, x.Since = names.Key(name), x.since(x.own)

@@ -136,7 +136,7 @@ func (s *service) replacePool(c *call) (*answer, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expected}
 	c.form.fill(noun.PoolDefinitionFields, command.Pool)
 	if len(c.form.faults) == 0 && command.Pool.Name != name {
-		c.form.fault("name", "name: %s is not the path's %s", command.Pool.Name, name)
+		c.form.fault("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func (s *service) moveSeats(c *call) (*answer, error) {
 		})
 	})
 	if len(command.Moves) == 0 && len(c.form.faults) == 0 {
-		c.form.fault("moves", "moves: there is none")
+		c.form.fault("moves", "moves: at least one move is required")
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

@@ -60,12 +60,14 @@ func (s *service) putPrice(c *call) (*answer, error) {
 	}
 	switch {
 	case len(keys) == 0:
-		p := problemf(apiv1.CodeNoPool, "No contract or pool has seats of a product %s.", noun.Joined(" from ", product, vendor))
-		p.next = "Check the name. If the product takes units, give the price to the one that grants them."
+		p := problemf(apiv1.CodeNoPool,
+			"No contract or pool has seats of product %s.", noun.Joined(" from ", product, vendor))
+		p.next = "Check the name. If the product costs units, set the price on the product that grants the units."
 		return nil, p
 	case len(keys) > 1:
-		p := problemf(apiv1.CodeProductAmbiguous, "Several vendors have a product %s: %s.", product, strings.Join(vendors, ", "))
-		p.next = "Name the vendor."
+		p := problemf(apiv1.CodeProductAmbiguous,
+			"Several vendors have a product named %s: %s.", product, strings.Join(vendors, ", "))
+		p.next = "Specify the vendor."
 		return nil, p
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: keys[0], N: cents}}}

@@ -54,21 +54,28 @@ var statuses = map[apiv1.Code]int{
 
 // hints holds the default advice for this package's own problem codes.
 var hints = map[apiv1.Code]string{
-	apiv1.CodeBadRequest:           "Correct the request; /v1/openapi.yaml describes it.",
-	apiv1.CodeUnauthorized:         "Send a token as `Authorization: Bearer TOKEN`; operators make them with `licet token create`.",
-	apiv1.CodeRouteNotFound:        "/v1/openapi.yaml lists the paths.",
-	apiv1.CodeMethodNotAllowed:     "Use one of the methods in the Allow header.",
-	apiv1.CodeBodyTooLarge:         "Send a shorter body; stage a list of accounts in parts.",
-	apiv1.CodeUnsupportedMediaType: "Send JSON with `Content-Type: application/json`, or `text/csv` where the document says so.",
-	apiv1.CodeInternal:             "Look for the request id in the node's log. If this was a write, send it again with the same Idempotency-Key to learn its outcome.",
-	apiv1.CodeNotInitialised:       "Wait until the nodes have found each other; `licet status` shows who is missing.",
-	apiv1.CodeAuditRowNotFound:     "Ask the other nodes: each has the rows that the state has forgotten in files of its own, within the bound of audit.total_bytes.",
-	apiv1.CodeProfilingOff:         "Set `http.profiling: true` in the node's configuration and restart it.",
-	apiv1.CodeSiteAnswers:          "A node that reaches the leader frees the seats of ended programs by itself. `licet lease revoke` ends a single lease.",
-	apiv1.CodeCustomerExists:       "If they are the same company, add --existing, or `existing` over HTTP. If not, sign the contract with another name, such as one with a customer number.",
-	apiv1.CodeNotReady:             "Ask another node, or try again soon.",
-	apiv1.CodeTimeout:              "Try again, with more time or on another node.",
-	apiv1.CodeOutcomeUnknown:       "Send the request again with the same Idempotency-Key to learn its outcome.",
+	apiv1.CodeBadRequest: "Correct the request; /v1/openapi.yaml describes it.",
+	apiv1.CodeUnauthorized: "Send a token as `Authorization: Bearer TOKEN`; an operator can create one with " +
+		"`licet token create`.",
+	apiv1.CodeRouteNotFound:    "See /v1/openapi.yaml for the list of paths.",
+	apiv1.CodeMethodNotAllowed: "Use one of the methods in the Allow header.",
+	apiv1.CodeBodyTooLarge:     "Send a smaller body. To upload a long list of named users, stage it in parts.",
+	apiv1.CodeUnsupportedMediaType: "Send JSON with `Content-Type: application/json`, or `text/csv` where the API " +
+		"reference says so.",
+	apiv1.CodeInternal: "Look for the request id in the node's log. If this was a write, send it again with the same Idempotency-Key to learn its outcome.",
+	apiv1.CodeNotInitialised: "Wait until the nodes have found each other; `licet status` shows which nodes " +
+		"are missing.",
+	apiv1.CodeAuditRowNotFound: "Try the other nodes. Each node keeps older audit entries in its own files, up " +
+		"to the size set in audit.total_bytes.",
+	apiv1.CodeProfilingOff: "Set `http.profiling: true` in the node's configuration and restart it.",
+	apiv1.CodeSiteAnswers: "A node that can reach the leader automatically frees the seats of programs that " +
+		"have exited. To end a single lease, run `licet lease revoke`.",
+	apiv1.CodeCustomerExists: "If they are the same company, add --existing, or set `existing` in the HTTP " +
+		"request. If not, sign the contract with a different customer name, such as one that includes a customer " +
+		"number.",
+	apiv1.CodeNotReady:       "Use another node, or try again soon.",
+	apiv1.CodeTimeout:        "Try again with a longer timeout, or use another node.",
+	apiv1.CodeOutcomeUnknown: "Send the request again with the same Idempotency-Key to learn its outcome.",
 }
 
 // problem is an error in the form that clients receive.
@@ -140,9 +147,10 @@ func problemOf(err error) *problem {
 			retryAfter: known.RetryAfter(), cause: err,
 		}, err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		p = problemf(apiv1.CodeTimeout, "The time for the request ran out; nothing was done.")
+		p = problemf(apiv1.CodeTimeout, "The request timed out. Nothing was changed.")
 	default:
-		p = problemf(apiv1.CodeInternal, "The node failed; its log says more under this request id.")
+		p = problemf(apiv1.CodeInternal,
+			"The node had an internal error. Its log has the details under this request id.")
 	}
 	p.cause = err
 	return p

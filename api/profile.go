@@ -28,7 +28,7 @@ var profiles = []string{cpuProfile, "allocs", "goroutine", "heap"}
 // getProfile returns a profile of the process in pprof format.
 func (s *service) getProfile(c *call) (*answer, error) {
 	if !s.Profiling {
-		p := problemf(apiv1.CodeProfilingOff, "Node %s takes no profiles.", s.Node.ID())
+		p := problemf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
 		return nil, p
 	}
 	name := c.PathValue("profile")
@@ -36,7 +36,7 @@ func (s *service) getProfile(c *call) (*answer, error) {
 		c.query.fault("profile", "profile: "+strconv.QuoteToASCII(clip(name))+" is not one of "+strings.Join(profiles, ", "))
 	}
 	if name != cpuProfile && c.query.values.Has("seconds") {
-		c.query.fault("seconds", "seconds: only "+cpuProfile+" takes time")
+		c.query.fault("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")
 	}
 	length := c.query.wait("seconds", 1, defaultProfile)
 	if err := c.query.done(); err != nil {
@@ -62,8 +62,9 @@ func (s *service) getProfile(c *call) (*answer, error) {
 // profileBusy returns the problem for a second concurrent profile. A process can take only one at a
 // time.
 func (s *service) profileBusy() *problem {
-	p := problemf(apiv1.CodeOverloaded, "Node %s is taking a profile already, and takes one at a time.", s.Node.ID())
-	p.next, p.retryAfter = "Try again when it is done.", time.Second
+	p := problemf(apiv1.CodeOverloaded,
+		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID())
+	p.next, p.retryAfter = "Try again when that profile has finished.", time.Second
 	return p
 }
 

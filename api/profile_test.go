@@ -49,7 +49,7 @@ func TestProfiles(t *testing.T) {
 		}
 	}
 	for path, word := range map[string]string{
-		"heap?seconds=5": "only profile takes time", "symbol": "not one of profile, allocs, goroutine, heap", "cmdline": "not one of", "profile?seconds=61": "60", "profile?seconds=0": "60",
+		"heap?seconds=5": "only the CPU profile (profile) has a duration", "symbol": "not one of profile, allocs, goroutine, heap", "cmdline": "not one of", "profile?seconds=61": "60", "profile?seconds=0": "60",
 	} {
 		if p := f.do(request{method: "GET", path: "/debug/pprof/" + path}.bad()).want(400).refused(apiv1.CodeBadRequest); !strings.Contains(p.Detail, word) {
 			t.Errorf("%s: %s", path, p.Detail)
@@ -63,7 +63,7 @@ func TestProfilesAreBounded(t *testing.T) {
 	f := newFixture(t)
 	cpu := request{method: "GET", path: "/debug/pprof/profile?seconds=60"}
 	leave := api.FillWaiters(f.handler, api.DefaultMaxWaitsEach, func(int) (string, string) { return "operator", "198.51.100.1:1" })
-	if p := f.do(cpu).want(503).refused(apiv1.CodeOverloaded); !strings.Contains(p.Detail, "250 requests of operator") {
+	if p := f.do(cpu).want(503).refused(apiv1.CodeOverloaded); !strings.Contains(p.Detail, "250 requests from operator") {
 		t.Errorf("%+v", p)
 	}
 	f.get("/debug/pprof/heap").want(200)

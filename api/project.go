@@ -65,7 +65,7 @@ func (s *service) findConnection(c *call, command *fsmpb.ConvertProject) error {
 	found := v.Leases(fsm.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
 	if len(found) == 0 {
 		p := problemf(apiv1.CodeLeaseNotFound, "Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
-		p.next = "A project that is not open needs no conversion: connect to it with the other product."
+		p.next = "You don't need to convert a project that isn't open: connect to it with the other product."
 		return p
 	}
 	command.Lease = found[0].Lease.Id

@@ -145,7 +145,8 @@ func proofVersion(h http.Header) (uint64, error) {
 	}
 	n, err := parseWhole(values[0], 1, math.MaxUint32)
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{name, name + ": " + strconv.QuoteToASCII(clip(strings.Join(values, ", "))) + " is not one version, such as 2"}})
+		return 0, malformed([]fault{{name, name + ": " + strconv.QuoteToASCII(clip(strings.Join(values, ", "))) +
+			" is not a single version number, such as 2"}})
 	}
 	return n, nil
 }
@@ -196,7 +197,8 @@ func (s *service) signBorrow(c *call, o *fsmpb.Outcome, b *signed.Borrow, lease 
 // unproven returns the problem for a write that succeeded but could not be proven. It reports an
 // unknown outcome instead of a failure, and a retry returns the proof.
 func unproven(o *fsmpb.Outcome, err error) error {
-	p := problemf(apiv1.CodeOutcomeUnknown, "The request was carried out at index %d, but there is no proof of it yet.", o.GetIndex())
+	p := problemf(apiv1.CodeOutcomeUnknown,
+		"The request was applied at index %d, but the node can't provide its proof yet.", o.GetIndex())
 	p.cause = err
 	return p
 }

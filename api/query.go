@@ -167,7 +167,7 @@ func ifMatch(h http.Header, has bool) (uint64, error) {
 	case len(tags) == 0:
 		return 0, nil
 	case !has:
-		return refused("this path takes none")
+		return refused("this route doesn't support the header")
 	case len(tags) > 1:
 		return refused("it appears " + strconv.Itoa(len(tags)) + " times")
 	case tags[0] == "*":
@@ -177,7 +177,8 @@ func ifMatch(h http.Header, has bool) (uint64, error) {
 	digits, closed := strings.CutSuffix(digits, `"`)
 	n, err := parseWhole(digits, 1, maxSerial)
 	if !opened || !closed || err != nil {
-		return refused(strconv.QuoteToASCII(clip(tags[0])) + ` is not one entity tag as a read of it gives, such as "1742"`)
+		return refused(strconv.QuoteToASCII(clip(tags[0])) +
+			` is not a single entity tag from an earlier read, such as "1742"`)
 	}
 	return n, nil
 }
@@ -204,7 +205,8 @@ func seenIndex(h http.Header) (uint64, error) {
 	}
 	n, err := parseWhole(values[0], 1, maxSerial)
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{"Licet-Seen", "Licet-Seen: " + strconv.QuoteToASCII(clip(values[0])) + " is not the one index of an earlier answer"}})
+		return 0, malformed([]fault{{"Licet-Seen", "Licet-Seen: " + strconv.QuoteToASCII(clip(values[0])) +
+			" is not a single index from an earlier response"}})
 	}
 	return n, nil
 }
@@ -221,7 +223,8 @@ func timeout(h http.Header, limit time.Duration) (time.Duration, error) {
 	}
 	ms, err := parseWhole(values[0], 1, uint64(maxTimeout/time.Millisecond))
 	if err != nil || len(values) > 1 {
-		return 0, malformed([]fault{{"Licet-Timeout-Ms", "Licet-Timeout-Ms: " + strconv.QuoteToASCII(clip(values[0])) + " is not one whole number from 1 to 3600000"}})
+		return 0, malformed([]fault{{"Licet-Timeout-Ms", "Licet-Timeout-Ms: " + strconv.QuoteToASCII(clip(values[0])) +
+			" is not a single whole number from 1 to 3600000"}})
 	}
 	return min(limit, time.Duration(ms)*time.Millisecond), nil //nolint:gosec // G115: it was held to its bounds when it was read
 }

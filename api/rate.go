@@ -252,10 +252,13 @@ func (s *service) tooMany(kind, who string, r Rate, wait time.Duration) *problem
 	if kind == refusedUnknown {
 		what = "requests without a valid token"
 	}
-	p := problemf(apiv1.CodeRateLimited, "%s makes more than %d %s a second (%d at once) to node %s.", who, r.PerSecond, what, r.Burst, s.Node.ID())
-	p.next = fmt.Sprintf("Send the same request again in %d s, or ask another node; renew less often, and put many items into one bulk.", seconds(wait))
+	p := problemf(apiv1.CodeRateLimited,
+		"%s has exceeded the rate limit of %d %s per second (in bursts of up to %d) on node %s.",
+		who, r.PerSecond, what, r.Burst, s.Node.ID())
+	p.next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
+		"less often and combine items in bulk requests.", seconds(wait))
 	if kind == refusedUnknown {
-		p.next = fmt.Sprintf("Try again in %d s, with a token that is in force.", seconds(wait))
+		p.next = fmt.Sprintf("Try again in %d s with a valid token.", seconds(wait))
 	}
 	p.retryAfter = wait
 	return p

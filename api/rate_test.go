@@ -87,7 +87,7 @@ func TestPrincipalsAreRated(t *testing.T) {
 			t.Fatalf("%d %s", w.Code, w.Body)
 		}
 	}
-	if after := refusedAs(t, self(one, "192.0.2.9:1"), "token-", "1 requests a second", "3 at once", "again in 1 s"); after != 1 {
+	if after := refusedAs(t, self(one, "192.0.2.9:1"), "token-", "1 requests per second", "bursts of up to 3", "again in 1 s"); after != 1 {
 		t.Errorf("Retry-After %d", after)
 	}
 	if w := self(two, "192.0.2.9:1"); w.Code != 200 {
@@ -144,7 +144,7 @@ func TestAddressesAreRated(t *testing.T) {
 		ask := func(remote, path string) *httptest.ResponseRecorder { return f.rated(remote, one, "GET", path, "") }
 		ask(x.first, "/v1/status")
 		ask(x.first, "/no/such/path")
-		refusedAs(t, ask(x.same, "/v1/status"), "1 requests a second")
+		refusedAs(t, ask(x.same, "/v1/status"), "1 requests per second")
 		for _, path := range []string{"/healthz", "/readyz"} {
 			if w := ask(x.same, path); w.Code != 200 {
 				t.Errorf("%s: %d", path, w.Code)
@@ -180,7 +180,7 @@ func TestGuessingIsSlow(t *testing.T) {
 		}
 	}
 	reads := f.node.reads()
-	wrong := refusedAs(t, guess(there, "another guess"), "without a valid token", "4 at once")
+	wrong := refusedAs(t, guess(there, "another guess"), "without a valid token", "bursts of up to 4")
 	if right := refusedAs(t, guess(there, token)); right != wrong {
 		t.Errorf("Retry-After tells a right token, %d, from a wrong one, %d", right, wrong)
 	}
@@ -218,7 +218,7 @@ func TestWaitsOfOneAreBounded(t *testing.T) {
 	f, _, two, _ := newQueueFixture(t)
 	path := fmt.Sprintf("/v1/tickets/%d?wait=1", two.ID)
 	for name, who := range map[string]func(i int) (actor, remote string){
-		"of operator":       func(i int) (string, string) { return "operator", fmt.Sprintf("198.51.100.%d:1", i) },
+		"from operator":     func(i int) (string, string) { return "operator", fmt.Sprintf("198.51.100.%d:1", i) },
 		"address 192.0.2.1": func(i int) (string, string) { return fmt.Sprint("token-", i), "192.0.2.1:1" },
 	} {
 		f.meter.refused = nil

@@ -37,11 +37,14 @@ func (s *service) reading(c *call, v *fsm.View, kind string, write func(*reading
 		return nil, err
 	}
 	if own, taken := s.readings.take(c.countsFor, customerReadings, maxReadings); !taken {
-		p := problemf(apiv1.CodeOverloaded, "This node is making %d reports, which is the maximum.", maxReadings)
+		p := problemf(apiv1.CodeOverloaded,
+			"This node is already generating %d reports, which is the maximum.", maxReadings)
 		if c.countsFor != "" && own > 0 {
-			p = problemf(apiv1.CodeOverloaded, "This node is making as many reports for %s as a customer's share allows now: %d.", c.countsFor, own)
+			p = problemf(apiv1.CodeOverloaded,
+				"This node is already generating as many reports for %s as the customer's quota currently allows: %d.",
+				c.countsFor, own)
 		}
-		p.next, p.retryAfter = "Try again when they are done, or through another node.", time.Second
+		p.next, p.retryAfter = "Try again when they have finished, or use another node.", time.Second
 		return nil, p
 	}
 	return ok(stream{kind, func(w io.Writer) error {

@@ -30,7 +30,7 @@ func (s *service) getReport(c *call) (*answer, error) {
 	source := report.Source{Now: s.Node.Wall(), Setbacks: v.ClockSetbacks(), Figures: s.Node.Figures(), State: v}
 	if c.principal.Scoped() {
 		if q.Pool != "" && !v.CoversPool(c.principal, q.Pool) {
-			return nil, forbidden(c.principal, "that is outside its scope")
+			return nil, forbidden(c.principal, "the object is outside the caller's scope")
 		}
 		source.Covers = ownPools(v, c.principal)
 	}
@@ -95,13 +95,13 @@ func (c *call) question() report.Question {
 		return nil
 	})
 	if kind == "verdict" && q.Pool != "" {
-		p.fault("pool", "pool: a verdict covers all pools of a product")
+		p.fault("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
 	if q.Zone != nil && kind != "week" {
-		p.fault("zone", "zone: only the report week takes one")
+		p.fault("zone", "zone: only the week report accepts a time zone")
 	}
 	if !q.To.IsZero() && !q.From.Before(q.To) {
-		p.fault("from", "from: it is not before to")
+		p.fault("from", "from: it must be earlier than to")
 	}
 	if kind == "what-if" && q.Pool == "" {
 		p.fault("pool", "pool: the value is missing")
@@ -158,11 +158,12 @@ func (s *service) namer(c *call, v *fsm.View, q report.Question) (func(what, nam
 	recent := lacks == "" && days > 0
 	switch {
 	case q.Names && lacks != "":
-		return nil, forbidden(c.principal, "it lacks the right "+string(fsm.MaySeeNames))
+		return nil, forbidden(c.principal, "it lacks the permission "+string(fsm.MaySeeNames))
 	case !q.NamesPeople():
 	case q.Names && days != fsm.ForEver:
 		if err := s.writeAccess(c, fsm.AccessNames, q.Kind+", at any age"); err != nil {
-			p := problemf(apiv1.CodeNotReady, "Seeing names must leave a row in the audit trail, and that could not be written.")
+			p := problemf(apiv1.CodeNotReady,
+				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
 			p.cause = err
 			return nil, p
 		}

@@ -96,9 +96,11 @@ func (s *service) routed(table []route) http.Handler {
 				return
 			}
 			w.Header().Set("Allow", allow)
-			p := problemf(apiv1.CodeMethodNotAllowed, "%.200q has no method %.20q; it has %s.", r.URL.Path, r.Method, allow)
+			p := problemf(apiv1.CodeMethodNotAllowed,
+				"%.200q doesn't support the method %.20q; it supports %s.", r.URL.Path, r.Method, allow)
 			if pattern == scim.AreaPattern+"/Groups" {
-				p.next = "There are no groups here. Assign them to the application in the identity provider, so that it provisions their members, and switch off the provisioning of groups."
+				p.next = "licet doesn't provision groups. In your identity provider, assign the groups to the " +
+					"application so that their members are provisioned, and turn off group provisioning."
 			}
 			s.fail(w, r, p)
 		})
@@ -192,7 +194,7 @@ func (s *service) serve(w *exchange, r *http.Request, rt *route) {
 	w.route = rt.name
 	if s.draining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
-		p := problemf(apiv1.CodeShuttingDown, "Node %s is about to stop.", s.Node.ID())
+		p := problemf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
 		p.next, p.retryAfter = "Try again through another node.", time.Second
 		s.fail(w, r, p)
 		return
@@ -297,7 +299,7 @@ func (s *service) checkBody(c *call, want content) error {
 	present := c.ContentLength != 0
 	switch {
 	case want == noBody && present:
-		return problemf(apiv1.CodeBadRequest, "%s %s takes no body.", c.Method, c.Pattern)
+		return problemf(apiv1.CodeBadRequest, "%s %s doesn't accept a body.", c.Method, c.Pattern)
 	case want == noBody, want == optionalBody && !present:
 		c.form = newForm(nil)
 		return nil

@@ -62,7 +62,7 @@ func (x scimCluster) Area() (v *fsm.View, instance uint64, area string, err erro
 		return nil, 0, "", err
 	}
 	if !v.MayReach(x.c.principal, fsm.Reach{Right: fsm.MayReadInstance, Instance: instance}) {
-		return nil, 0, "", forbidden(x.c.principal, "that is outside its scope")
+		return nil, 0, "", forbidden(x.c.principal, "the object is outside the caller's scope")
 	}
 	return v, instance, area, nil
 }

@@ -129,7 +129,7 @@ func TestScimPassesOver(t *testing.T) {
 		}
 	}
 	groups := f.do(request{method: "POST", path: scimBase + "/Groups", body: `{"displayName":"Portal"}`}.bad()).want(405)
-	if x := into[apiv1.ScimError](groups); !strings.Contains(x.Detail, "There are no groups here") {
+	if x := into[apiv1.ScimError](groups); !strings.Contains(x.Detail, "licet doesn't provision groups") {
 		t.Error(x.Detail)
 	}
 }

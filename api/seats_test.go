@@ -70,7 +70,7 @@ func TestPools(t *testing.T) {
 	if d.TTLMin != 30 || d.TTLMax != 86400 || d.TTLDefault != 300 || d.OfferTTL != 60 || d.TicketTTL != 120 || d.ValidUntil != nil || d.Shared || d.Restriction != nil {
 		t.Errorf("defaults: %+v", d)
 	}
-	put("lab", `{"name":"other","contract":"acme","size":4,"products":{"cad":{}}}`).bad400(t, "name: other is not the path's lab")
+	put("lab", `{"name":"other","contract":"acme","size":4,"products":{"cad":{}}}`).bad400(t, "name: other doesn't match the pool lab in the path")
 	put("nope", `{"name":"nope","contract":"acme","size":4,"products":{"cad":{}}}`).want(404).refused(apiv1.CodePoolNotFound)
 	for _, each := range []func(string) *reply{
 		func(body string) *reply { return put("lab", body) },
@@ -147,7 +147,7 @@ func TestPoolRevisions(t *testing.T) {
 		a.bad400(t, "If-Match: ")
 	}
 	// A route that doesn't support If-Match rejects it.
-	f.do(request{method: "DELETE", path: "/v1/pools/lab"}.with("If-Match", tag).bad()).bad400(t, "If-Match: this path takes none")
+	f.do(request{method: "DELETE", path: "/v1/pools/lab"}.with("If-Match", tag).bad()).bad400(t, "If-Match: this route doesn't support the header")
 }
 
 func asJSON(x any) string {
@@ -182,7 +182,7 @@ func TestNestedFaults(t *testing.T) {
 		f.do(request{method: "POST", path: "/v1/pools", body: body}.bad()).bad400(t, detail)
 	}
 	for body, detail := range map[string]string{
-		`{"items":[{}]}`: "items[0]: it has 0 fields instead of one of checkout, renew and check_in",
+		`{"items":[{}]}`: "items[0]: it has 0 fields, but must have exactly one of checkout, renew and check_in",
 		`{"items":[{"renew":{"lease":1,"handle":"x"},"check_in":{"lease":1,"handle":"x"}}]}`:                   "items[0]: it has 2 fields",
 		`{"items":[{"check_in":{"lease":1,"handle":"x"}},{"checkout":{"pool":"a","product":"b","user":"c"}}]}`: "items[1]: checkout: client: the value is missing",
 		`{"items":[{"check_in":{"lease":1}}]}`:                                                                 "items[0]: check_in: handle: the value is missing",

@@ -28,7 +28,7 @@ func settingsOf(x fsm.Settings) apiv1.Settings {
 func (s *service) updateSettings(c *call) (*answer, error) {
 	changes := new(fsmpb.Settings)
 	if c.form.fill(noun.SettingsChangeFields, changes); len(c.form.fields) == 0 {
-		c.form.fault("body", "no setting is named")
+		c.form.fault("body", "at least one setting is required")
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err

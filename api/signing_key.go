@@ -19,7 +19,9 @@ func (s *service) listSigningKeys(c *call) (*answer, error) {
 func (s *service) rotateSigningKey(c *call) (*answer, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.writer.id)
 	if err != nil {
-		return nil, asUnknownOutcome(err, "Look with `licet cluster signing-key show` which key is current, and rotate again if it still is the former one.")
+		return nil, asUnknownOutcome(err,
+			"Run `licet cluster signing-key show` to see which key is current, "+
+				"and rotate again if it is still the old one.")
 	}
 	return ok(rotated), nil
 }

@@ -58,7 +58,7 @@ func (c *call) sayView(v *fsm.View) {
 }
 
 func notInitialised() *problem {
-	return problemf(apiv1.CodeNotInitialised, "The cluster, or this node's copy of its state, has no identity yet.")
+	return problemf(apiv1.CodeNotInitialised, "The cluster, or this node's copy of its state, is not initialised yet.")
 }
 
 // identity returns a view without contacting the leader. Use it for data that never changes, such
@@ -89,7 +89,9 @@ func (s *service) decide(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 		return nil, err
 	}
 	if len(command.Body) > fsm.MaxBody {
-		return nil, problemf(apiv1.CodeBodyTooLarge, "The request makes a command of %d bytes; the maximum is %d.", len(command.Body), fsm.MaxBody).
+		return nil, problemf(apiv1.CodeBodyTooLarge,
+			"The request is too large: it needs %d bytes in the cluster's log, and the maximum is %d.",
+			len(command.Body), fsm.MaxBody).
 			with("limit", apiv1.Number(fsm.MaxBody))
 	}
 	if err := s.judgeHere(c, body); err != nil {
@@ -206,7 +208,7 @@ func asUnknownOutcome(err error, next string) error {
 	if errors.As(err, &known) || !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		return err
 	}
-	p := problemf(apiv1.CodeOutcomeUnknown, "The time for the request ran out before its outcome was known.")
+	p := problemf(apiv1.CodeOutcomeUnknown, "The request timed out before its outcome was known.")
 	p.next, p.cause = next, err
 	return p
 }

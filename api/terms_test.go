@@ -155,7 +155,7 @@ func TestContractUsage(t *testing.T) {
 	if err != nil || full.Products["cad"].SeatSeconds != 4*60 || x.Products["cad"].SeatSeconds != 4*60 || len(full.Areas) != len(x.Areas) {
 		t.Errorf("%+v, %+v, %v", x, full, err)
 	}
-	f.get("/v1/contracts/acme/usage?month=2001-01").bad400(t, "month: nothing was counted in it; the cluster counts since ")
-	f.get("/v1/contracts/acme/usage?month=9000-01").bad400(t, "is not a month that has begun")
+	f.get("/v1/contracts/acme/usage?month=2001-01").bad400(t, "month: no usage was recorded in this month; the cluster has recorded usage since ")
+	f.get("/v1/contracts/acme/usage?month=9000-01").bad400(t, "is not the current month or a past month")
 	f.get("/v1/contracts/nope/usage?month=" + month).want(404).refused(apiv1.CodeContractNotFound)
 }

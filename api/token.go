@@ -46,7 +46,7 @@ func (s *service) getToken(c *call) (*answer, error) {
 	}
 	x, refused := v.FindToken(id)
 	if c.customer != "" && (x == nil || x.Scope.Customer != c.customer) {
-		return nil, forbidden(c.principal, "it is not there, or not of its customer")
+		return nil, forbidden(c.principal, "the object does not exist, or belongs to a different customer")
 	}
 	if refused != nil {
 		return nil, refusal(refused)
@@ -103,7 +103,7 @@ func (s *service) createToken(c *call) (*answer, error) {
 	command.MaxLeases = c.form.limitOf(fsm.Role(command.Role), "max_leases", fsm.DefaultMaxLeases)
 	command.MaxTickets = c.form.limitOf(fsm.Role(command.Role), "max_tickets", fsm.DefaultMaxTickets)
 	if command.MaxHeadStart = c.form.small("max_head_start", fsm.MaxTTL); command.MaxHeadStart != 0 && fsm.Role(command.Role) != fsm.OfClient {
-		c.form.fault("max_head_start", "max_head_start: the role %.40q does not take it", command.Role)
+		c.form.fault("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
 	}
 	if err := c.settleScope(command); err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (c *call) settleScope(command *fsmpb.CreateToken) error {
 		return c.form.done()
 	}
 	if c.customer != "" && !scope.FitsCustomer(role) {
-		return forbidden(c.principal, "such a token would reach beyond its customer")
+		return forbidden(c.principal, "the new token would have access beyond the caller's customer")
 	}
 	if err := fsm.CheckRole(role, scope); err != nil {
 		c.form.fault("role", "%s", err.Error())
@@ -202,7 +202,7 @@ func (s *service) limitToken(c *call) (*answer, error) {
 		c.form.fault("pools", "pools: name at least one, or leave the field out")
 	}
 	if len(c.form.fields) == 0 {
-		c.form.fault("body", "no limit is named")
+		c.form.fault("body", "at least one of pools, max_leases, max_tickets and max_head_start is required")
 	}
 	if err := c.form.done(); err != nil {
 		return nil, err
@@ -220,7 +220,7 @@ func (f *form) limitOf(role fsm.Role, name string, otherwise uint64) uint64 {
 	case f.has(name):
 		n := f.number(name, 0, fsm.MaxTokenLimit)
 		if n != 0 && role != fsm.OfClient {
-			f.fault(name, "%s: the role %.40q does not take it", name, role)
+			f.fault(name, "%s: this field doesn't apply to the role %.40q", name, role)
 		}
 		return n
 	case role == fsm.OfClient:

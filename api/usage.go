@@ -49,9 +49,10 @@ func (s *service) hours(q *query) (from, to int64) {
 	from = q.moment("from", end.Add(-(defaultUsage-1)*time.Hour)).UnixMilli() / hourMs
 	switch {
 	case from > to:
-		q.fault("from", "from: it is after to")
+		q.fault("from", "from: it must not be later than to")
 	case to-from > maxUsage:
-		q.fault("from", fmt.Sprintf("from: %d hours exceed the limit of %d; a report of usage covers longer times", to-from, maxUsage))
+		q.fault("from", fmt.Sprintf("from: %d hours exceed the limit of %d; use the usage report for longer periods",
+			to-from, maxUsage))
 	}
 	return from, to
 }

@@ -67,7 +67,7 @@ func (u *uses) flush(s *service) {
 		err := s.Node.Note(ctx, &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: &fsmpb.NoteTokenUses{Tokens: batch}}})
 		cancel()
 		if err != nil {
-			s.Log.Debug("uses of tokens were not noted", "tokens", len(batch), "error", err)
+			s.Log.Debug("failed to record when tokens were last used", "tokens", len(batch), "error", err)
 		}
 	}
 }

@@ -112,7 +112,7 @@ func (s *service) tokenVendor(c *call, command *fsmpb.CreateToken) error {
 	return nil
 }
 
-// adviseAdmission tells who brings a document with an unknown key how the cluster learns of it.
+// adviseAdmission explains how to add the key if a document is signed by one that the cluster doesn't know.
 func (s *service) adviseAdmission(err error) error {
 	if p := problemOf(err); p.code == apiv1.CodeDocumentInvalid && p.facts["reason"] == apiv1.Text("unknown_key") {
 		v := s.Node.View()
@@ -120,8 +120,9 @@ func (s *service) adviseAdmission(err error) error {
 			// These are the first vendor's keys. There may be none, or the caller may be another.
 			p.detail = before + "."
 		}
-		p.next = "If the vendor is new, an operator admits it first: `licet vendors add NAME FILE`. If only its key is new, ask for a statement " +
-			"for `licet vendors key apply`. The setting cluster.vendor_keys counts only at the cluster's first start."
+		p.next = "If the vendor is new, an operator must add it first with `licet vendors add NAME FILE`. " +
+			"If only its key is new, get a key rotation record from the vendor and run `licet vendors key apply`. " +
+			"The setting cluster.vendor_keys applies only when the cluster starts for the first time."
 		return p
 	}
 	return err

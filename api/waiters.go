@@ -98,16 +98,21 @@ func (w *waiters) full(s *service, c *call, from netip.Prefix) *problem {
 	}
 	switch {
 	case w.places >= s.MaxWaits:
-		p = problemf(apiv1.CodeOverloaded, "%d requests wait on node %s, which is the maximum.", s.MaxWaits, s.Node.ID())
+		p = problemf(apiv1.CodeOverloaded,
+			"%d requests are already waiting on node %s, which is the maximum.", s.MaxWaits, s.Node.ID())
 	case w.principals[actor] >= each:
-		p = problemf(apiv1.CodeOverloaded, "%d requests of %s wait on node %s, which is the maximum.", w.principals[actor], actor, s.Node.ID())
+		p = problemf(apiv1.CodeOverloaded,
+			"%d requests from %s are already waiting on node %s, which is the maximum.",
+			w.principals[actor], actor, s.Node.ID())
 	case w.addresses[from] >= s.MaxWaitsEach:
-		p = problemf(apiv1.CodeOverloaded, "%d requests from address %s wait on node %s, which is the maximum.", s.MaxWaitsEach, from, s.Node.ID())
+		p = problemf(apiv1.CodeOverloaded,
+			"%d requests from address %s are already waiting on node %s, which is the maximum.",
+			s.MaxWaitsEach, from, s.Node.ID())
 	default:
 		return nil
 	}
 	s.Meter.Refused(refusedWait)
-	p.next, p.retryAfter = "Ask another node, or without waiting.", time.Second
+	p.next, p.retryAfter = "Use another node, or send the request without waiting.", time.Second
 	return p
 }
 

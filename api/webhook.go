@@ -85,9 +85,10 @@ func checkWebhookURL(field, text string) error {
 	case err != nil || u.Scheme != "https" || u.Hostname() == "" || u.String() != text:
 		return fmt.Errorf("%s: it is not a URL of the form https://HOST/PATH", field)
 	case u.User != nil:
-		return fmt.Errorf("%s: it has a user name, which the list of webhooks would show; notices are signed instead", field)
+		return fmt.Errorf("%s: it must not contain credentials, because the list of webhooks would show them; verify "+
+			"the signature of each notification instead", field)
 	case u.Fragment != "":
-		return fmt.Errorf("%s: the part after # is never sent", field)
+		return fmt.Errorf("%s: it must not have a fragment, because the part after # is never sent", field)
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func readPatch(o object, before *fsmpb.Profile) (*change, error) {
 	}
 	list, isList := fields["operations"].([]any)
 	if !isList || len(list) == 0 || len(list) > maxOperations {
-		return nil, malformed("invalidSyntax", "Operations: 1 to %d are needed, as a list", maxOperations)
+		return nil, malformed("invalidSyntax", "Operations: it must be a list of 1 to %d operations", maxOperations)
 	}
 	for i, item := range list {
 		operation, isObject := item.(object)
@@ -149,7 +149,7 @@ func (x *change) set(path, op string, value any, explicit bool) error {
 	case at.name == "active" && valueFilter == nil:
 		return x.setActive(singleValue(value))
 	case root == "username", root == "active":
-		x.noteFault(malformed("invalidPath", "path: %.80q has no parts", root))
+		x.noteFault(malformed("invalidPath", "path: %.80q has no sub-attributes", root))
 	case root == "emails":
 		x.profile.Emails = changedEmails(x.profile.Emails, part, valueFilter, op, value)
 	default:

@@ -19,7 +19,8 @@ func GetConfig(r *Request) (*Response, error) {
 		"changePassword": no, "sort": no, "etag": no,
 		"authenticationSchemes": []object{{
 			"type": "oauthbearertoken", "name": "Bearer token", "primary": true,
-			"description": "A token of the instance: licet token create NAME --role instance --instance SERIAL",
+			"description": "A token for the instance. Create one with: " +
+				"licet token create NAME --role instance --instance SERIAL",
 		}},
 		"meta": object{"resourceType": "ServiceProviderConfig", "location": r.base() + "/ServiceProviderConfig"},
 	})
@@ -36,7 +37,7 @@ func GetType(r *Request) (*Response, error) {
 func userType(base string) object {
 	return object{
 		"schemas": []string{coreSchemas + "ResourceType"}, "id": "User", "name": "User", "endpoint": "/Users", "schema": userSchema,
-		"description":      "An account of the area.",
+		"description":      "A named user in the area.",
 		"schemaExtensions": []object{{"schema": loginSchema, "required": false}},
 		"meta":             object{"resourceType": "ResourceType", "location": base + "/ResourceTypes/User"},
 	}
@@ -68,18 +69,21 @@ func describeAttribute(name, kind, description string, parts ...object) object {
 }
 
 func schemaOfUsers(base string) object {
-	userName := describeAttribute("userName", "string", "The account's name, 1 to 254 bytes, unique within the instance.")
+	userName := describeAttribute("userName", "string", "The user's name, 1 to 254 bytes, unique within the instance.")
 	userName["required"], userName["uniqueness"] = true, "server"
-	emails := describeAttribute("emails", "complex", "E-mail addresses: 16 at most.",
+	emails := describeAttribute("emails", "complex", "Up to 16 e-mail addresses.",
 		describeAttribute("value", "string", "The address."), describeAttribute("type", "string", "Such as work or home."),
-		describeAttribute("primary", "boolean", "It is the preferred one."), describeAttribute("display", "string", "How to show it."))
+		describeAttribute("primary", "boolean", "Whether this is the preferred address."),
+		describeAttribute("display", "string", "The address as it should be displayed."))
 	emails["multiValued"] = true
 	return object{
 		"schemas": []string{coreSchemas + "Schema"}, "id": userSchema, "name": "User",
-		"description": "An account. These attributes are kept, and externalId; the others of RFC 7643 are taken and passed over, and so are texts of more than 254 bytes.",
+		"description": "A named user. licet stores these attributes and externalId. It accepts but ignores the other " +
+			"attributes of RFC 7643, and strings of more than 254 bytes.",
 		"attributes": []object{
 			userName,
-			describeAttribute("active", "boolean", "The account is not blocked. It stays false while no seat is free."),
+			describeAttribute("active", "boolean",
+				"True if the user is not blocked. It stays false while no license is free."),
 			describeAttribute("name", "complex", "The parts of the person's name.",
 				describeAttribute("formatted", "string", "The full name."), describeAttribute("familyName", "string", "The last name."),
 				describeAttribute("givenName", "string", "The first name."), describeAttribute("middleName", "string", "The middle names."),
@@ -93,8 +97,10 @@ func schemaOfUsers(base string) object {
 
 func schemaOfLogins(base string) object {
 	attributes := []object{
-		describeAttribute("allowed", "boolean", "The account is active, its instance is activated and its contract is in force."),
-		describeAttribute("reason", "string", "Why not, as a code."), describeAttribute("message", "string", "Why not, in words for the person."),
+		describeAttribute("allowed", "boolean",
+			"True if the user is active, the instance is activated and the contract is valid."),
+		describeAttribute("reason", "string", "Why the login is denied, as a code."),
+		describeAttribute("message", "string", "Why the login is denied, as a message for the user."),
 	}
 	for _, x := range attributes {
 		x["mutability"] = "readOnly"
@@ -125,7 +131,8 @@ func (r *Request) static(body any) (*Response, error) {
 func (r *Request) staticByID(kind, id string, only object) (*Response, error) {
 	response, err := r.static(only)
 	if err == nil && names.LowerASCII(id) != names.LowerASCII(only["id"].(string)) {
-		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; there is %s.", kind, id, only["id"])}
+		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: fmt.Sprintf("There is no %s %.200q; try %s.",
+			kind, id, only["id"])}
 	}
 	return response, err
 }

@@ -229,7 +229,7 @@ func (p *filterParser) parseAttributePath() (x attributeName, valueFilter *filte
 	if part, dotted := strings.CutPrefix(p.peek(), "."); dotted {
 		sub, ok := parseAttribute(part)
 		if !ok || sub.schema != "" {
-			return x, nil, p.unexpected("a part of the attribute")
+			return x, nil, p.unexpected("a sub-attribute")
 		}
 		x.name += "." + sub.name
 		p.rest = p.rest[1:]
@@ -324,13 +324,14 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	case boolean:
 		is, ok := parseBool(value)
 		if !equality {
-			return "", false, p.fault("a boolean has no %s", operator)
+			return "", false, p.fault("a boolean can't be compared with %s", operator)
 		}
 		return strconv.FormatBool(is), ok, nil
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !equality && operator[0] != 'g' && operator[0] != 'l' {
-		return "", false, p.fault("a time is compared with eq, ne, gt, ge, lt or le and one such as 2026-12-31T18:00:00Z")
+		return "", false, p.fault("a time must be compared using eq, ne, gt, ge, lt or le, with a value such as " +
+			"2026-12-31T18:00:00Z")
 	}
 	return sortableTime(at), true, nil
 }

@@ -31,9 +31,11 @@ func (d *directory) named(name string) *fsm.Account {
 // taken returns the error for a second account with the same permanent id.
 func taken(own *fsm.Account) error {
 	return &Error{
-		Code:   apiv1.CodeAccountExists,
-		Detail: fmt.Sprintf("Account %s in area %s already has this externalId, and a person has only one account.", own.Name, own.Area),
-		Next:   "Delete one of the two accounts, or have the provider send an externalId that no two people share.",
+		Code: apiv1.CodeAccountExists,
+		Detail: fmt.Sprintf("User %s in area %s already has this externalId, which must be unique to one person.",
+			own.Name, own.Area),
+		Next: "Delete one of the two users, or configure the identity provider to send a unique externalId for " +
+			"each person.",
 	}
 }
 

@@ -40,7 +40,8 @@ func (d *directory) create(name string, active bool) (*fsm.Account, error) {
 	}
 	v, err := d.Cluster.ViewAt(o.Index)
 	if err != nil {
-		return nil, &Error{Code: apiv1.CodeOutcomeUnknown, Detail: fmt.Sprintf("The account was created at index %d, but can't be read.", o.Index), Cause: err}
+		return nil, &Error{Code: apiv1.CodeOutcomeUnknown, Detail: fmt.Sprintf(
+			"The user was created at index %d, but this node can't read the result yet.", o.Index), Cause: err}
 	}
 	a, refused := v.Account(d.serial, name)
 	if refused != nil {
@@ -76,7 +77,8 @@ func (d *directory) putProfile(a *fsm.Account, p *fsmpb.Profile) *fsm.Account {
 	}
 	o, err := d.decideStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{Serial: a.Serial, Name: a.Name, Profile: p}}})
 	if err != nil {
-		d.Log.Warn("what a directory says of a person is not kept", "instance", a.Serial, "area", a.Area, "error", err)
+		d.Log.Warn("failed to store a user's attributes from the directory",
+			"instance", a.Serial, "area", a.Area, "error", err)
 		return a
 	}
 	return accountOf(o, p)
@@ -165,7 +167,8 @@ func (d *directory) activateWaitingAfter(index uint64) {
 		}
 	}
 	if err != nil {
-		d.Log.Warn("whoever waits for a seat waits for the directory's next change", "instance", d.serial, "area", d.area, "error", err)
+		d.Log.Warn("failed to activate users who are waiting for a license; will retry on the directory's next change",
+			"instance", d.serial, "area", d.area, "error", err)
 	}
 }
 
