@@ -13,7 +13,7 @@ import (
 )
 
 // formatsPage is the page that specifies the formats for implementations in other languages.
-const formatsPage = "../../docs/formats.md"
+const formatsPage = "../../docs/internals/formats.md"
 
 // example is a document that the page shows in full.
 type example struct {
@@ -46,7 +46,7 @@ func examples() []example {
 			_, _, err := VerifyContract(text, keys)
 			return err
 		}},
-		{"A statement about vendor keys", vendor, testStatement(), func(text string, keys []ed25519.PublicKey) error {
+		{"A key rotation record", vendor, testStatement(), func(text string, keys []ed25519.PublicKey) error {
 			_, _, err := VerifyStatement(text, keys)
 			return err
 		}},
@@ -66,11 +66,11 @@ func examples() []example {
 			_, _, err := VerifyContract(text, keys)
 			return err
 		}},
-		{"A lock", cluster, lock, func(text string, keys []ed25519.PublicKey) error {
+		{"A machine lock", cluster, lock, func(text string, keys []ed25519.PublicKey) error {
 			_, err := VerifyLock(text, keys, "token")
 			return err
 		}},
-		{"A statement that limits a key", vendor, limited, func(text string, keys []ed25519.PublicKey) error {
+		{"A key rotation record with limits", vendor, limited, func(text string, keys []ed25519.PublicKey) error {
 			_, _, err := VerifyStatement(text, keys)
 			return err
 		}},
@@ -85,14 +85,14 @@ func examples() []example {
 			_, err := VerifyBorrow(text, keys)
 			return err
 		}},
-		{"Usage of a contract", cluster, &Usage{
+		{"A signed usage report", cluster, &Usage{
 			Cluster: "c1", Contract: "themis", From: at.AddDate(0, -1, 0), Until: at,
 			Products: map[string]ProductUsage{"reven": {Peak: 3}, "viewer": {Peak: 12, Overdraft: 2}},
 		}, func(text string, keys []ed25519.PublicKey) error {
 			_, err := VerifyUsage(text, keys)
 			return err
 		}},
-		{"A permit", cluster, &Permit{
+		{"An offline permit", cluster, &Permit{
 			Cluster: "c1", Serial: 7, Contract: "themis", Issued: at, Until: at.AddDate(0, 0, 7), Expiry: at.AddDate(1, 0, 0), Ends: at.AddDate(1, 0, 14),
 			Areas: map[string]PermitArea{"primary": {Allocation: 30, Active: 2}}, Accounts: AccountsSum([]string{"ann", "bob"}),
 		}, func(text string, keys []ed25519.PublicKey) error {
@@ -115,7 +115,7 @@ func examples() []example {
 			_, err := verify(ProofKind, text, keys, new(Proof))
 			return err
 		}},
-		{"A backup's seal", cluster, &BackupSeal{
+		{"A backup seal", cluster, &BackupSeal{
 			BackupHeader: BackupHeader{
 				Cluster: "c1", Node: "lyon", Version: "1.0.0", Created: at, Index: 1234, Term: 5, Digest: strings.Repeat("0f", 32),
 			},
